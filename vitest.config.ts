@@ -15,8 +15,8 @@ const patienceMs = 180_000
 /**
  * `*.long.test.ts` takes longer than 15 seconds, or than 4 where it only computes; `npm run test:long` runs it. `*.patient.test.ts` are long
  * labs that check what happens, and not how soon: they need the processor most, and give way to the others. `*.alone.test.ts` need the whole
- * machine: much traffic, many members, or no frame too many. `*.release.test.ts` install Carillon on hosts with systemd, or overload a small
- * machine for minutes; `npm run release` runs them.
+ * machine: much traffic, many members, or no frame too many. `*.release.test.ts` install Carillon on hosts with systemd, build the
+ * previous release, or overload a small machine for minutes; `npm run release` runs them.
  */
 const long = ['test/**/*.{long,patient,alone,release}.test.ts']
 const labs = ['test/{lab,interop}/**/*.test.ts']
@@ -28,7 +28,7 @@ const realServer = 'test/kube/{admission-policy,anonymous-probes,etcd-restore,he
 /** Compares our address parser with a library. It is a unit test, so that the long suite runs all its cases. */
 const addressProperties = 'test/fuzz/addresses.test.ts'
 /** Packaging checks that matter only for a release. `npm run release` runs them. */
-const releaseChecks = 'test/packages/{apt,arm,git-install,release,reproducible,separate}.test.ts'
+const releaseChecks = 'test/packages/{apt,arm,git-install,one-package,release,reproducible,separate}.test.ts'
 /** These run on what is published, not on the sources. */
 const published = {
   globalSetup: 'test/packages/support/setup.mjs',
@@ -57,6 +57,15 @@ const lab = {
   // Before any test waits for it: with an empty cache, Go takes a minute or more.
   globalSetup: 'test/interop/support/build-peers.ts',
 }
+/** A Kubernetes cluster for each file. */
+const clusters = {
+  globalSetup: ['test/support/build-kubernetes.ts', 'test/e2e/support/build-images.ts'],
+  // They wait half of the time. Those that measure, or run several API servers, need the machine.
+  maxWorkers: env.CARILLON_FIGURES === undefined ? 2 : 1,
+  testTimeout: patienceMs,
+  hookTimeout: 600_000,
+}
+const buildPreviousRelease = 'test/support/previous-release.ts'
 /** Examples import the packages as those who install `carillon` do. */
 const alias = [{ find: /^carillon\//, replacement: '@carillon/' }]
 const shared = { resolve: { conditions, alias }, ssr: { resolve: { conditions } } }
@@ -126,7 +135,25 @@ export default defineConfig({
         },
       },
       { test: { ...published, name: 'release', include: [releaseChecks] } },
-      { ...shared, test: { ...lab, name: 'release-labs', include: ['test/lab/*.release.test.ts'] } },
+      {
+        ...shared,
+        test: {
+          ...lab,
+          name: 'release-labs',
+          include: ['test/lab/*.release.test.ts'],
+          globalSetup: [lab.globalSetup, buildPreviousRelease],
+          fileParallelism: false,
+        },
+      },
+      {
+        ...shared,
+        test: {
+          ...clusters,
+          name: 'release-clusters',
+          include: ['test/e2e/*.release.test.ts'],
+          globalSetup: [...clusters.globalSetup, buildPreviousRelease],
+        },
+      },
       {
         ...shared,
         test: {
@@ -138,16 +165,11 @@ export default defineConfig({
       },
       {
         ...shared,
-        // A Kubernetes cluster for each file.
         test: {
+          ...clusters,
           name: 'e2e',
           include: ['test/e2e/**/*.test.ts'],
-          exclude: [...configDefaults.exclude, ...figures],
-          globalSetup: ['test/support/build-kubernetes.ts', 'test/e2e/support/build-images.ts'],
-          // They wait half of the time. Those that measure, or run several API servers, need the machine.
-          maxWorkers: env.CARILLON_FIGURES === undefined ? 2 : 1,
-          testTimeout: patienceMs,
-          hookTimeout: 600_000,
+          exclude: [...configDefaults.exclude, ...figures, ...long],
         },
       },
       {

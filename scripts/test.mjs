@@ -1,7 +1,7 @@
 // npm test [-- pattern]: set-up, the cheap checks (the first that fails ends the run), then the tests.
 //   --long      the tests that take too long for every change
 //   --cluster   the tests in a real Kubernetes cluster, and alongside them those of its API and of the published packages
-//   --release   the packaging checks that only a release needs
+//   --release   the packaging and upgrade checks that only a release needs
 import './lib/node-version.mjs'
 import { build } from './lib/build.mjs'
 import { nodeBinary, otherReleases } from './lib/node-binaries.mjs'
@@ -51,11 +51,12 @@ const suites = {
     },
   },
   '--release': {
-    needs: ['test', 'release', 'release checks'],
+    needs: ['test', 'cluster', 'release', 'release checks'],
     async run() {
       await compile()
       await test(['release'])
       await test(['release-labs'])
+      await test(['release-clusters'])
     },
   },
 }

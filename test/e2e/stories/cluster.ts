@@ -32,7 +32,10 @@ const system = ['--namespace', 'metallb-system']
 const programs = ['go', 'containerd', '/usr/lib/cni/bridge', 'conntrack', 'curl', 'arping', 'bird']
 const [nodeAs, routerAs] = [64_512, 64_513]
 
-/** Tests an installation from start to removal, in a cluster with one node per kube-proxy mode. */
+/**
+ * Tests an installation from start to removal, in a cluster with one node per kube-proxy mode. A scenario that depends on neither
+ * kube-proxy nor the number of nodes runs in only one of the two clusters, so that both take equally long.
+ */
 export function describeCluster(title: string, modes: readonly ProxyMode[]): void {
   describeLab(title, programs, () => installation(modes))
 }
@@ -41,6 +44,7 @@ function installation(modes: readonly ProxyMode[]): void {
   let cluster: KubernetesCluster
   let routers: Routers
   let bird: Router
+  const onIpvs = modes.includes('ipvs')
 
   beforeAll(async () => {
     cluster = await KubernetesCluster.start(modes)
@@ -119,61 +123,63 @@ function installation(modes: readonly ProxyMode[]): void {
       await waitForRoutes(bird, cluster.addressOf(node), { [`${ipv4}/32`]: {}, [`${ipv6}/128`]: {} })
   })
 
-  it('static Pods provide a control-plane VIP alongside the speakers', async () => {
-    const address = '10.89.0.240'
-    const hosts = cluster.nodes.map(name => cluster.addressOf(name)).join()
-    const words = [bin, 'control-plane', '--address', address, '--hosts', hosts]
-    const { stdout } = await cluster.net.exec('client', execPath, words)
-    const readyz = async (): Promise<string> => {
-      const curl = ['--silent', '--insecure', '--max-time', '1', `https://${address}:6443/readyz`]
-      return (await cluster.net.exec('client', 'curl', curl)).stdout
-    }
-    cluster.runStatically('control-plane', stdout)
-    await eventually(
-      'the API server to answer at the VIP',
-      async () => (await readyz()) === 'ok' || undefined,
-    )
-    cluster.runStatically('control-plane', undefined)
-    await eventually('all hosts to release the VIP', async () => {
-      const found = cluster.nodes.map(name => cluster.net.exec(name, 'ip', ['address', 'show', 'lo']))
-      return (await Promise.all(found)).every(({ stdout }) => !stdout.includes(address)) || undefined
-    })
-    expect(await readyz()).toBe('')
-  })
-
-  it('graceful restart keeps routes while a speaker is replaced, unless its node is cordoned', async () => {
-    /** Replaces the speaker of a node. Returns the minimum number of routes that the router had from the node meanwhile. */
-    const replace = async (node: string): Promise<number> => {
-      const from = cluster.addressOf(node)
-      let least = Number.POSITIVE_INFINITY
-      const speaker = ['--selector', 'component=speaker', '--field-selector', `spec.nodeName=${node}`]
-      const replaced = async (): Promise<void> => {
-        await cluster.kubectl('delete', 'pod', ...system, ...speaker)
-        await cluster.kubectl('rollout', 'status', 'daemonset/carillon-speaker', ...system, '--timeout=55s')
+  if (!onIpvs)
+    it('static Pods provide a control-plane VIP alongside the speakers', async () => {
+      const address = '10.89.0.240'
+      const hosts = cluster.nodes.map(name => cluster.addressOf(name)).join()
+      const words = [bin, 'control-plane', '--address', address, '--hosts', hosts]
+      const { stdout } = await cluster.net.exec('client', execPath, words)
+      const readyz = async (): Promise<string> => {
+        const curl = ['--silent', '--insecure', '--max-time', '1', `https://${address}:6443/readyz`]
+        return (await cluster.net.exec('client', 'curl', curl)).stdout
       }
-      await during(replaced(), async () => {
-        least = Math.min(least, (await receivedRoutes(bird, from)).size)
-        await pause(100)
+      cluster.runStatically('control-plane', stdout)
+      await eventually(
+        'the API server to answer at the VIP',
+        async () => (await readyz()) === 'ok' || undefined,
+      )
+      cluster.runStatically('control-plane', undefined)
+      await eventually('all hosts to release the VIP', async () => {
+        const found = cluster.nodes.map(name => cluster.net.exec(name, 'ip', ['address', 'show', 'lo']))
+        return (await Promise.all(found)).every(({ stdout }) => !stdout.includes(address)) || undefined
       })
-      return least
-    }
-    const [ipv4 = '', ipv6 = ''] = await cluster.addressesOfService('web')
-    const routes = { [`${ipv4}/32`]: {}, [`${ipv6}/128`]: {} }
-    const last = cluster.nodes.at(-1) ?? ''
-    expect(await replace('n2')).toBe(2)
-    // Only an established session can withdraw the routes that the router kept from the previous speaker.
-    await eventually(`the BGP session of ${last}`, async () => {
-      const { sessions } = JSON.parse(await cluster.carillon(last, 'status', '--json'))
-      return sessions[0]?.state === 'Established' || undefined
+      expect(await readyz()).toBe('')
     })
-    await cluster.kubectl('cordon', last)
-    try {
-      expect(await replace(last)).toBe(0)
-    } finally {
-      await cluster.kubectl('uncordon', last)
-    }
-    for (const node of cluster.nodes) await waitForRoutes(bird, cluster.addressOf(node), routes)
-  })
+
+  if (!onIpvs)
+    it('graceful restart keeps routes while a speaker is replaced, unless its node is cordoned', async () => {
+      /** Replaces the speaker of a node. Returns the minimum number of routes that the router had from the node meanwhile. */
+      const replace = async (node: string): Promise<number> => {
+        const from = cluster.addressOf(node)
+        let least = Number.POSITIVE_INFINITY
+        const speaker = ['--selector', 'component=speaker', '--field-selector', `spec.nodeName=${node}`]
+        const replaced = async (): Promise<void> => {
+          await cluster.kubectl('delete', 'pod', ...system, ...speaker)
+          await cluster.kubectl('rollout', 'status', 'daemonset/carillon-speaker', ...system, '--timeout=55s')
+        }
+        await during(replaced(), async () => {
+          least = Math.min(least, (await receivedRoutes(bird, from)).size)
+          await pause(100)
+        })
+        return least
+      }
+      const [ipv4 = '', ipv6 = ''] = await cluster.addressesOfService('web')
+      const routes = { [`${ipv4}/32`]: {}, [`${ipv6}/128`]: {} }
+      const last = cluster.nodes.at(-1) ?? ''
+      expect(await replace('n2')).toBe(2)
+      // Only an established session can withdraw the routes that the router kept from the previous speaker.
+      await eventually(`the BGP session of ${last}`, async () => {
+        const { sessions } = JSON.parse(await cluster.carillon(last, 'status', '--json'))
+        return sessions[0]?.state === 'Established' || undefined
+      })
+      await cluster.kubectl('cordon', last)
+      try {
+        expect(await replace(last)).toBe(0)
+      } finally {
+        await cluster.kubectl('uncordon', last)
+      }
+      for (const node of cluster.nodes) await waitForRoutes(bird, cluster.addressOf(node), routes)
+    })
 
   describe('an unreachable Service reports the cause', () => {
     const describeService = (): Promise<string> => cluster.kubectl('describe', 'service', 'odd')
@@ -188,37 +194,43 @@ function installation(modes: readonly ProxyMode[]): void {
       await answered(oddAddress)
     })
 
-    it.each(outages)('reports $name', async ({ cause, repair, message, moves }) => {
-      const owner = await cluster.ownerOfService('odd')
-      const place = { cluster, owner }
-      await cause(place)
-      try {
-        const warned = async (): Promise<true | undefined> => {
-          const events = (await describeService()).split('\n').filter(line => line.includes('Warning'))
-          return events.some(line => message.test(line)) || undefined
-        }
-        await eventually('kubectl describe to show the warning', warned)
-        // Failover requires two other nodes to report the missing replies.
-        if (moves && cluster.nodes.length > 2) {
-          await answered(oddAddress)
-          await eventually(
-            'another owner',
-            async () => (await cluster.ownerOfService('odd')) !== owner || undefined,
-          )
-        } else {
-          // A failure report takes a moment to reach the other nodes.
-          for (const node of cluster.nodes)
+    it.each(outages.filter(outage => onIpvs || outage.moves))(
+      'reports $name',
+      async ({ cause, repair, message, moves }) => {
+        const owner = await cluster.ownerOfService('odd')
+        const place = { cluster, owner }
+        await cause(place)
+        try {
+          const warned = async (): Promise<true | undefined> => {
+            const events = (await describeService()).split('\n').filter(line => line.includes('Warning'))
+            return events.some(line => message.test(line)) || undefined
+          }
+          await eventually('kubectl describe to show the warning', warned)
+          // Failover requires two other nodes to report the missing replies.
+          if (moves && cluster.nodes.length > 2) {
+            await answered(oddAddress)
             await eventually(
-              `the status on ${node} to show the failure`,
-              async () => message.test(await statusOn(node)) || undefined,
+              'another owner',
+              async () => (await cluster.ownerOfService('odd')) !== owner || undefined,
             )
+          } else {
+            // A failure report takes a moment to reach the other nodes.
+            for (const node of cluster.nodes)
+              await eventually(
+                `the status on ${node} to show the failure`,
+                async () => message.test(await statusOn(node)) || undefined,
+              )
+          }
+        } finally {
+          await repair(place)
         }
-      } finally {
-        await repair(place)
-      }
-      await answered(oddAddress)
-      await eventually('the failure to clear', async () => !message.test(await statusOn(owner)) || undefined)
-    })
+        await answered(oddAddress)
+        await eventually(
+          'the failure to clear',
+          async () => !message.test(await statusOn(owner)) || undefined,
+        )
+      },
+    )
   })
 
   it('with check-node-ports, the IP fails over from a node whose node port is unreachable', async () => {
@@ -279,26 +291,27 @@ function installation(modes: readonly ProxyMode[]): void {
 
   testEgress(() => cluster)
 
-  testOpenConnections(() => cluster, { cutsApiServer: true })
+  testOpenConnections(() => cluster, { cutsApiServer: !onIpvs })
 
-  it('spreads IPs evenly once all speakers have --spread', async () => {
-    const names = Array.from({ length: 8 }, (_, i) => `part-${i}`)
-    await cluster.apply(...names.map(name => webService(name, {}, { ipFamilyPolicy: 'SingleStack' })))
-    const patch = [{ op: 'add', path: '/spec/template/spec/containers/0/args/-', value: '--spread' }]
-    const speakers = ['daemonset/carillon-speaker', ...system]
-    await cluster.kubectl('patch', ...speakers, '--type=json', '--patch', JSON.stringify(patch))
-    await cluster.kubectl('rollout', 'status', ...speakers, '--timeout=55s')
-    await eventually('the IP counts of the nodes to differ by at most two', async () => {
-      const { services } = JSON.parse(await cluster.carillon('n1', 'status', '--json'))
-      const held = cluster.nodes.map(node =>
-        services
-          .filter(({ owner }: { owner: string }) => owner === node)
-          .reduce((sum: number, one: { addresses: string[] }) => sum + one.addresses.length, 0),
-      )
-      return Math.max(...held) - Math.min(...held) <= 2 || undefined
+  if (!onIpvs)
+    it('spreads IPs evenly once all speakers have --spread', async () => {
+      const names = Array.from({ length: 8 }, (_, i) => `part-${i}`)
+      await cluster.apply(...names.map(name => webService(name, {}, { ipFamilyPolicy: 'SingleStack' })))
+      const patch = [{ op: 'add', path: '/spec/template/spec/containers/0/args/-', value: '--spread' }]
+      const speakers = ['daemonset/carillon-speaker', ...system]
+      await cluster.kubectl('patch', ...speakers, '--type=json', '--patch', JSON.stringify(patch))
+      await cluster.kubectl('rollout', 'status', ...speakers, '--timeout=55s')
+      await eventually('the IP counts of the nodes to differ by at most two', async () => {
+        const { services } = JSON.parse(await cluster.carillon('n1', 'status', '--json'))
+        const held = cluster.nodes.map(node =>
+          services
+            .filter(({ owner }: { owner: string }) => owner === node)
+            .reduce((sum: number, one: { addresses: string[] }) => sum + one.addresses.length, 0),
+        )
+        return Math.max(...held) - Math.min(...held) <= 2 || undefined
+      })
+      await cluster.kubectl('delete', 'service', ...names)
     })
-    await cluster.kubectl('delete', 'service', ...names)
-  })
 
   const loadBalancerClass = 'example.com/nodes'
   /** Installs `carillon servicelb` and creates a Service of its class. */
@@ -317,7 +330,6 @@ function installation(modes: readonly ProxyMode[]): void {
     await cluster.kubectl('delete', 'clusterrole,clusterrolebinding', 'carillon-servicelb')
   }
 
-  const onIpvs = modes.includes('ipvs')
   if (onIpvs)
     it('servicelb publishes no node IPs under IPVS, which would bind them on every node', async () => {
       await publishNodes()
@@ -367,41 +379,51 @@ function installation(modes: readonly ProxyMode[]): void {
       await removeServiceLB()
     })
 
-  it('restores the CA bundle of its webhooks when a TLS handshake fails, without waiting for the next poll', async () => {
-    const pool = configuration('IPAddressPool', 'trial', { addresses: ['192.0.2.1/32'] })
-    const webhooks = ['validatingwebhookconfiguration', 'metallb-webhook-configuration']
-    const held = JSON.parse(await cluster.kubectl('get', ...webhooks, '-o', 'json'))
-    const patch = held.webhooks.map((_: Json, index: number) => ({
-      op: 'remove',
-      path: `/webhooks/${index}/clientConfig/caBundle`,
-    }))
-    await cluster.kubectl('patch', ...webhooks, '--type=json', '--patch', JSON.stringify(patch))
-    await expect(cluster.apply(pool)).rejects.toThrow('x509: certificate signed by unknown authority')
-    await eventually(
-      'the pool to be admitted',
-      () => cluster.apply(pool).catch(() => undefined),
-      // The fallback is a poll every 30 s.
-      { withinMs: 20_000 },
-    )
-  })
+  if (!onIpvs)
+    it('restores the CA bundle of its webhooks when a TLS handshake fails, without waiting for the next poll', async () => {
+      const pool = configuration('IPAddressPool', 'trial', { addresses: ['192.0.2.1/32'] })
+      const webhooks = ['validatingwebhookconfiguration', 'metallb-webhook-configuration']
+      const held = JSON.parse(await cluster.kubectl('get', ...webhooks, '-o', 'json'))
+      const patch = held.webhooks.map((_: Json, index: number) => ({
+        op: 'remove',
+        path: `/webhooks/${index}/clientConfig/caBundle`,
+      }))
+      await cluster.kubectl('patch', ...webhooks, '--type=json', '--patch', JSON.stringify(patch))
+      await expect(cluster.apply(pool)).rejects.toThrow('x509: certificate signed by unknown authority')
+      await eventually(
+        'the pool to be admitted',
+        () => cluster.apply(pool).catch(() => undefined),
+        // The fallback is a poll every 30 s.
+        { withinMs: 20_000 },
+      )
+    })
 
-  it('the webhooks reject no object during a rolling update of the controllers', async () => {
-    const rollout = async (): Promise<void> => {
-      await cluster.kubectl('rollout', 'restart', 'deployment/carillon-controller', ...system)
-      await cluster.kubectl('rollout', 'status', 'deployment/carillon-controller', ...system, '--timeout=55s')
-    }
-    let round = 0
-    await during(rollout(), () =>
-      cluster.apply(configuration('IPAddressPool', 'trial', { addresses: [`192.0.2.${round++ % 250}/32`] })),
-    )
-  })
+  if (!onIpvs)
+    it('the webhooks reject no object during a rolling update of the controllers', async () => {
+      const rollout = async (): Promise<void> => {
+        await cluster.kubectl('rollout', 'restart', 'deployment/carillon-controller', ...system)
+        await cluster.kubectl(
+          'rollout',
+          'status',
+          'deployment/carillon-controller',
+          ...system,
+          '--timeout=55s',
+        )
+      }
+      let round = 0
+      await during(rollout(), () =>
+        cluster.apply(
+          configuration('IPAddressPool', 'trial', { addresses: [`192.0.2.${round++ % 250}/32`] }),
+        ),
+      )
+    })
 
   testAddressesInUse(() => cluster)
 
   // With more than two nodes, Kubernetes already spreads the controllers.
   if (modes.length === 2) testControllerNodeFailure(() => cluster)
 
-  testDrainWithCrashingControllers(() => cluster, overlay)
+  if (onIpvs) testDrainWithCrashingControllers(() => cluster, overlay)
 
   it('uninstalling removes everything except the IPs in the Service status', async () => {
     await cluster.kubectl('delete', '-k', overlay, '--timeout=55s')

@@ -5,7 +5,7 @@ import { join } from 'node:path'
 import { fileURLToPath } from 'node:url'
 import { clusterProgram } from '../../support/cluster-programs.ts'
 import { eventually, type WaitOptions } from '../../support/eventually.ts'
-import { bin, SpeakerLab } from './speaker-lab.ts'
+import { SpeakerLab } from './speaker-lab.ts'
 
 const apiServer = fileURLToPath(new URL('../programs/api-server.mjs', import.meta.url))
 
@@ -98,7 +98,15 @@ export class KubeLab implements AsyncDisposable {
   /** Starts a controller on the client host. Its number, from 0, determines its HTTP port. */
   controller(number: number, ...args: readonly string[]): void {
     const own = ['--http', `127.0.0.1:${7480 + number}`, '--webhook-mode', 'disabled']
-    this.#start(`controller-${number}`, 'client', bin, 'controller', ...this.#cluster, ...own, ...args)
+    this.#start(
+      `controller-${number}`,
+      'client',
+      this.speakers.program,
+      'controller',
+      ...this.#cluster,
+      ...own,
+      ...args,
+    )
   }
 
   /** Starts the speaker of a node. */
@@ -106,7 +114,17 @@ export class KubeLab implements AsyncDisposable {
     const own = ['--node-name', node, '--pod-name', `speaker-${node}`, '--ml-labels', 'component=speaker']
     const gossip = ['--ml-bindaddr', this.addressOf(node)]
     const secret = ['--ml-secret-key-path', join(this.speakers.folder, 'secret')]
-    this.#start(node, node, bin, 'speaker', ...this.#cluster, ...own, ...gossip, ...secret, ...args)
+    this.#start(
+      node,
+      node,
+      this.speakers.program,
+      'speaker',
+      ...this.#cluster,
+      ...own,
+      ...gossip,
+      ...secret,
+      ...args,
+    )
   }
 
   /** The flags that replace the environment of a speaker Pod for `carillon doctor`. */

@@ -38,6 +38,8 @@ export class SpeakerLab implements AsyncDisposable {
   readonly #speakers = new Map<string, RunningSpeaker>()
   readonly #httpClients = new Map<string, HttpClient>()
   folder = ''
+  /** The program that the lab starts from now on. Upgrade tests change it. */
+  program = bin
 
   constructor(name: string, nodes: readonly string[]) {
     this.net = new LabNet(name)
@@ -78,7 +80,7 @@ export class SpeakerLab implements AsyncDisposable {
     for (const node of nodes) {
       const others = args.includes('--gossip-join') ? [] : nodes.filter(other => other !== node)
       const joining = others.flatMap(other => ['--gossip-join', this.#address(other)])
-      const all = [bin, 'run', '--node', node, '--manifests', this.folder, ...joining, ...args]
+      const all = [this.program, 'run', '--node', node, '--manifests', this.folder, ...joining, ...args]
       const child = this.net.spawn(node, process.execPath, all, options)
       const exit = new Promise<number | null>(resolve => child.once('exit', code => resolve(code)))
       const speaker: RunningSpeaker = { process: child, exit, log: '' }
@@ -189,7 +191,7 @@ export class SpeakerLab implements AsyncDisposable {
 
   /** Runs the program inside a host. */
   carillon(host: string, ...args: readonly string[]): Promise<Outcome> {
-    return this.net.exec(host, process.execPath, [bin, ...args])
+    return this.net.exec(host, process.execPath, [this.program, ...args])
   }
 
   client(command: string, ...args: readonly string[]): Promise<Outcome> {
