@@ -30,6 +30,7 @@ export async function setup(): Promise<void> {
   rmSync(folder, { recursive: true, force: true })
   await run('git', ['clone', '--no-checkout', repository, folder], repository)
   await run('git', ['checkout', commit])
+  await run(execPath, ['scripts/build.mjs'])
   await run(execPath, ['scripts/image.mjs', '--with', 'none', '--save', archive])
   writeFileSync(builtMarker, '')
 }

@@ -151,6 +151,25 @@ describe('DirectReturn', () => {
     expect(loads[0]).not.toMatch(/192\.168\.1\.241|(flush|delete) table/)
   })
 
+  it('writes the detours of Services with the same placement once, and deletes them with their last user', async () => {
+    const names = ['web', 'wiki', 'mail']
+    const placed = (endpoints: typeof pods | { '10.244.1.5': string }): readonly object[] =>
+      names.flatMap(name => served(name, endpoints, asks))
+    const { direct, plan, change } = start(placed(pods))
+    await direct.update(plan)
+    const slots = (): readonly string[] =>
+      [...loads.join('').matchAll(/ offset (\d+) /g)].map(([, at = '']) => at)
+    const [before] = slots()
+    loads = []
+    // This node keeps the claims on the buckets of its removed Pod.
+    change(placed({ '10.244.1.5': 'b' }))
+    await direct.update()
+    expect(loads.join('').match(/^add element \S+ \S+ next-hop /gm)).toHaveLength(1)
+    expect(slots()).toEqual(Array(2 * names.length).fill(slots()[0]))
+    expect(slots()[0]).not.toBe(before)
+    expect(loads.join('')).toContain(`delete element netdev carillon-direct unscanned { ${before} }`)
+  })
+
   it('keeps the rules of an earlier process until the first plan, and reuses its bucket tables', async () => {
     const earlier = start(served('web', pods, asks))
     await earlier.direct.update(earlier.plan)

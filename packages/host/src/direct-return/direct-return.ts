@@ -28,6 +28,8 @@ const retryMs = 2000
 /** A failover must not wait for the cooldown after a large update. */
 const maxCooldownMs = 50
 
+const addressesOf = (ports: readonly string[]): ReadonlySet<string> => new Set(ports.map(addressOfPort))
+
 /** Options of `DirectReturn`. */
 export interface DirectReturnOptions extends DataPlaneOptions {
   readonly node: string
@@ -230,9 +232,7 @@ export class DirectReturn implements Disposable {
     const { node, snapshot, which } = this.#options
     let claimed: ReadonlySet<string> | undefined
     const isClaimed = (address: string): boolean => {
-      claimed ??= new Set(
-        [...this.#peers.claimedPorts, ...this.#routing.claims.all().keys()].map(addressOfPort),
-      )
+      claimed ??= addressesOf([...this.#peers.claimedPorts, ...this.#routing.claims.all().keys()])
       return all || claimed.has(address)
     }
     const services = this.#known.update({
@@ -265,7 +265,7 @@ export class DirectReturn implements Disposable {
 
   /** The VIPs for which this node has connections, and another node is the announcer. */
   #relayedAddresses(): readonly string[] {
-    const addresses = new Set([...this.#routing.claims.all().keys()].map(addressOfPort))
+    const addresses = addressesOf([...this.#routing.claims.all().keys()])
     return [...addresses].filter(address => this.#routing.relayOf(address) !== undefined)
   }
 

@@ -6,6 +6,7 @@ import { type BucketTable, BucketTables } from './buckets/bucket-table.ts'
 import { OwnClaims } from './buckets/own-claims.ts'
 import type { DsrPeers } from './dsr-peers.ts'
 import type { DsrPort, DsrService } from './dsr-services.ts'
+import { DetourCache } from './rules/detour-rules.ts'
 import { type VipRouting, type VipRules, vipRules } from './rules/vip-rules.ts'
 import type { Mesh } from './tunnels.ts'
 
@@ -25,7 +26,6 @@ export interface RoutingInput {
 
 interface AssignedPort {
   readonly port: DsrPort
-  readonly index: number
   readonly table: BucketTable | undefined
   /** The Pods on this node, or its previous Pods if the node has none. */
   readonly lastPods: readonly TargetEndpoint[]
@@ -45,12 +45,12 @@ interface Vip {
 export class Routing {
   readonly claims: OwnClaims
   readonly #tables = new BucketTables()
+  readonly #detours = new DetourCache()
   #input: RoutingInput | undefined
   #peerState = ''
   #ports: ReadonlyMap<string, AssignedPort> = new Map()
   #vips: ReadonlyMap<string, Vip> = new Map()
   #rules = new Map<string, { readonly inputs: readonly unknown[]; readonly rules: VipRules }>()
-  #lastIndex = 0
 
   constructor(clock: Clock) {
     this.claims = new OwnClaims(clock)
@@ -123,14 +123,15 @@ export class Routing {
         address,
         relay,
         proven,
-        ports: ports.map(one => this.#routed(one)),
+        ports: ports.map(one => this.#routed(one, relay)),
       })
       this.#rules.set(address, isSame ? known : { inputs, rules: vipRules(routing(), mesh) })
     }
+    this.#detours.retain(new Set([...this.#rules.values()].flatMap(({ rules }) => rules.detours)))
     return new Map([...this.#rules].map(([address, { rules }]) => [address, rules]))
   }
 
-  #routed({ port, index, table, lastPods }: AssignedPort): VipRouting['ports'][number] {
+  #routed({ port, table, lastPods }: AssignedPort, relay: string | undefined): VipRouting['ports'][number] {
     const { mesh, peers } = this.#input as RoutingInput
     const claims = new Map<string, Buckets>([[mesh.node, this.claims.of(port.key)]])
     for (const [node, buckets] of peers.claimsOf(port.key) ?? [])
@@ -138,7 +139,8 @@ export class Routing {
     const kept = this.claims.keptOf(port.key)
     // A node with an older table still sends connections for a removed Pod, as its kube-proxy would.
     const hasPods = kept !== 0n || port.endpoints.some(({ node }) => node === mesh.node)
-    return { port, index, table, claims, kept, pods: hasPods ? lastPods : [] }
+    const detours = this.#detours.of({ table, claims, kept, isUdp: port.protocol === 'udp', relay }, mesh)
+    return { port, table, detours, pods: hasPods ? lastPods : [] }
   }
 
   #assigned(listed: DsrPort, { mesh, peers, takes, isFailed }: RoutingInput): AssignedPort {
@@ -157,6 +159,6 @@ export class Routing {
     const table = this.#tables.of(weights.yes.size > 0 ? weights.yes : weights.lastResort)
     const pods = endpoints.filter(({ node }) => node === mesh.node)
     const lastPods = pods.length > 0 ? pods : (known?.lastPods ?? [])
-    return { port: port as DsrPort, index: known?.index ?? ++this.#lastIndex, table, lastPods, inputs }
+    return { port: port as DsrPort, table, lastPods, inputs }
   }
 }

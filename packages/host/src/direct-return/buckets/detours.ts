@@ -14,6 +14,15 @@ export interface Detour {
   readonly nodes: readonly string[]
 }
 
+/** For each node that has any, the buckets that it claims but does not own. */
+export const foreignClaims = (
+  table: BucketTable | undefined,
+  claims: Claims,
+): readonly (readonly [node: string, buckets: Buckets])[] =>
+  [...claims]
+    .map(([node, claimed]) => [node, claimed & ~(table?.owned.get(node) ?? 0n)] as const)
+    .filter(([, foreign]) => foreign !== 0n)
+
 /**
  * The buckets of a port that a node other than the chosen one claims.
  *
@@ -24,9 +33,7 @@ export interface Detour {
 export function detoursOf(table: BucketTable | undefined, claims: Claims): readonly Detour[] {
   const claimants = new Map<number, string[]>()
   let contested = 0n
-  for (const [node, claimed] of claims) {
-    const foreign = claimed & ~(table?.owned.get(node) ?? 0n)
-    if (foreign === 0n) continue
+  for (const [node, foreign] of foreignClaims(table, claims)) {
     contested |= foreign
     for (const bucket of listBuckets(foreign)) claimants.set(bucket, [...(claimants.get(bucket) ?? []), node])
   }

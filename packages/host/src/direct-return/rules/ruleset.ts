@@ -1,5 +1,6 @@
 import { sameList } from '@carillon/runtime/unstable'
 import type { RunNft } from '../../accept/nft-loader.ts'
+import type { DetourRules } from './detour-rules.ts'
 import { type CounterName, countedChain, counterNames, declarations, routeChain } from './node-rules.ts'
 import { type Chain, directTable, noDirectRules, type RulesPart, syntaxes, tableFamilies } from './syntax.ts'
 import { changeElements, idOf, Transaction } from './transaction.ts'
@@ -12,13 +13,13 @@ const egressHookCheck = `table netdev ${directTable}-check {
 delete table netdev ${directTable}-check
 `
 
-/** Limits the memory of nft, which needs about 1 kB for each element of a transaction. */
-const maxElementsPerTransaction = 4096
+/** Limits the memory of nft; see `Transaction.size`. */
+const maxTransactionSize = 4096
 
 /** The chains in the kernel, by `idOf`, and whether each is a base chain. */
 type KernelChains = Map<string, boolean>
 
-const noPart: VipRules = { chains: [], elements: [], tables: [] }
+const noPart: VipRules = { chains: [], elements: [], tables: [], detours: [] }
 
 /** The old and the new rules of each VIP whose rules differ. */
 function changesOf(
@@ -58,6 +59,8 @@ export class Ruleset {
   readonly #users = new Map<string, number>()
   /** The chains that no rule refers to. The next update deletes them: Linux before 6.2 cannot do so in the same transaction. */
   #unused: readonly string[] = []
+  /** The detours in the kernel. */
+  readonly #detours = new Set<DetourRules>()
   #isInvalid = false
   #hasEgressHook: Promise<boolean> | undefined
 
@@ -103,6 +106,7 @@ export class Ruleset {
     this.#chains = undefined
     this.#loaded = undefined
     this.#users.clear()
+    this.#detours.clear()
     this.#unused = []
   }
 
@@ -128,8 +132,8 @@ export class Ruleset {
     const chains = this.#chains as KernelChains
     const before = this.#loaded
     const transaction = new Transaction()
-    const commit = async (minElements: number): Promise<void> => {
-      const input = transaction.elements >= minElements ? transaction.take() : ''
+    const commit = async (minSize: number): Promise<void> => {
+      const input = transaction.size >= minSize ? transaction.take() : ''
       if (input !== '') await this.#load(input)
     }
     const changes = changesOf(before?.vips ?? new Map(), vips)
@@ -137,7 +141,7 @@ export class Ruleset {
     if (!before) this.#declare(transaction, found)
     for (const table of tables.values()) {
       if (!chains.has(idOf('netdev', table.name))) this.#addTable(transaction, table)
-      await commit(maxElementsPerTransaction)
+      await commit(maxTransactionSize)
     }
     if (!before) this.#flush(transaction)
     for (const { name, rules } of tables.values())
@@ -146,15 +150,24 @@ export class Ruleset {
     changeElements(transaction, before?.node ?? noPart, node)
     if (!before) this.#changeChains(transaction, noPart, node)
     for (const [old, now] of changes) {
+      for (const detours of now.detours) {
+        if (!this.#detours.has(detours)) changeElements(transaction, noPart, detours)
+        this.#detours.add(detours)
+      }
       this.#changeChains(transaction, old, now)
       changeElements(transaction, old, now)
       for (const { name } of now.tables) this.#count(idOf('netdev', name), 1)
       for (const { name } of old.tables) this.#count(idOf('netdev', name), -1)
       // Rules of an earlier process are replaced at once, because their slots are numbered differently.
-      if (before || found !== 'current') await commit(maxElementsPerTransaction)
+      if (before || found !== 'current') await commit(maxTransactionSize)
     }
     // The node's chains may stop flooding, which needs the detours of all VIPs.
     if (before) this.#changeChains(transaction, before.node, node)
+    // Obsolete elements are deleted last, so that they delay no failover.
+    for (const detours of this.#takeUnusedDetours(vips)) {
+      await commit(maxTransactionSize)
+      changeElements(transaction, detours, noPart)
+    }
     if (transaction.commands.length > 0) this.#collectGarbage(transaction)
     await commit(0)
     this.#loaded = { node, vips }
@@ -213,7 +226,8 @@ export class Ruleset {
     if (isRehooked) this.#deleteChain(transaction, id)
     if (hook === undefined) transaction.declarations.push(`add chain ${id}`)
     else if (!chains.has(id)) transaction.commands.push(`add chain ${id} { type ${hook}; policy accept; }`)
-    transaction.commands.push(`flush chain ${id}`, ...rules.map(rule => `add rule ${id} ${rule}`))
+    transaction.commands.push(`flush chain ${id}`)
+    transaction.addRules(id, rules)
     chains.set(id, hook !== undefined)
   }
 
@@ -227,6 +241,13 @@ export class Ruleset {
     const users = (this.#users.get(id) ?? 0) + by
     if (users === 0) this.#users.delete(id)
     else this.#users.set(id, users)
+  }
+
+  #takeUnusedDetours(vips: ReadonlyMap<string, VipRules>): readonly DetourRules[] {
+    const unused = new Set(this.#detours)
+    for (const rules of vips.values()) for (const detours of rules.detours) unused.delete(detours)
+    for (const detours of unused) this.#detours.delete(detours)
+    return [...unused]
   }
 
   #collectGarbage(transaction: Transaction): void {

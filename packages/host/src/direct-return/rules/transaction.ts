@@ -1,6 +1,9 @@
 import { listed } from '../../accept/nft-table.ts'
 import { directTable, type RulesPart } from './syntax.ts'
 
+/** A map element needs about 1 kB. */
+const kilobytesPerRule = 8
+
 /** The table and name of a chain, set or map, as nft commands take them. */
 export const idOf = (table: string, name: string): string => `${table} ${directTable} ${name}`
 
@@ -22,17 +25,23 @@ export class Transaction {
   /** Commands that create objects, which precede the commands that refer to them. */
   readonly declarations: string[] = []
   readonly commands: string[] = []
-  elements = 0
+  /** Approximates the memory that nft needs, in kB. */
+  size = 0
+
+  addRules(chain: string, rules: readonly string[]): void {
+    this.commands.push(...rules.map(rule => `add rule ${chain} ${rule}`))
+    this.size += kilobytesPerRule * rules.length
+  }
 
   changeElements(verb: 'add' | 'delete', set: string, elements: readonly (string | number)[]): void {
     if (elements.length === 0) return
     this.commands.push(`${verb} element ${set} ${listed(elements.map(String))}`)
-    this.elements += elements.length
+    this.size += elements.length
   }
 
   /** Returns the input for `nft -f`, and starts the next transaction. */
   take(): string {
-    this.elements = 0
+    this.size = 0
     return [...this.declarations.splice(0), ...this.commands.splice(0), ''].join('\n')
   }
 }

@@ -1,29 +1,23 @@
 import { createHash } from 'node:crypto'
-import { compareText } from '@carillon/runtime/unstable'
 import { listed } from '../../accept/nft-table.ts'
 import type { TargetEndpoint } from '../../accept/targets.ts'
-import { type Buckets, bucketCount, listBuckets } from '../buckets/bucket.ts'
+import { bucketCount, listBuckets } from '../buckets/bucket.ts'
 import type { BucketTable } from '../buckets/bucket-table.ts'
-import { type Claims, type Detour, detoursOf } from '../buckets/detours.ts'
 import { connectionLabel } from '../buckets/own-claims.ts'
 import type { DsrPort } from '../dsr-services.ts'
 import type { Mesh } from '../tunnels.ts'
+import type { DetourRules } from './detour-rules.ts'
 import { routeChain } from './node-rules.ts'
-import { type Action, actionOf, type Elements, flowOf, isNotSyn, type RulesPart, syntaxOf } from './syntax.ts'
+import { actionOf, flowOf, isNotSyn, type RulesPart, syntaxOf } from './syntax.ts'
 
 /** A port with everything that its rules depend on. */
 export interface PortRouting {
   readonly port: DsrPort
-  /** Numbers the port on this node, from 1. A packet's slot, the key of the detour maps, is `index * bucketCount + bucket`. */
-  readonly index: number
   /** Undefined: kube-proxy takes new connections. */
   readonly table: BucketTable | undefined
-  /** The claims of all reachable nodes, including this node. */
-  readonly claims: Claims
+  readonly detours: DetourRules
   /** The Pods on this node that take new connections. */
   readonly pods: readonly TargetEndpoint[]
-  /** See `OwnClaims.keptOf`. */
-  readonly kept: Buckets | 'all'
 }
 
 /** Inputs of `vipRules`. */
@@ -44,9 +38,10 @@ export interface TableMap {
   readonly elements: () => readonly string[]
 }
 
-/** The rules of a VIP, with the bucket tables that they refer to. */
+/** The rules of a VIP, with the bucket tables and detours that they refer to. */
 export interface VipRules extends RulesPart {
   readonly tables: readonly TableMap[]
+  readonly detours: readonly DetourRules[]
 }
 
 export const tableMapPrefix = 'buckets-'
@@ -73,50 +68,12 @@ function tableMapOf({ key, owned }: BucketTable, { peers }: Mesh): TableMap {
   }
 }
 
-/** The decision for a packet that has reached this node on its detour, and whose connection is unknown here too. */
-function nextStep(
-  { chosen, nodes }: Detour,
-  isUdp: boolean,
-  node: string,
-  relay: string | undefined,
-): readonly [Action, string | undefined] {
-  const [next, further] = nodes.filter(other => compareText(other, node) > 0)
-  // A UDP datagram that no claimant knows starts a new flow.
-  if (next === undefined) return ['last', isUdp ? (chosen ?? relay) : undefined]
-  return [!isUdp && next === chosen && further === undefined ? 'detourUnlessSender' : 'detour', next]
-}
-
-function detourElements(routing: PortRouting, relay: string | undefined, mesh: Mesh): readonly Elements[] {
-  const { port, index, table, claims, kept } = routing
-  const base = index * bucketCount
-  const step = (action: Action, node: string | undefined): string => {
-    const peer = mesh.peers.get(node ?? '')
-    return peer ? actionOf(action, peer.mark) : actionOf('end')
-  }
-  const first: [number, string][] = []
-  const next: [number, string][] = []
-  for (const detour of detoursOf(table, claims)) {
-    const slot = base + detour.bucket
-    const other = detour.nodes.find(node => node !== mesh.node)
-    if (other !== undefined) first.push([slot, step('detour', other)])
-    if (other === undefined || detour.nodes.includes(mesh.node))
-      next.push([slot, step(...nextStep(detour, port.protocol === 'udp', mesh.node, relay))])
-  }
-  return [
-    { table: 'netdev', set: 'first-hop', entries: first },
-    { table: 'netdev', set: 'next-hop', entries: next },
-    kept === 'all'
-      ? { table: 'netdev', set: 'unscanned', entries: [[base]] }
-      : { table: 'netdev', set: 'kept', entries: listBuckets(kept).map(bucket => [base + bucket]) },
-  ]
-}
-
 /** Sets the packet's mark to its slot, and continues with the bucket table. An ICMP error has the bucket of the quoted packet. */
-function hashRules({ port, index }: PortRouting, table: TableMap | undefined): readonly string[] {
+function hashRules({ port, detours }: PortRouting, table: TableMap | undefined): readonly string[] {
   const { ip, error, inner } = syntaxOf(port.address)
   const then = table ? `goto ${table.name}` : `meta priority set ${actionOf('ignore')} goto ${routeChain}`
   const hash = (client: string): string =>
-    `meta mark set jhash ${client} mod ${bucketCount} seed ${port.seed} offset ${index * bucketCount} ${then}`
+    `meta mark set jhash ${client} mod ${bucketCount} seed ${port.seed} offset ${detours.firstSlot} ${then}`
   return [
     `${port.protocol} dport ${port.port} ${hash(`${ip} saddr . th sport`)}`,
     `${error} ${inner.protocol} ${protocolNumbers[port.protocol]} ${inner.sport} ${port.port} ${hash(`${inner.daddr} . ${inner.dport}`)}`,
@@ -150,6 +107,7 @@ export function vipRules({ address, ports, relay, proven }: VipRouting, mesh: Me
   const relayMark = mesh.peers.get(relay ?? '')?.mark
   return {
     tables: tables.filter(table => table !== undefined),
+    detours: ports.map(({ detours }) => detours),
     chains: [
       { table: 'netdev', name, rules: ports.flatMap((port, i) => hashRules(port, tables[i])) },
       { table: ip, name, rules: ports.flatMap(podRules) },
@@ -161,7 +119,6 @@ export function vipRules({ address, ports, relay, proven }: VipRouting, mesh: Me
       { table: ip, set: 'addresses', entries: [[address]] },
       { table: ip, set: 'announcers', entries: relayMark ? [[address, actionOf('last', relayMark)]] : [] },
       { table: ip, set: 'proven', entries: proven.map(link => [`${address} . "${link}"`]) },
-      ...ports.flatMap(port => detourElements(port, relay, mesh)),
     ],
   }
 }
