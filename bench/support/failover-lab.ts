@@ -36,7 +36,7 @@ const everyMs = 5
 
 /** An owner has settled once it has answered without a gap for this long. Other nodes may answer at first. */
 const steadyMs = 1500
-const firstSteadyMs = 4000
+const defaultStartSkewMs = 4000
 
 /** Minimum outage of a rejoining node: long enough for its neighbor cache entries to become stale. */
 const disconnectMs = 5000
@@ -175,7 +175,7 @@ export class FailoverLab implements AsyncDisposable {
 
   /** Waits until the expected owner (any node, on the first call) answers steadily for every VIP. */
   async #owner(clients: readonly ProbeClient[]): Promise<Started> {
-    const ms = this.#expectedOwner === undefined ? firstSteadyMs : steadyMs
+    const ms = this.#expectedOwner === undefined ? (this.#kind.startSkewMs ?? defaultStartSkewMs) : steadyMs
     const settled = (): Started | undefined => {
       const [name, ...others] = new Set(clients.map(client => client.steady(ms)))
       if (name === undefined || others.length > 0 || name !== (this.#expectedOwner ?? name)) return undefined

@@ -28,6 +28,8 @@ export interface SpeakerKind {
   readonly announcesOnly: boolean
   /** Maximum time to wait for a failover, in milliseconds. */
   readonly timeoutMs: number
+  /** How much later than the first speaker another one may become ready, in milliseconds. */
+  readonly startSkewMs?: number
   /** The speaker's longest timer interval. Faults are injected at a random point within it. */
   readonly phaseMs: number
   /** Writes the configuration into the node's folder. Returns the command line. */
@@ -99,6 +101,7 @@ export function busyCarillon(): SpeakerKind {
     name: 'fast busy',
     // Long enough that a slow failover is measured in full.
     timeoutMs: 30_000,
+    startSkewMs: 15_000,
     prepare(place) {
       const { folder } = place
       const command = base.prepare(place)

@@ -24,30 +24,34 @@ interface StandbyNotifierContext {
 export class StandbyNotifier implements Disposable {
   readonly #context: StandbyNotifierContext
   #cancel: (() => void) | undefined
+  /** The earliest time of the next update. */
+  #dueAt = Number.NEGATIVE_INFINITY
 
   constructor(context: StandbyNotifierContext) {
     this.#context = context
   }
 
-  /** Call after each plan. A paused node is the standby for no address. */
+  /**
+   * Call after each plan has been applied. A paused node is the standby for no address.
+   *
+   * The update is immediate unless the last one was within the interval. A timer would fire late on a busy node, which is
+   * where a failover without a new plan matters most.
+   */
   update(isPaused: boolean): void {
     const { clock, runners, standbyAddresses, onStandby } = this.#context
     const listening = runners.filter(
       ({ announcer }) => announcer.standBy && roleOf(announcer).advertises === 'layer2',
     )
     if (listening.length === 0 && !onStandby) return
-    if (isPaused) {
+    const notify = (): void => {
       this[Symbol.dispose]()
-      for (const runner of listening) runner.standBy(none)
-      onStandby?.(none)
-      return
-    }
-    this.#cancel ??= clock.after(intervalMs, () => {
-      this.#cancel = undefined
-      const next = standbyAddresses()
+      const next = isPaused ? none : standbyAddresses()
       for (const runner of listening) runner.standBy(next)
       onStandby?.(next)
-    })
+      this.#dueAt = clock.now() + intervalMs
+    }
+    if (isPaused || clock.now() >= this.#dueAt) notify()
+    else this.#cancel ??= clock.after(this.#dueAt - clock.now(), notify)
   }
 
   [Symbol.dispose](): void {
