@@ -143,6 +143,19 @@ peak RSS of nft. Detours are removed by a second update, once the moved connecti
     ],
   },
   {
+    title: 'API server load',
+    topic: 'api-load',
+    method: `Of each speaker, against a simulated API server with 100 Services. Nodes have 8 kB and speaker Pods 6 kB, padded with text that
+barely compresses. A rack is a quarter of the Nodes. Speakers also list the speaker Pods every 5 minutes for each 200 Pods.`,
+    products: ['1,000 nodes', '5,000 nodes'],
+    rows: [
+      { name: 'start: read requests' },
+      { name: 'start: received' },
+      { name: 'open watches' },
+      { name: 'rack lost: received' },
+    ],
+  },
+  {
     title: 'Memory and startup',
     topic: 'kubernetes',
     method:

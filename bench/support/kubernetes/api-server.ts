@@ -6,11 +6,14 @@ import { setTimeout as pause } from 'node:timers/promises'
 import { fileURLToPath } from 'node:url'
 import { KubeApiServer, type NewObject } from '@carillon/test-apiserver'
 import { parse } from 'yaml'
-import { cluster, service } from './objects.ts'
+import { cluster, nodeCount, remoteNode, service } from './objects.ts'
 
 // Runs the test API server with a populated cluster: `api-server.js ADDRESS KUBECONFIG POD-ADDRESS...`. Reads
 // one command per line and responds with one line of JSON:
 //   services COUNT   creates Services with their EndpointSlices
+//   nodes COUNT      adds Nodes with speaker Pods, until there are COUNT
+//   unready COUNT    marks the first COUNT added Nodes and their Pods as not ready
+//   reads            counts the read requests since the last `reads` or `services`
 //   writes           counts the write requests since `services`
 //   restart          compacts the watch history and goes down for a second
 //   change SECONDS   changes 200 Services per second
@@ -33,7 +36,27 @@ async function change(name: string, tick: number): Promise<void> {
   await server.store.patch(key, { metadata: { annotations } })
 }
 
+async function markUnready(object: NewObject): Promise<void> {
+  const conditions = [{ type: 'Ready', status: 'False' }]
+  await server.store.updateStatus({ ...object, status: { ...(object.status as object), conditions } })
+}
+
 async function handle(command: string, count: number): Promise<unknown> {
+  if (command === 'nodes') {
+    for (let i = nodeCount; i < count; i++) for (const object of remoteNode(i)) await create(object)
+    return {}
+  }
+  if (command === 'unready') {
+    for (let i = nodeCount; i < nodeCount + count; i++)
+      for (const object of remoteNode(i)) await markUnready(object)
+    return {}
+  }
+  if (command === 'reads') {
+    const { requests } = server
+    const reads = { all: requests.count() - requests.writes(), watches: requests.count('watch') }
+    requests.reset()
+    return reads
+  }
   if (command === 'writes')
     return {
       services: server.requests.writes('services/status') + server.requests.writes('services'),

@@ -1,3 +1,4 @@
+import { randomBytes } from 'node:crypto'
 import type { NewObject } from '@carillon/test-apiserver'
 
 /** Number of Node objects. Only the first few are backed by a lab host. */
@@ -52,6 +53,37 @@ export function cluster(podAddresses: readonly string[]): readonly NewObject[] {
         ipAddressPools: ['probes'],
         nodeSelectors: [{ matchLabels: { 'kubernetes.io/hostname': nodeName(0) } }],
       },
+    },
+  ]
+}
+
+/** Pads an object to its typical size in a cluster. Random text compresses worse than a real spec, status and managed fields. */
+const padding = (kilobytes: number): Record<string, string> => ({
+  'example.org/padding': randomBytes(750 * kilobytes).toString('base64'),
+})
+
+/** A further Node of 8 kB, and its speaker Pod of 6 kB, which is unreachable. */
+export function remoteNode(number: number): readonly [node: NewObject, pod: NewObject] {
+  const name = nodeName(number)
+  const conditions = [{ type: 'Ready', status: 'True' }]
+  return [
+    {
+      apiVersion: 'v1',
+      kind: 'Node',
+      metadata: { name, labels: { 'kubernetes.io/hostname': name }, annotations: padding(8) },
+      status: { conditions },
+    },
+    {
+      apiVersion: 'v1',
+      kind: 'Pod',
+      metadata: {
+        ...own,
+        name: `speaker-${name}`,
+        labels: { component: 'speaker' },
+        annotations: padding(6),
+      },
+      spec: { nodeName: name, containers: [{ name: 'speaker', image: 'carillon' }] },
+      status: { phase: 'Running', podIP: `10.99.${number >> 8}.${number & 255}`, conditions },
     },
   ]
 }
