@@ -1,38 +1,17 @@
-import { once } from 'node:events'
 import { setTimeout as pause } from 'node:timers/promises'
-import { fileURLToPath } from 'node:url'
 import type { LabPort } from '@carillon/cli/unstable'
 import { afterAll, beforeAll, expect, it, onTestFinished } from 'vitest'
 import { Routers } from '../interop/support/routers/routers.ts'
 import { eventually } from '../support/eventually.ts'
 import { expectSilentDoctor } from './support/doctor.ts'
-import { inDefault, inSystem, KubeLab, system } from './support/kube-lab.ts'
-import { l2, pool, service } from './support/manifests.ts'
+import { buildDsrCluster, nodes, port, slices, vip4, vip6, waitForAllPods } from './support/dsr-cluster.ts'
+import { inDefault, inSystem, type KubeLab, system } from './support/kube-lab.ts'
+import { pool, service } from './support/manifests.ts'
 import { describeLab } from './support/needs.ts'
-import { addPods, nodeWithPods } from './support/pods.ts'
 import { bin } from './support/speaker-lab.ts'
 import { broken, repeatedLossMs, type Stream, streamsWhile } from './support/streams.ts'
 
-const nodes = ['node-a', 'node-b', 'node-c'] as const
 type Node = (typeof nodes)[number]
-const [vip4, vip6] = ['10.77.0.100', 'fd77::100']
-const port = 443
-const program = (name: string): string => fileURLToPath(new URL(`./programs/${name}.mjs`, import.meta.url))
-
-const podOf = { IPv4: (i: number) => `10.244.${i}.5`, IPv6: (i: number) => `fd44:${i}::5` } as const
-const slices = (ready: readonly string[], of = 'web'): string =>
-  (['IPv4', 'IPv6'] as const)
-    .map(
-      family => `---
-apiVersion: discovery.k8s.io/v1
-kind: EndpointSlice
-metadata: { name: ${of}-${family.toLowerCase()}, namespace: default, labels: { kubernetes.io/service-name: ${of} } }
-addressType: ${family}
-endpoints: ${JSON.stringify(nodes.map((nodeName, i) => ({ addresses: [podOf[family](i)], conditions: { ready: ready.includes(nodeName), serving: true }, nodeName })))}
-ports: [{ name: https, protocol: TCP, port: ${port} }, { name: quic, protocol: UDP, port: ${port} }]
-`,
-    )
-    .join('')
 
 describeLab(
   'direct server return (DSR)',
@@ -45,15 +24,6 @@ describeLab(
       more: Partial<Parameters<typeof streamsWhile>[1]> = {},
     ): Promise<readonly Stream[]> => streamsWhile(lab.speakers.net, { to: vip4, port, ...more }, act)
 
-    const allPodsServe = (): Promise<unknown> =>
-      eventually(
-        'all Pods to serve',
-        () => during(async () => {}),
-        found =>
-          broken(found).length === 0 &&
-          new Set(found.flatMap(({ servers }) => servers)).size === nodes.length,
-      )
-
     /** The DSR nftables table of each node. */
     const rules = (): Promise<readonly string[]> =>
       Promise.all(
@@ -64,36 +34,11 @@ describeLab(
       )
 
     beforeAll(async () => {
-      const web = service('web', {
-        addresses: [vip4, vip6],
-        annotations: { 'carillon.io/direct-return': 'true' },
-        spec: {
-          ipFamilyPolicy: 'RequireDualStack',
-          ports: [
-            { name: 'https', port, protocol: 'TCP' },
-            { name: 'quic', port, protocol: 'UDP' },
-          ],
-        },
-      })
-      lab = await KubeLab.build('direct', nodes, [
-        ...nodes.map(nodeWithPods),
-        ...[pool('lan', '10.77.0.100-10.77.0.120', 'fd77::100-fd77::120'), l2('all')].map(inSystem),
-        inDefault(web),
-        slices(nodes),
-      ])
-      await addPods(lab, nodes)
-      for (const name of nodes) {
-        const server = lab.speakers.net.spawn(`pod-${name}`, process.execPath, [
-          program('stream-server'),
-          name,
-          String(port),
-        ])
-        if (server.stdout) await once(server.stdout, 'data')
-      }
+      lab = await buildDsrCluster('direct')
       lab.controller(0)
       for (const name of nodes) lab.speaker(name, '--direct-return', 'annotated')
       await lab.answeredBy(vip4)
-      await allPodsServe()
+      await waitForAllPods(lab)
     })
     afterAll(() => lab?.[Symbol.asyncDispose]())
 
@@ -129,7 +74,7 @@ describeLab(
       expect(all.filter(({ servers }) => !servers.includes(first)).length).toBeGreaterThan(5)
       await lab.answeredBy(vip4)
       // The next test routes through this node, which first has to rejoin and resolve its peers.
-      await allPodsServe()
+      await waitForAllPods(lab)
     })
 
     it('keeps connections open when an ECMP router loses next hops and rehashes flows', async () => {

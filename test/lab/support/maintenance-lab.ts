@@ -9,7 +9,7 @@ import { l2, pool, service } from './manifests.ts'
 import { SpeakerLab } from './speaker-lab.ts'
 import { serveWeb } from './web.ts'
 
-export const programs = ['/usr/lib/frr/bgpd', 'bird', 'nft', 'curl']
+export const programs = ['/usr/lib/frr/bgpd', 'bird', 'nft']
 
 const accept = { 'node-a': 'local', 'node-b': 'forward', 'node-c': 'local' } as const
 export type Host = keyof typeof accept

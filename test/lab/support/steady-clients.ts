@@ -31,17 +31,21 @@ export class SteadyClients implements Disposable {
     this.#clients = clients
   }
 
-  /** @param targets the VIP that the client on each host connects to, on port 80 */
-  static async start(net: LabNet, targets: Readonly<Record<string, string>>): Promise<SteadyClients> {
+  /** @param targets the VIP that the client on each host connects to */
+  static async start(
+    net: LabNet,
+    targets: Readonly<Record<string, string>>,
+    port = 80,
+  ): Promise<SteadyClients> {
     const clients = Object.entries(targets).map(async ([host, vip]): Promise<Client> => {
       await eventually(
         `${host} to reach ${vip}`,
-        () => net.exec(host, 'curl', ['--silent', '--max-time', '1', `http://${vip}/`]),
+        () => net.exec(host, 'timeout', ['1', 'bash', '-c', `: </dev/tcp/${vip}/${port}`]),
         ({ code }) => code === 0,
       )
       const lostBefore = await lostSyns(net, host)
       const results: string[] = []
-      const child = net.spawn(host, process.execPath, [program, vip])
+      const child = net.spawn(host, process.execPath, [program, vip, String(port)])
       child.stdout?.on('data', (chunk: Buffer) => results.push(...chunk.toString().trim().split('\n')))
       await eventually(`a connection from ${host}`, () => results[0])
       return { host, process: child, results, lostBefore }
