@@ -5,7 +5,6 @@ import { tunnelPort } from '../egress/tunnel.ts'
 import { tunnelOverhead } from '../peer-endpoints.ts'
 import type { KernelReconciler } from '../reconciler/kernel-reconciler.ts'
 import { resourceIds } from '../reconciler/managed-resource.ts'
-import type { Search } from './dsr-peers.ts'
 import { type CounterName, type NodeRulesOptions, nodeRules } from './rules/node-rules.ts'
 import { Ruleset } from './rules/ruleset.ts'
 import { directTable, type RulesPart } from './rules/syntax.ts'
@@ -86,7 +85,7 @@ export class DataPlane implements Disposable {
   async load(
     mesh: Mesh,
     links: readonly Link[],
-    search: Search,
+    { search, unconfirmed }: Pick<NodeRulesOptions, 'search' | 'unconfirmed'>,
     vips: ReadonlyMap<string, VipRules>,
   ): Promise<void> {
     const underlay = links.find(({ addresses }) => addresses.some(({ address }) => address === mesh.address))
@@ -94,6 +93,7 @@ export class DataPlane implements Disposable {
       links: links.map(({ name }) => name),
       mtu: (underlay?.mtu ?? 1500) - tunnelOverhead[familyOf(mesh.address)],
       search,
+      unconfirmed,
       hasEgressHook: await this.ruleset.hasEgressHook(),
     }
     const key = JSON.stringify(options)

@@ -204,11 +204,11 @@ export class DirectReturn implements Disposable {
       if (found !== 'none') return await this.#apply()
     }
     this.#publish()
-    const { search, hasSynced } = this.#peers
+    const { search, unconfirmed, hasSynced } = this.#peers
     const clientSide = clientLinks(links.current(), this.#podRanges)
     if (services.length > 0) {
       const rules = this.#routing.rules(address => this.#paths.provenFor(address))
-      await this.#plane.load(mesh, clientSide, search, rules)
+      await this.#plane.load(mesh, clientSide, { search, unconfirmed }, rules)
     } else if (!isIdle) await this.#clear()
     this.#isReady = hasSynced
     this.#publish()

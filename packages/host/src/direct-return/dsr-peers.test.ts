@@ -81,6 +81,18 @@ describe('DsrPeers', () => {
     expect(a().counts('b', 'tcp')).toBe(false)
   })
 
+  it.each([
+    ['responds', true, 150],
+    ['times out', false, 600],
+  ])('lists a failed peer as unconfirmed until its kernel %s', async (_, responds, ms) => {
+    if (!responds) kernels.delete('b')
+    await stop('b', 'dead')
+    await clock.advanceAsync(ms - 1)
+    expect(a().unconfirmed).toEqual(['b'])
+    await clock.advanceAsync(1)
+    expect([a().unconfirmed, a().counts('b', 'tcp')]).toEqual([[], responds])
+  })
+
   it('keeps only the TCP claims of a host that has removed its rules, for 15 seconds', async () => {
     kernels.delete('b')
     await stop('b', 'left')

@@ -30,8 +30,8 @@ interface AbsentPeer {
   readonly since: number
   /** Consecutive probes without a response. */
   misses: number
-  /** When the kernel last responded. */
-  respondedAt: number
+  /** When the kernel last responded. Undefined if it has not responded since the speaker stopped. */
+  respondedAt: number | undefined
   /** This process has seen the node's speaker run with DSR. */
   readonly hadDsr: boolean
   /** The speaker left on purpose. */
@@ -160,7 +160,7 @@ export class DsrPeers implements Disposable {
     return this.#search
   }
 
-  /** Changes whenever the result of `takes`, `relays` or `counts` changes for any node. */
+  /** Changes whenever the result of `takes`, `relays`, `counts` or `unconfirmed` changes for any node. */
   get state(): string {
     const running = [...this.#running.keys()].map(name => [
       name,
@@ -168,12 +168,16 @@ export class DsrPeers implements Disposable {
       this.#exchange?.peers.get(name)?.unroutable,
       this.#isReady(name),
     ])
-    const absent = [...this.#absent].map(([name, peer]) => [
-      name,
-      this.#responds(peer),
-      this.#isRestarting(peer),
-    ])
+    const absent = [...this.#absent].map(([name, peer]) => [name, this.#stateOf(peer)])
     return JSON.stringify([running, absent])
+  }
+
+  /**
+   * The peers whose speakers have just failed, and whose kernels have neither responded nor timed out. Their hosts are probably down,
+   * and detours for all their buckets would delay the failover. They get a copy of each TCP packet that would otherwise be reset.
+   */
+  get unconfirmed(): readonly string[] {
+    return [...this.#absent].flatMap(([name, peer]) => (this.#isUnconfirmed(peer) ? [name] : []))
   }
 
   /** Whether a peer takes new connections to a VIP. An absent peer does so only as a `lastResort`: its rules cannot follow its Pods. */
@@ -252,13 +256,21 @@ export class DsrPeers implements Disposable {
     return isOlder || misses < maxMisses
   }
 
+  #isUnconfirmed({ hadDsr, hasLeft, isOlder, respondedAt, misses }: AbsentPeer): boolean {
+    return hadDsr && !hasLeft && !isOlder && respondedAt === undefined && misses < maxMisses
+  }
+
+  #stateOf(peer: AbsentPeer): string {
+    return `${this.#responds(peer)} ${this.#isUnconfirmed(peer)} ${this.#isRestarting(peer)}`
+  }
+
   #isRestarting({ hasLeft, since }: AbsentPeer): boolean {
     return hasLeft && this.#options.clock.now() - since < restartMs
   }
 
   #addAbsent(name: string, how: Pick<AbsentPeer, 'hadDsr' | 'hasLeft' | 'isOlder'>): void {
     const now = this.#options.clock.now()
-    const peer = { ...how, since: now, respondedAt: now, misses: 0 }
+    const peer = { ...how, since: now, respondedAt: undefined, misses: 0 }
     this.#absent.set(name, peer)
     void this.#watch(name, peer)
   }
@@ -266,8 +278,7 @@ export class DsrPeers implements Disposable {
   /** Probes an absent peer until its speaker returns or the peer is forgotten. */
   async #watch(name: string, peer: AbsentPeer): Promise<void> {
     const { clock, probe, changed } = this.#options
-    const stateOf = (): string => `${this.#responds(peer)} ${this.#isRestarting(peer)}`
-    let state = stateOf()
+    let state = this.#stateOf(peer)
     while (!this.#closed && this.#absent.get(name) === peer) {
       const intervalMs = clock.now() - peer.since < slowAfterMs ? probeMs : slowProbeMs
       const [responded] = await Promise.all([
@@ -277,13 +288,13 @@ export class DsrPeers implements Disposable {
       if (this.#closed || this.#absent.get(name) !== peer) return
       peer.misses = responded ? 0 : peer.misses + 1
       if (responded) peer.respondedAt = clock.now()
-      const isForgotten = clock.now() - peer.respondedAt >= forgetMs
+      const isForgotten = clock.now() - (peer.respondedAt ?? peer.since) >= forgetMs
       if (isForgotten) {
         this.#absent.delete(name)
         this.#exchange?.forget(name)
       }
-      if (isForgotten || state !== stateOf()) changed()
-      state = stateOf()
+      if (isForgotten || state !== this.#stateOf(peer)) changed()
+      state = this.#stateOf(peer)
     }
   }
 

@@ -11,7 +11,7 @@ import { type VipRouting, type VipRules, vipRules } from './rules/vip-rules.ts'
 import type { Mesh } from './tunnels.ts'
 
 /** The part of `DsrPeers` that routing depends on. */
-export type PeerView = Pick<DsrPeers, 'state' | 'takes' | 'relays' | 'claimsOf' | 'counts'>
+export type PeerView = Pick<DsrPeers, 'state' | 'takes' | 'relays' | 'claimsOf' | 'counts' | 'unconfirmed'>
 
 /** Inputs of `Routing.assign`. */
 export interface RoutingInput {
@@ -134,8 +134,11 @@ export class Routing {
   #routed({ port, table, lastPods }: AssignedPort, relay: string | undefined): VipRouting['ports'][number] {
     const { mesh, peers } = this.#input as RoutingInput
     const claims = new Map<string, Buckets>([[mesh.node, this.claims.of(port.key)]])
+    // Without a table, and with UDP, a packet of an unknown connection is not reset, but starts a new one.
+    const copiedTo = table && port.protocol === 'tcp' ? peers.unconfirmed : []
     for (const [node, buckets] of peers.claimsOf(port.key) ?? [])
-      if (mesh.peers.has(node) && peers.counts(node, port.protocol)) claims.set(node, buckets)
+      if (mesh.peers.has(node) && peers.counts(node, port.protocol) && !copiedTo.includes(node))
+        claims.set(node, buckets)
     const kept = this.claims.keptOf(port.key)
     // A node with an older table still sends connections for a removed Pod, as its kube-proxy would.
     const hasPods = kept !== 0n || port.endpoints.some(({ node }) => node === mesh.node)

@@ -29,6 +29,8 @@ export interface NodeRulesOptions {
   /** The largest packet that fits into a tunnel without fragmentation. */
   readonly mtu: number
   readonly search: Search
+  /** See `DsrPeers.unconfirmed`. */
+  readonly unconfirmed: readonly string[]
   /** Whether the kernel can redirect outgoing packets, as replies through the tunnel need. */
   readonly hasEgressHook: boolean
 }
@@ -167,7 +169,8 @@ function deviceChains({ links, hasEgressHook }: NodeRulesOptions): readonly Chai
 }
 
 /** The chains that run after conntrack. They carry out the decision of `routingChains` if the connection is unknown. */
-function ipChains(syntax: FamilySyntax, { mesh, links, mtu, search }: NodeRulesOptions): readonly Chain[] {
+function ipChains(syntax: FamilySyntax, options: NodeRulesOptions): readonly Chain[] {
+  const { mesh, links, mtu, search, unconfirmed } = options
   const { family, ip, error, headers } = syntax
   const isElsewhere = `iifname != ${listed([...quoted(links), ...allDevices])} accept`
   const count = (name: CounterName, verdict = ''): string => `counter ${verdict} comment "${name}"`
@@ -186,9 +189,10 @@ function ipChains(syntax: FamilySyntax, { mesh, links, mtu, search }: NodeRulesO
     `${flow} @flooded ${flow} != @flooded-lately ct state new goto send-reset`,
     `${flow} != @flooded add @flooded-lately { ${flow} } add @flooded { ${flow} }`,
   ]
-  const copies = [...mesh.peers.values()].map(
-    peer => `dup to ${nextHopTo(peer, family, tunnels.last.range)} device ${device('last')}`,
-  )
+  const copiesTo = (names: Iterable<string>): readonly string[] =>
+    [...names]
+      .flatMap(name => mesh.peers.get(name) ?? [])
+      .map(peer => `dup to ${nextHopTo(peer, family, tunnels.last.range)} device ${device('last')}`)
   return [
     // Before reassembly. `dup` sends a reply on without the checks of the forward path, which has never seen its connection.
     chain(
@@ -215,6 +219,9 @@ function ipChains(syntax: FamilySyntax, { mesh, links, mtu, search }: NodeRulesO
       `${isAction('drop')} drop`,
       `meta priority != ${actionOf('end')} accept`,
       `${isSyn} ${count('opened', 'accept')}`,
+      `${isNotSyn} jump unconfirmed`,
+      `${error} jump unconfirmed`,
+      `${isAction('drop')} ${count('detours', 'drop')}`,
       `${isNotSyn} ct state new ${count('resets', 'goto send-reset')}`,
       // An `invalid` packet may be a late segment of a live connection, which must not be reset.
       `${isNotSyn} drop`,
@@ -224,9 +231,13 @@ function ipChains(syntax: FamilySyntax, { mesh, links, mtu, search }: NodeRulesO
       'flood',
       undefined,
       ...(search === 'isolated' ? resetIfRepeated : []),
-      ...(floods(search) ? copies : []),
+      ...(floods(search) ? copiesTo(mesh.peers.keys()) : []),
       'drop',
     ),
+    {
+      ...chain('unconfirmed', undefined, ...copiesTo(unconfirmed).map(copy => `${copy} ${decide('drop')}`)),
+      overlaps: true,
+    },
     chain('send-reset', undefined, `${label} meta l4proto tcp reject with tcp reset`),
     chain('pods', 'nat hook prerouting priority -110', isElsewhere, `${ip} daddr vmap @vips`),
     // After NAT has restored the VIP as the source.

@@ -33,6 +33,16 @@ function changesOf(
   return changes
 }
 
+/** The node's rules while those of the VIPs change; see `Chain.overlaps`. */
+const interimOf = (before: RulesPart, now: RulesPart): RulesPart => ({
+  ...before,
+  chains: before.chains.map(old => {
+    const next =
+      old.overlaps && now.chains.find(({ table, name }) => table === old.table && name === old.name)
+    return next ? { ...old, rules: [...new Set([...next.rules, ...old.rules])] } : old
+  }),
+})
+
 /** Parses the output of `list chains`. */
 function chainsIn(printed: string): KernelChains {
   const chains: KernelChains = new Map()
@@ -148,7 +158,8 @@ export class Ruleset {
       if (!this.#users.has(idOf('netdev', name)))
         this.#writeChain(transaction, { table: 'netdev', name, rules }, false)
     changeElements(transaction, before?.node ?? noPart, node)
-    if (!before) this.#changeChains(transaction, noPart, node)
+    const interim = before ? interimOf(before.node, node) : node
+    this.#changeChains(transaction, before?.node ?? noPart, interim)
     for (const [old, now] of changes) {
       for (const detours of now.detours) {
         if (!this.#detours.has(detours)) changeElements(transaction, noPart, detours)
@@ -162,7 +173,7 @@ export class Ruleset {
       if (before || found !== 'current') await commit(maxTransactionSize)
     }
     // The node's chains may stop flooding, which needs the detours of all VIPs.
-    if (before) this.#changeChains(transaction, before.node, node)
+    this.#changeChains(transaction, interim, node)
     // Obsolete elements are deleted last, so that they delay no failover.
     for (const detours of this.#takeUnusedDetours(vips)) {
       await commit(maxTransactionSize)

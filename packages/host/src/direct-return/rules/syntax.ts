@@ -93,6 +93,8 @@ export interface Chain {
   /** The type and hook of a base chain. */
   readonly hook?: string
   readonly rules: readonly string[]
+  /** New rules take effect before the rules of any VIP change, and old rules stay until all have changed. Their order must not matter. */
+  readonly overlaps?: true
 }
 
 /** Elements of a set or map. */
