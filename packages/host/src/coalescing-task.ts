@@ -38,6 +38,11 @@ export class CoalescingTask implements Disposable {
     return this.#error
   }
 
+  /** Whether a further run has been requested. */
+  get isPending(): boolean {
+    return this.#next !== undefined
+  }
+
   /** Requests a run. Resolves once a run that started after this call has succeeded or failed. */
   update(): Promise<void> {
     this.#next ??= this.#closed ? Promise.resolve() : this.#begin()

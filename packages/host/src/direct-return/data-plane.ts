@@ -27,6 +27,8 @@ export interface DataPlaneOptions {
 export interface Updates {
   /** Resolves when the current update has finished. */
   idle(): Promise<void>
+  /** Whether another update follows the current one. */
+  readonly isPending: boolean
   /** Resolves after the next update. */
   update(): Promise<void>
 }
@@ -55,7 +57,7 @@ export class DataPlane implements Disposable {
     const { load = runNft, metrics = noMetrics } = options
     this.#options = options
     this.#updates = updates
-    this.ruleset = new Ruleset(load)
+    this.ruleset = new Ruleset(load, () => updates.isPending)
     this.#metrics = {
       detours: metrics.counter(
         'carillon_dsr_detour_packets_total',

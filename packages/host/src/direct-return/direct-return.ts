@@ -207,8 +207,8 @@ export class DirectReturn implements Disposable {
     const { search, unconfirmed, hasSynced } = this.#peers
     const clientSide = clientLinks(links.current(), this.#podRanges)
     if (services.length > 0) {
-      const rules = this.#routing.rules(address => this.#paths.provenFor(address))
-      await this.#plane.load(mesh, clientSide, { search, unconfirmed }, rules)
+      for (const rules of this.#routing.rules(address => this.#paths.provenFor(address)))
+        await this.#plane.load(mesh, clientSide, { search, unconfirmed }, rules)
     } else if (!isIdle) await this.#clear()
     this.#isReady = hasSynced
     this.#publish()

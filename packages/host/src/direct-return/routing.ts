@@ -6,6 +6,7 @@ import { type BucketTable, BucketTables } from './buckets/bucket-table.ts'
 import { OwnClaims } from './buckets/own-claims.ts'
 import type { DsrPeers } from './dsr-peers.ts'
 import type { DsrPort, DsrService } from './dsr-services.ts'
+import { withoutFailedNodes } from './failed-nodes.ts'
 import { DetourCache } from './rules/detour-rules.ts'
 import { type VipRouting, type VipRules, vipRules } from './rules/vip-rules.ts'
 import type { Mesh } from './tunnels.ts'
@@ -33,6 +34,13 @@ interface AssignedPort {
   readonly inputs: readonly unknown[]
 }
 
+interface CachedRules {
+  /** The values from which `routing` was computed. The first is the mesh. */
+  readonly inputs: readonly unknown[]
+  readonly routing: VipRouting
+  readonly rules: VipRules
+}
+
 interface Vip {
   readonly announcer: string | undefined
   readonly ports: AssignedPort[]
@@ -50,7 +58,7 @@ export class Routing {
   #peerState = ''
   #ports: ReadonlyMap<string, AssignedPort> = new Map()
   #vips: ReadonlyMap<string, Vip> = new Map()
-  #rules = new Map<string, { readonly inputs: readonly unknown[]; readonly rules: VipRules }>()
+  #rules = new Map<string, CachedRules>()
 
   constructor(clock: Clock) {
     this.claims = new OwnClaims(clock)
@@ -100,11 +108,18 @@ export class Routing {
     return announcer !== undefined && this.#input?.peers.relays(announcer) ? announcer : undefined
   }
 
-  /** The rules of each VIP. Those of an unchanged VIP keep their identity. */
-  rules(provenFor: (address: string) => readonly string[]): ReadonlyMap<string, VipRules> {
-    if (!this.#input) return new Map()
+  /**
+   * The rules of each VIP, as a sequence of states to load. Those of an unchanged VIP keep their identity.
+   *
+   * After a node failure, a first state switches the bucket tables and keeps the previous detours. New connections then work again
+   * without waiting for the detours, which may have a thousand elements for each port.
+   */
+  rules(provenFor: (address: string) => readonly string[]): readonly ReadonlyMap<string, VipRules>[] {
+    if (!this.#input) return [new Map()]
     const { mesh, peers } = this.#input
+    const { unconfirmed } = peers
     const before = this.#rules
+    const switched = new Map<string, VipRules>()
     this.#rules = new Map()
     for (const [address, { ports }] of this.#vips) {
       const [relay, proven] = [this.relayOf(address), provenFor(address)]
@@ -118,17 +133,22 @@ export class Routing {
           this.claims.of(port.key),
         )
       const known = before.get(address)
-      const isSame = known !== undefined && sameList(known.inputs, inputs)
-      const routing = (): VipRouting => ({
-        address,
-        relay,
-        proven,
-        ports: ports.map(one => this.#routed(one, relay)),
-      })
-      this.#rules.set(address, isSame ? known : { inputs, rules: vipRules(routing(), mesh) })
+      if (known && sameList(known.inputs, inputs)) {
+        this.#rules.set(address, known)
+        continue
+      }
+      const routing = { address, relay, proven, ports: ports.map(one => this.#routed(one, relay)) }
+      this.#rules.set(address, { inputs, routing, rules: vipRules(routing, mesh) })
+      const early = known?.inputs[0] === mesh && withoutFailedNodes(known.routing, routing, unconfirmed)
+      if (early) switched.set(address, vipRules(early, mesh))
     }
-    this.#detours.retain(new Set([...this.#rules.values()].flatMap(({ rules }) => rules.detours)))
-    return new Map([...this.#rules].map(([address, { rules }]) => [address, rules]))
+    const final = new Map([...this.#rules].map(([address, { rules }]) => [address, rules]))
+    this.#detours.retain(new Set([...final.values()].flatMap(({ detours }) => detours)))
+    if (switched.size === 0) return [final]
+    return [
+      new Map([...before].map(([address, { rules }]) => [address, switched.get(address) ?? rules])),
+      final,
+    ]
   }
 
   #routed({ port, table, lastPods }: AssignedPort, relay: string | undefined): VipRouting['ports'][number] {

@@ -89,7 +89,14 @@ export class DetourCache {
     const known = this.#rules.get(key)
     if (known) return known
     const firstSlot = this.#allocate()
-    const rules = { firstSlot, chains: [], elements: elementsOf(input, firstSlot, mesh) }
+    const rules: DetourRules = {
+      firstSlot,
+      chains: [],
+      // Not stored: the elements are needed only twice, and a failover does not wait for them.
+      get elements() {
+        return elementsOf(input, firstSlot, mesh)
+      },
+    }
     this.#rules.set(key, rules)
     return rules
   }

@@ -14,10 +14,13 @@ const vips = (rule: string): ReadonlyMap<string, VipRules> =>
 
 it('an overlapping chain has its old and its new rules while the VIPs change', async () => {
   let loaded = ''
-  const ruleset = new Ruleset(async input => {
-    loaded += input
-    return ''
-  })
+  const ruleset = new Ruleset(
+    async input => {
+      loaded += input
+      return ''
+    },
+    () => false,
+  )
   await ruleset.update(node('old'), vips('before'))
   loaded = ''
   await ruleset.update(node('new'), vips('after'))

@@ -61,6 +61,7 @@ function chainsIn(printed: string): KernelChains {
  */
 export class Ruleset {
   readonly #load: RunNft
+  readonly #isUpdatePending: () => boolean
   /** Undefined while the kernel's state is unknown: at the start, and after a failure. */
   #chains: KernelChains | undefined
   /** The parts in the kernel. Undefined if the tables were written by an earlier process, or not at all. */
@@ -74,8 +75,10 @@ export class Ruleset {
   #isInvalid = false
   #hasEgressHook: Promise<boolean> | undefined
 
-  constructor(load: RunNft) {
+  /** @param isUpdatePending whether another update follows, to which the current one may leave its clean-up */
+  constructor(load: RunNft, isUpdatePending: () => boolean) {
     this.#load = load
+    this.#isUpdatePending = isUpdatePending
   }
 
   /** What an earlier process has left in the kernel: nothing, the tables of an `older` version, or `current` ones. */
@@ -174,12 +177,15 @@ export class Ruleset {
     }
     // The node's chains may stop flooding, which needs the detours of all VIPs.
     this.#changeChains(transaction, interim, node)
-    // Obsolete elements are deleted last, so that they delay no failover.
-    for (const detours of this.#takeUnusedDetours(vips)) {
-      await commit(maxTransactionSize)
-      changeElements(transaction, detours, noPart)
-    }
     if (transaction.commands.length > 0) this.#collectGarbage(transaction)
+    // Obsolete detours are deleted last, and one transaction at a time, so that they delay no failover.
+    for (const detours of this.#unusedDetours(vips)) {
+      changeElements(transaction, detours, noPart)
+      this.#detours.delete(detours)
+      if (transaction.size < maxTransactionSize) continue
+      await commit(0)
+      if (this.#isUpdatePending()) break
+    }
     await commit(0)
     this.#loaded = { node, vips }
   }
@@ -254,11 +260,10 @@ export class Ruleset {
     else this.#users.set(id, users)
   }
 
-  #takeUnusedDetours(vips: ReadonlyMap<string, VipRules>): readonly DetourRules[] {
+  #unusedDetours(vips: ReadonlyMap<string, VipRules>): ReadonlySet<DetourRules> {
     const unused = new Set(this.#detours)
     for (const rules of vips.values()) for (const detours of rules.detours) unused.delete(detours)
-    for (const detours of unused) this.#detours.delete(detours)
-    return [...unused]
+    return unused
   }
 
   #collectGarbage(transaction: Transaction): void {

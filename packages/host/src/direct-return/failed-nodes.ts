@@ -1,0 +1,31 @@
+import type { PortRouting, VipRouting } from './rules/vip-rules.ts'
+
+/** Whether only the `failed` nodes lose buckets of a TCP port, and at least one of them does. */
+function losesOnly(failed: readonly string[], before: PortRouting, now: PortRouting): boolean {
+  if (!before.table || !now.table || now.port.protocol !== 'tcp' || now.port.seed !== before.port.seed)
+    return false
+  const { owned } = now.table
+  const losers = [...before.table.owned].filter(
+    ([node, buckets]) => (buckets & ~(owned.get(node) ?? 0n)) !== 0n,
+  )
+  return losers.length > 0 && losers.every(([node]) => failed.includes(node))
+}
+
+/**
+ * The previous routing of a VIP, with the new tables of the ports that have only lost `failed` nodes. Undefined if there is no such port.
+ *
+ * The previous detours stay valid for these ports: they lead to all other claimants, and the failed nodes get a copy of what
+ * would be reset (see `DsrPeers.unconfirmed`).
+ */
+export function withoutFailedNodes(
+  before: VipRouting,
+  now: VipRouting,
+  failed: readonly string[],
+): VipRouting | undefined {
+  if (failed.length === 0) return undefined
+  const ports = before.ports.map(old => {
+    const next = now.ports.find(({ port }) => port.key === old.port.key)
+    return next && losesOnly(failed, old, next) ? { ...next, detours: old.detours } : old
+  })
+  return ports.some((port, i) => port !== before.ports[i]) ? { ...now, ports } : undefined
+}
