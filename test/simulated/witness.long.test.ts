@@ -37,8 +37,9 @@ describe('an owner that is alive but whose ARP replies are lost', () => {
     await using segment = await cluster('a', 'b', 'c')
     const { name, host } = segment.owner(first)
     segment.passes = withoutAnswers([host])
+    // The first report moves all IPs of the owner, possibly before their own standby has probed them.
     await segment.until('the failure is reported', 6000, () =>
-      segment.faults().includes(`${first} silent ${name}`),
+      segment.faults().some(fault => fault.endsWith(` silent ${name}`)),
     )
     await segment.until('the IPs fail over', 3000, () => !ownersOf(segment).includes(name))
     for (const address of addresses)

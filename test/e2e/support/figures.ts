@@ -33,9 +33,9 @@ export function record(sample: Sample): void {
   if (env.CARILLON_FIGURES) writeFileSync(env.CARILLON_FIGURES, JSON.stringify(samples))
 }
 
-/** Keeps all CPU cores busy until disposed. */
+/** Keeps all CPU cores busy until disposed, or until this process is killed. */
 export function busyCores(): Disposable {
-  const loop = 'const end = Date.now() + 3600000; while (Date.now() < end);'
+  const loop = `while (process.ppid === ${process.pid}) for (let i = 0; i < 1e7; i++);`
   const burners = Array.from({ length: availableParallelism() }, () =>
     spawn(execPath, ['-e', loop], { stdio: 'ignore' }),
   )

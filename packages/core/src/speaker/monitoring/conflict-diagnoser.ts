@@ -64,9 +64,10 @@ export class ConflictDiagnoser implements Disposable {
 
   async #recordMacs(): Promise<void> {
     const { membership, neighbours } = this.#context
-    const missing = [...this.#hosts].filter(
-      ([name]) => !this.#macs.has(name) && membership?.alive()?.has(name),
-    )
+    const missing = [...(membership?.alive() ?? [])].flatMap(name => {
+      const at = this.#hosts.get(name)
+      return at === undefined || this.#macs.has(name) ? [] : [[name, at] as const]
+    })
     if (missing.length === 0) return
     const table = new Map((await neighbours?.())?.map(({ address, mac }) => [address, mac]))
     for (const [name, at] of missing) {
