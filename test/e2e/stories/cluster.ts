@@ -194,43 +194,38 @@ function installation(modes: readonly ProxyMode[]): void {
       await answered(oddAddress)
     })
 
-    it.each(outages.filter(outage => onIpvs || outage.moves))(
-      'reports $name',
-      async ({ cause, repair, message, moves }) => {
-        const owner = await cluster.ownerOfService('odd')
-        const place = { cluster, owner }
-        await cause(place)
-        try {
-          const warned = async (): Promise<true | undefined> => {
-            const events = (await describeService()).split('\n').filter(line => line.includes('Warning'))
-            return events.some(line => message.test(line)) || undefined
-          }
-          await eventually('kubectl describe to show the warning', warned)
-          // Failover requires two other nodes to report the missing replies.
-          if (moves && cluster.nodes.length > 2) {
-            await answered(oddAddress)
-            await eventually(
-              'another owner',
-              async () => (await cluster.ownerOfService('odd')) !== owner || undefined,
-            )
-          } else {
-            // A failure report takes a moment to reach the other nodes.
-            for (const node of cluster.nodes)
-              await eventually(
-                `the status on ${node} to show the failure`,
-                async () => message.test(await statusOn(node)) || undefined,
-              )
-          }
-        } finally {
-          await repair(place)
+    // The order matters: peers report lost ARP replies only after they have seen the owner answer.
+    it.each(outages)('reports $name', async ({ cause, repair, message, moves }) => {
+      const owner = await cluster.ownerOfService('odd')
+      const place = { cluster, owner }
+      await cause(place)
+      try {
+        const warned = async (): Promise<true | undefined> => {
+          const events = (await describeService()).split('\n').filter(line => line.includes('Warning'))
+          return events.some(line => message.test(line)) || undefined
         }
-        await answered(oddAddress)
-        await eventually(
-          'the failure to clear',
-          async () => !message.test(await statusOn(owner)) || undefined,
-        )
-      },
-    )
+        await eventually('kubectl describe to show the warning', warned)
+        // Failover requires two other nodes to report the missing replies.
+        if (moves && cluster.nodes.length > 2) {
+          await answered(oddAddress)
+          await eventually(
+            'another owner',
+            async () => (await cluster.ownerOfService('odd')) !== owner || undefined,
+          )
+        } else {
+          // A failure report takes a moment to reach the other nodes.
+          for (const node of cluster.nodes)
+            await eventually(
+              `the status on ${node} to show the failure`,
+              async () => message.test(await statusOn(node)) || undefined,
+            )
+        }
+      } finally {
+        await repair(place)
+      }
+      await answered(oddAddress)
+      await eventually('the failure to clear', async () => !message.test(await statusOn(owner)) || undefined)
+    })
   })
 
   it('with check-node-ports, the IP fails over from a node whose node port is unreachable', async () => {
