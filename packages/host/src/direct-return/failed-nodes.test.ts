@@ -1,7 +1,7 @@
 import { describe, expect, it } from 'vitest'
 import { BucketTables } from './buckets/bucket-table.ts'
 import type { DsrPort } from './dsr-services.ts'
-import { withoutFailedNodes } from './failed-nodes.ts'
+import { withoutCopiedClaims, withoutFailedNodes } from './failed-nodes.ts'
 import type { VipRouting } from './rules/vip-rules.ts'
 
 const tables = new BucketTables()
@@ -34,5 +34,15 @@ describe('withoutFailedNodes', () => {
     ['the table is unchanged', 'abc', ['a']],
   ])('switches nothing if %s', (_, nodes, failed) => {
     expect(withoutFailedNodes(before, routing(nodes, 2048), failed)).toBeUndefined()
+  })
+})
+
+it("keeps a failed node's claim only in the buckets that have a detour through another node", () => {
+  const table = { key: '', owned: new Map([['a', 0b111n]]) }
+  const claims = new Map(Object.entries({ a: 0b111n, failed: 0b011n, z: 0b110n }))
+  expect(Object.fromEntries(withoutCopiedClaims(table, claims, ['failed']))).toEqual({
+    a: 0b111n,
+    failed: 0b010n,
+    z: 0b110n,
   })
 })

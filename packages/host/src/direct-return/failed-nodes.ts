@@ -1,3 +1,5 @@
+import type { BucketTable } from './buckets/bucket-table.ts'
+import { type Claims, foreignClaims } from './buckets/detours.ts'
 import type { PortRouting, VipRouting } from './rules/vip-rules.ts'
 
 /** Whether only the `failed` nodes lose buckets of a TCP port, and at least one of them does. */
@@ -28,4 +30,17 @@ export function withoutFailedNodes(
     return next && losesOnly(failed, old, next) ? { ...next, detours: old.detours } : old
   })
   return ports.some((port, i) => port !== before.ports[i]) ? { ...now, ports } : undefined
+}
+
+/**
+ * Removes the claims of the `failed` nodes from the buckets in which the chosen node is the end of the detour, and copies the packet
+ * to them. Other buckets keep these claims: their last node may not send copies, and would reset a connection of a skipped node.
+ */
+export function withoutCopiedClaims(table: BucketTable, claims: Claims, failed: readonly string[]): Claims {
+  if (failed.length === 0) return claims
+  let contested = 0n
+  for (const [node, buckets] of foreignClaims(table, claims)) if (!failed.includes(node)) contested |= buckets
+  return new Map(
+    [...claims].map(([node, buckets]) => [node, failed.includes(node) ? buckets & contested : buckets]),
+  )
 }

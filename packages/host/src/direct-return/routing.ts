@@ -6,7 +6,7 @@ import { type BucketTable, BucketTables } from './buckets/bucket-table.ts'
 import { OwnClaims } from './buckets/own-claims.ts'
 import type { DsrPeers } from './dsr-peers.ts'
 import type { DsrPort, DsrService } from './dsr-services.ts'
-import { withoutFailedNodes } from './failed-nodes.ts'
+import { withoutCopiedClaims, withoutFailedNodes } from './failed-nodes.ts'
 import { DetourCache } from './rules/detour-rules.ts'
 import { type VipRouting, type VipRules, vipRules } from './rules/vip-rules.ts'
 import type { Mesh } from './tunnels.ts'
@@ -153,12 +153,11 @@ export class Routing {
 
   #routed({ port, table, lastPods }: AssignedPort, relay: string | undefined): VipRouting['ports'][number] {
     const { mesh, peers } = this.#input as RoutingInput
-    const claims = new Map<string, Buckets>([[mesh.node, this.claims.of(port.key)]])
-    // Without a table, and with UDP, a packet of an unknown connection is not reset, but starts a new one.
-    const copiedTo = table && port.protocol === 'tcp' ? peers.unconfirmed : []
+    const all = new Map<string, Buckets>([[mesh.node, this.claims.of(port.key)]])
     for (const [node, buckets] of peers.claimsOf(port.key) ?? [])
-      if (mesh.peers.has(node) && peers.counts(node, port.protocol) && !copiedTo.includes(node))
-        claims.set(node, buckets)
+      if (mesh.peers.has(node) && peers.counts(node, port.protocol)) all.set(node, buckets)
+    // Without a table, and with UDP, a packet of an unknown connection is not reset, but starts a new one.
+    const claims = table && port.protocol === 'tcp' ? withoutCopiedClaims(table, all, peers.unconfirmed) : all
     const kept = this.claims.keptOf(port.key)
     // A node with an older table still sends connections for a removed Pod, as its kube-proxy would.
     const hasPods = kept !== 0n || port.endpoints.some(({ node }) => node === mesh.node)
