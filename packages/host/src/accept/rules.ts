@@ -59,6 +59,12 @@ function limiting(limits: readonly SourceRangeLimit[]): TableFragment {
   }
 }
 
+/**
+ * While a speaker starts or stops, its DSR tunnels exist without the DSR rules, and peers still send packets of their connections
+ * through them. Translating such a packet would reset its connection.
+ */
+const dropTunnelledMidStream = 'iifname "carillon*" tcp flags & (syn | ack) != syn drop'
+
 /** An endpoint as an nftables concatenation, `10.0.0.1 . 80`. Maps do not accept the form `[fd00::1]:80`. */
 const pair = ({ address, port }: TargetEndpoint): string => `${address} . ${port}`
 
@@ -183,7 +189,7 @@ export function forwardingRules(
   const chains = [
     ...limits.chains,
     ...parts.flatMap(part => part.chains),
-    chain('arriving', 'type nat hook prerouting priority -105', ...arriving),
+    chain('arriving', 'type nat hook prerouting priority -105', dropTunnelledMidStream, ...arriving),
     chain('local', 'type nat hook output priority -105', ...arriving),
     chain('rest', 'type filter hook prerouting priority -90', ...parts.map(part => part.rest)),
     ...Object.values(counters).flatMap(each => Object.values(each).map(name => `  counter ${name} { }`)),
