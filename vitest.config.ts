@@ -60,7 +60,7 @@ const lab = {
 /** A Kubernetes cluster for each file. */
 const clusters = {
   globalSetup: ['test/support/build-kubernetes.ts', 'test/e2e/support/build-images.ts'],
-  // They wait half of the time. Those that measure, or run several API servers, need the machine.
+  // Cluster tests wait half of the time. Benchmarks need the whole machine.
   maxWorkers: env.CARILLON_FIGURES === undefined ? 2 : 1,
   testTimeout: patienceMs,
   hookTimeout: 600_000,

@@ -28,7 +28,7 @@ export interface SpeakerKind {
   readonly announcesOnly: boolean
   /** Maximum time to wait for a failover, in milliseconds. */
   readonly timeoutMs: number
-  /** How much later than the first speaker another one may become ready, in milliseconds. */
+  /** Maximum time between the first and the last speaker becoming ready, in milliseconds. */
   readonly startSkewMs?: number
   /** The speaker's longest timer interval. Faults are injected at a random point within it. */
   readonly phaseMs: number
