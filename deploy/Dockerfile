@@ -9,7 +9,7 @@ WORKDIR /carillon
 COPY . .
 RUN npm install --global "$(node --print 'require("./package.json").packageManager')"
 RUN pnpm install --frozen-lockfile --ignore-scripts
-RUN node_modules/.bin/tsc --build packages/cli && node packages/web/scripts/build-page.mjs
+RUN node node_modules/typescript-native/bin/tsc --build packages/cli && node packages/web/scripts/build-page.mjs
 RUN node packages/cli/scripts/bundle.mjs && node packages/cli/scripts/code-cache.mjs
 # Reinstall with production dependencies only, at the versions in the lock file.
 RUN node scripts/production-tree.mjs . pnpm

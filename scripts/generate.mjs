@@ -20,6 +20,7 @@ import { typesModule } from './generate/types.mjs'
 import { benchmarkFiles } from './lib/benchmarks-page.mjs'
 import { step } from './lib/build.mjs'
 import { chartAlerts, chartReadme, chartValues, copiedAlerts } from './lib/chart.mjs'
+import { tsc } from './lib/project.mjs'
 import { main } from './lib/run.mjs'
 
 const root = fileURLToPath(new URL('..', import.meta.url))
@@ -54,7 +55,6 @@ await main(async () => {
   // After the sources above are written, because the packages' declarations depend on them.
   if (!check) {
     const packages = readdirSync(join(root, 'packages')).map(name => join(root, 'packages', name))
-    const tsc = join(root, 'node_modules/typescript/bin/tsc')
     await step(
       'The API reports were not updated: the packages do not compile.',
       [tsc, '-b', ...packages],

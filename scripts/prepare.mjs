@@ -4,7 +4,7 @@ import './lib/node-version.mjs'
 import { existsSync, readdirSync } from 'node:fs'
 import { bundleProgram, step } from './lib/build.mjs'
 import { joinPackages } from './lib/one-package.mjs'
-import { at } from './lib/project.mjs'
+import { at, tsc } from './lib/project.mjs'
 import { main } from './lib/run.mjs'
 
 // `npm run build` and `npm test` set CARILLON_SETUP, because they run their own build after installing.
@@ -14,7 +14,7 @@ if (process.env.CARILLON_SETUP === undefined)
     await step(
       'The TypeScript sources do not compile.',
       [
-        at('node_modules/typescript/bin/tsc'),
+        tsc,
         '-b',
         // CI has already checked the types, and checking would double the build time.
         '--noCheck',

@@ -9,12 +9,12 @@ import {
   writeFileSync,
 } from 'node:fs'
 import { join } from 'node:path'
-import { at, cache } from './project.mjs'
+import { at, cache, tsc } from './project.mjs'
 import { run, Stop } from './run.mjs'
 
 /** Compiles packages, tests, benchmarks and scripts. Then builds the dashboard, the addon (if changed) and the CLI bundle. */
 export async function build({ capture = false } = {}) {
-  await step('The TypeScript sources do not compile.', [at('node_modules/typescript/bin/tsc'), '-b'], capture)
+  await step('The TypeScript sources do not compile.', [tsc, '-b'], capture)
   for (const name of readdirSync(at('packages'))) removeOrphans(at('packages', name))
   // The compiled benchmarks are inside node_modules, where Node's lookup does not reach the root
   // package.json.

@@ -28,3 +28,6 @@ export const manifest = readJson(at('package.json'))
  * @param {...string} parts
  */
 export const cache = (...parts) => at('node_modules', '.cache', ...parts)
+
+/** The native TypeScript compiler. The package `typescript` is for tools that need the compiler's JavaScript API. */
+export const tsc = at('node_modules/typescript-native/bin/tsc')

@@ -33,7 +33,7 @@ import { step } from './scripts/lib/build.mjs'
 import { chartPackage } from './scripts/lib/chart-package.mjs'
 import { packPackages } from './scripts/lib/pack.mjs'
 const all = readdirSync('packages').map(name => 'packages/' + name)
-const compile = ['node_modules/typescript/bin/tsc', '--build', '--noCheck', ...all]
+const compile = ['node_modules/typescript-native/bin/tsc', '--build', '--noCheck', ...all]
 for (const words of [compile, ['packages/web/scripts/build-page.mjs'], ['packages/cli/scripts/bundle.mjs']])
   await step('It does not build.', words, true)
 await packPackages('npm')
