@@ -150,3 +150,13 @@ it('keeps the older of two hosts with the same name, and silences the newer unti
   expect([...second.alive()].sort()).toEqual(['a', 'c'])
   expect([...c.alive()].sort()).toEqual(['a', 'c'])
 })
+
+it('joins a discovered address within seconds if the first attempt fails', async () => {
+  const { prepare, start, pass } = lab()
+  const a = await prepare('a', { discover: async () => ['10.0.0.2'] })
+  const b = await prepare('b', { join: [] })
+  await start(a)
+  await start(b)
+  await pass(100)
+  expect([...a.alive()].sort()).toEqual(['a', 'b'])
+})

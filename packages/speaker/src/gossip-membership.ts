@@ -60,6 +60,12 @@ const keyPollMs = 10_000
 /** How long the start waits for the first other member, in milliseconds. */
 const firstPeerTimeoutMs = 1000
 
+/**
+ * Times after the start at which a node without peers joins the discovered addresses again, in milliseconds. The first attempt can
+ * miss speakers that restart at the same time, and a node without peers announces every address.
+ */
+const joinRetriesMs = [1000, 2000, 4000, 8000, 16_000]
+
 /** Time after startup during which a duplicate node name is fatal, in milliseconds. Later, the node only stops announcing. */
 const startupMs = 60_000
 
@@ -107,6 +113,7 @@ export class GossipMembership implements Membership, ClusterChannel, AsyncDispos
   #sameAddress: readonly string[] = []
   #localState: (() => Uint8Array) | undefined
   #gossip: Gossip | undefined
+  #joinRetries: readonly (() => void)[] = []
   /** For each dead member, how long it was unresponsive before being declared dead; 0 if it left. */
   readonly #silentMs = new Map<string, number>()
 
@@ -211,6 +218,10 @@ export class GossipMembership implements Membership, ClusterChannel, AsyncDispos
     })
     const found = (await this.#options.discover?.()) ?? []
     this.join(found)
+    if (found.length > 0)
+      this.#joinRetries = joinRetriesMs.map(ms =>
+        this.#clock.after(ms, () => this.hasPeers || this.join(found)),
+      )
     this.#isSeeking = join.length + found.length > 0 && !this.hasPeers
     if (this.#isSeeking) await this.#waitForPeer()
     await gossip.nameSettled()
@@ -363,10 +374,12 @@ export class GossipMembership implements Membership, ClusterChannel, AsyncDispos
 
   /** Broadcasts that this node is leaving, so that peers take over immediately. Resolves once it is sent. */
   async leave(): Promise<void> {
+    for (const cancel of this.#joinRetries) cancel()
     await this.#gossip?.leave(leaveTimeoutMs)
   }
 
   async [Symbol.asyncDispose](): Promise<void> {
+    for (const cancel of this.#joinRetries) cancel()
     await Promise.allSettled([this.#keyFile?.[Symbol.asyncDispose](), this.#gossip?.[Symbol.asyncDispose]()])
     this.events.removeAllListeners()
   }
