@@ -161,6 +161,24 @@ describe('DsrPeers', () => {
     }
   })
 
+  it.each([
+    ['stops flooding within two seconds if a failed peer stays silent', false, 'settling'],
+    ['waits for the claims of a failed peer whose kernel responds again', true, 'flood'],
+  ])('after refuting a suspicion, %s', async (_, responds, search) => {
+    kernels.delete('b')
+    await stop('b', 'dead')
+    await clock.advanceAsync(20_100)
+    if (responds) kernels.add('b')
+    cluster.events.get('a')?.emit('refuted')
+    await update()
+    await clock.advanceAsync(1400)
+    await update()
+    expect(a().search).toBe('flood')
+    await clock.advanceAsync(200)
+    await update()
+    expect(a().search).toBe(search)
+  })
+
   it('does not trust the claims while it is isolated', async () => {
     cluster.standings.set('a', 'isolated')
     await update()

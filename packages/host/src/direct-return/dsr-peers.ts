@@ -52,6 +52,11 @@ const restartMs = 15_000
 const forgetMs = 60_000
 /** How long a node that has started or rejoined waits for the claims of its peers. */
 const syncMs = 5000
+/**
+ * How long a node that has refuted a suspicion waits for absent peers whose kernels do not respond. If a partition has ended, ARP and
+ * the probes succeed within a second. Otherwise the peers have failed, and their clients are waiting for resets.
+ */
+const reprobeMs = 1500
 /** How much later than this node another node may stop flooding. */
 const settleMs = 2000
 
@@ -70,6 +75,8 @@ export class DsrPeers implements Disposable {
   /** Missing claims count as unknown rather than empty. */
   #isSyncing = true
   #cancelSync: (() => void) | undefined
+  /** Until this time, a sync also waits for absent peers whose kernels do not respond. */
+  #awaitsSilentUntil = 0
   #search: Search = 'flood'
   #cancelSettling: (() => void) | undefined
   #hasSynced = false
@@ -81,16 +88,16 @@ export class DsrPeers implements Disposable {
     const { node, clock, membership, changed } = options
     if (!membership) return
     this.#exchange = new ClaimExchange({ node, clock, membership, changed })
-    const resync = (): void => {
+    const resync = (silentMs: number): void => {
       if (!this.#isStarted || this.#closed) return
       this.#exchange?.resync()
-      this.#beginSync()
+      this.#beginSync(silentMs)
       changed()
     }
-    membership.events.on('refuted', resync)
+    membership.events.on('refuted', () => resync(reprobeMs))
     let wasIsolated = false
     membership.events.on('standing:changed', standing => {
-      if (wasIsolated || standing === 'isolated') resync()
+      if (wasIsolated || standing === 'isolated') resync(syncMs)
       wasIsolated = standing === 'isolated'
     })
   }
@@ -120,7 +127,7 @@ export class DsrPeers implements Disposable {
         })
     if (!this.#isStarted) {
       this.#isStarted = true
-      this.#beginSync()
+      this.#beginSync(syncMs)
       // Any node without a speaker may have connections from before this process started.
       for (const name of nodes)
         if (this.#exchange && !speakers.has(name))
@@ -235,21 +242,32 @@ export class DsrPeers implements Disposable {
 
   #awaitsClaims(): boolean {
     const peers = this.#exchange?.peers
+    const awaitsSilent = this.#options.clock.now() < this.#awaitsSilentUntil
     return (
       [...this.#running].some(([name, hasClaims]) => hasClaims && peers?.get(name)?.isCurrent !== true) ||
       // After a partition, the peers return one by one.
-      [...this.#absent].some(([name, { hasLeft }]) => !hasLeft && peers?.has(name))
+      [...this.#absent].some(
+        ([name, peer]) => !peer.hasLeft && peers?.has(name) && (awaitsSilent || this.#responds(peer)),
+      )
     )
   }
 
-  #beginSync(): void {
+  #beginSync(silentMs: number): void {
     const { clock, changed } = this.#options
     this.#isSyncing = true
+    this.#awaitsSilentUntil = Math.max(this.#awaitsSilentUntil, clock.now() + silentMs)
     this.#cancelSync?.()
-    this.#cancelSync = clock.after(syncMs, () => {
-      this.#isSyncing = false
-      changed()
-    })
+    const timers = [
+      // One more millisecond, because a timer can expire early by rounding.
+      clock.after(this.#awaitsSilentUntil - clock.now() + 1, changed),
+      clock.after(syncMs, () => {
+        this.#isSyncing = false
+        changed()
+      }),
+    ]
+    this.#cancelSync = () => {
+      for (const cancel of timers) cancel()
+    }
   }
 
   #responds({ misses, isOlder }: AbsentPeer): boolean {
@@ -281,10 +299,10 @@ export class DsrPeers implements Disposable {
     let state = this.#stateOf(peer)
     while (!this.#closed && this.#absent.get(name) === peer) {
       const intervalMs = clock.now() - peer.since < slowAfterMs ? probeMs : slowProbeMs
-      const [responded] = await Promise.all([
-        probe(name, intervalMs),
-        new Promise<void>(resolve => clock.after(intervalMs, resolve)),
-      ])
+      const interval = new Promise<void>(resolve => clock.after(intervalMs, resolve))
+      const responded = await probe(name, intervalMs)
+      // The return of an unreachable peer counts at once, because a sync waits only `reprobeMs` for it.
+      if (!responded || this.#responds(peer)) await interval
       if (this.#closed || this.#absent.get(name) !== peer) return
       peer.misses = responded ? 0 : peer.misses + 1
       if (responded) peer.respondedAt = clock.now()
@@ -295,6 +313,7 @@ export class DsrPeers implements Disposable {
       }
       if (isForgotten || state !== this.#stateOf(peer)) changed()
       state = this.#stateOf(peer)
+      await interval
     }
   }
 

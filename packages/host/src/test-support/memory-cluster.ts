@@ -15,6 +15,8 @@ export class MemoryCluster {
   readonly standings: Map<string, MembershipState> = new Map()
   /** Messages to these members fail. */
   readonly unreachable: Set<string> = new Set()
+  /** The event emitter of each member. */
+  readonly events: Map<string, Membership['events']> = new Map()
   readonly #handlers = new Map<string, (message: Uint8Array) => void>()
 
   /** The result of `DirectReturnOptions.speakers`. */
@@ -24,8 +26,10 @@ export class MemoryCluster {
 
   join(node: string): Membership {
     this.liveness.set(node, 'alive')
+    const events = new EventEmitter<MembershipEvents>()
+    this.events.set(node, events)
     return {
-      events: new EventEmitter<MembershipEvents>(),
+      events,
       members: () =>
         [...this.liveness].map(([name, liveness]) => ({
           name,
