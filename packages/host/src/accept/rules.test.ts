@@ -203,3 +203,10 @@ describe('sessionAffinity ClientIP', () => {
     expect(rules([second, first]).text).toBe(rules([first, second]).text)
   })
 })
+
+it('does not translate established TCP connections that arrive through a DSR tunnel', () => {
+  const { text } = forwardingRules({ ...emptySnapshot, services: [web] }, addresses, 'a')
+  const drop = 'iifname { "carillon1", "carillon2", "carillon3" } tcp flags & (syn | ack) != syn drop'
+  const [chain = ''] = /chain arriving .*?vmap @services4/s.exec(text) ?? []
+  expect(chain).toContain(drop)
+})

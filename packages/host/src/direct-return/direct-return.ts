@@ -28,7 +28,7 @@ const retryMs = 2000
 /** A failover must not wait for the cooldown after a large update. */
 const maxCooldownMs = 50
 
-const addressesOf = (ports: readonly string[]): ReadonlySet<string> => new Set(ports.map(addressOfPort))
+const vipsOf = (ports: readonly string[]): ReadonlySet<string> => new Set(ports.map(addressOfPort))
 
 /** Options of `DirectReturn`. */
 export interface DirectReturnOptions extends DataPlaneOptions {
@@ -232,7 +232,7 @@ export class DirectReturn implements Disposable {
     const { node, snapshot, which } = this.#options
     let claimed: ReadonlySet<string> | undefined
     const isClaimed = (address: string): boolean => {
-      claimed ??= addressesOf([...this.#peers.claimedPorts, ...this.#routing.claims.all().keys()])
+      claimed ??= vipsOf([...this.#peers.claimedPorts, ...this.#routing.claims.all().keys()])
       return all || claimed.has(address)
     }
     const services = this.#known.update({
@@ -265,7 +265,7 @@ export class DirectReturn implements Disposable {
 
   /** The VIPs for which this node has connections, and another node is the announcer. */
   #relayedAddresses(): readonly string[] {
-    const addresses = addressesOf([...this.#routing.claims.all().keys()])
+    const addresses = vipsOf([...this.#routing.claims.all().keys()])
     return [...addresses].filter(address => this.#routing.relayOf(address) !== undefined)
   }
 

@@ -35,7 +35,8 @@ interface AssignedPort {
 }
 
 interface CachedRules {
-  /** The values from which `routing` was computed. The first is the mesh. */
+  readonly mesh: Mesh
+  /** The other values from which `routing` was computed. */
   readonly inputs: readonly unknown[]
   readonly routing: VipRouting
   readonly rules: VipRules
@@ -123,7 +124,7 @@ export class Routing {
     this.#rules = new Map()
     for (const [address, { ports }] of this.#vips) {
       const [relay, proven] = [this.relayOf(address), provenFor(address)]
-      const inputs: unknown[] = [mesh, this.#peerState, relay, ...proven]
+      const inputs: unknown[] = [this.#peerState, relay, ...proven]
       for (const { port, table } of ports)
         inputs.push(
           port,
@@ -132,14 +133,15 @@ export class Routing {
           this.claims.keptOf(port.key),
           this.claims.of(port.key),
         )
-      const known = before.get(address)
+      const cached = before.get(address)
+      const known = cached?.mesh === mesh ? cached : undefined
       if (known && sameList(known.inputs, inputs)) {
         this.#rules.set(address, known)
         continue
       }
       const routing = { address, relay, proven, ports: ports.map(one => this.#routed(one, relay)) }
-      this.#rules.set(address, { inputs, routing, rules: vipRules(routing, mesh) })
-      const early = known?.inputs[0] === mesh && withoutFailedNodes(known.routing, routing, unconfirmed)
+      this.#rules.set(address, { mesh, inputs, routing, rules: vipRules(routing, mesh) })
+      const early = known && withoutFailedNodes(known.routing, routing, unconfirmed)
       if (early) switched.set(address, vipRules(early, mesh))
     }
     const final = new Map([...this.#rules].map(([address, { rules }]) => [address, rules]))
