@@ -152,7 +152,9 @@ export function tryParseMac(text: string): Uint8Array | undefined {
 
 /** `02:00:00:00:00:01` */
 export function formatMac(bytes: Uint8Array): string {
-  return Array.from(bytes, byte => byte.toString(16).padStart(2, '0')).join(':')
+  let text = ''
+  for (const byte of bytes) text += `${text && ':'}${byte < 16 ? '0' : ''}${byte.toString(16)}`
+  return text
 }
 
 /** `10.0.0.1:80`, `[2001:db8::1]:80` */
