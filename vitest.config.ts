@@ -15,7 +15,7 @@ const patienceMs = 180_000
 /**
  * `*.long.test.ts` takes longer than 15 seconds, or than 4 where it only computes; `npm run test:long` runs it. `*.patient.test.ts` are long
  * labs that check what happens, and not how soon: they need the processor most, and give way to the others. `*.alone.test.ts` need the whole
- * machine: much traffic, many members, or no frame too many. `*.release.test.ts` install Carillon on hosts with systemd, build the
+ * machine: much traffic, many members, or no frame too many. `*.release.test.ts` install the Debian package, build the
  * previous release or an example's image, or overload a small machine for minutes; `npm run release` runs them.
  */
 const long = ['test/**/*.{long,patient,alone,release}.test.ts']
