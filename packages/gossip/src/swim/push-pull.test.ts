@@ -105,3 +105,24 @@ it('only a few nodes of a large cluster run a push/pull with a rejoined member',
   expect(welcomed).toBeGreaterThanOrEqual(1)
   expect(welcomed).toBeLessThanOrEqual(12)
 })
+
+it.each([
+  [15, 0],
+  [16, 1],
+  [100, 1],
+])(
+  'after %i members have rejoined a large cluster, runs %i push/pull with a random member',
+  async (count, exchanges) => {
+    const { newMembers, alive, dead, pass } = lab(399)
+    for (let host = 1; host <= count; host++) {
+      dead(host, 1)
+      alive(host, 2)
+      // Dead again, so that the exchange with a rejoined member is skipped.
+      dead(host, 2)
+    }
+    await pass(1200)
+    expect(newMembers).toHaveLength(exchanges)
+    await pass(60_000)
+    expect(newMembers).toHaveLength(exchanges)
+  },
+)

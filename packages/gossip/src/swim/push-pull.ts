@@ -25,6 +25,13 @@ const catchUpTimeoutMs = 500
 /** Average number of peers that run a push/pull with a rejoined member. */
 const syncsPerRejoin = 4
 
+/**
+ * After this many rejoins, as when a partition heals, a node runs one push/pull once no member has rejoined for about
+ * `afterRejoinsMs`. The broadcast queues are then so long that the last few alive messages would take ten seconds.
+ */
+const manyRejoins = 16
+const afterRejoinsMs = 800
+
 /** Mean push/pull interval of an observer, which receives no gossip, in milliseconds per 32 members. */
 const pollMs = 1000
 
@@ -42,6 +49,9 @@ export class PushPull {
   #cancelNext: (() => void) | undefined
   #cancelRepeat: (() => void) | undefined
   #cancelPoll: (() => void) | undefined
+  #cancelAfterRejoins: (() => void) | undefined
+  /** Rejoins since the last push/pull that they caused. */
+  #rejoins = 0
   /** Cancel functions of the exchanges scheduled by `syncRejoined`, by member. */
   readonly #scheduled = new Map<string, () => void>()
   #stopped = false
@@ -75,6 +85,7 @@ export class PushPull {
     this.#cancelNext?.()
     this.#cancelRepeat?.()
     this.#cancelPoll?.()
+    this.#cancelAfterRejoins?.()
     for (const cancel of this.#scheduled.values()) cancel()
   }
 
@@ -100,6 +111,7 @@ export class PushPull {
   syncRejoined(member: MemberRecord): void {
     const { swim, clock } = this.#options
     const { random, settings } = swim.options
+    if (++this.#rejoins >= manyRejoins) this.#syncAfterRejoins()
     if (random() * swim.members.size > syncsPerRejoin || this.#scheduled.has(member.name)) return
     const cancel = clock.after(settings.gossipIntervalMs * (1 + random()), () => {
       this.#scheduled.delete(member.name)
@@ -107,6 +119,15 @@ export class PushPull {
       if (now && isLive(now) && !swim.own.leaving) void this.syncWith(now, false)
     })
     this.#scheduled.set(member.name, cancel)
+  }
+
+  #syncAfterRejoins(): void {
+    const { swim, clock } = this.#options
+    this.#cancelAfterRejoins?.()
+    this.#cancelAfterRejoins = clock.after(afterRejoinsMs * (0.5 + swim.options.random()), () => {
+      this.#rejoins = 0
+      this.syncWithRandom()
+    })
   }
 
   async #exchange(
