@@ -266,7 +266,7 @@ export class LocalMember implements GossipMember {
       () => {
         this.#cancelGossip = undefined
         swim.dissemination.gossip()
-        // The fast failure detector does this whenever it sends a heartbeat.
+        // The fast failure detector does this whenever its timer expires.
         if (!failureDetector) selfStatus.noteRunning()
         this.#scheduleGossip()
       },

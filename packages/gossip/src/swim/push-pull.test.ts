@@ -108,10 +108,10 @@ it('only a few nodes of a large cluster run a push/pull with a rejoined member',
 
 it.each([
   [15, 0],
-  [16, 1],
-  [100, 1],
+  [16, 3],
+  [100, 3],
 ])(
-  'after %i members have rejoined a large cluster, runs %i push/pull with a random member',
+  'after %i members have rejoined a cluster of 400, runs %i push/pulls with random members',
   async (count, exchanges) => {
     const { newMembers, alive, dead, pass } = lab(399)
     for (let host = 1; host <= count; host++) {
@@ -120,7 +120,7 @@ it.each([
       // Dead again, so that the exchange with a rejoined member is skipped.
       dead(host, 2)
     }
-    await pass(1200)
+    await pass(5000)
     expect(newMembers).toHaveLength(exchanges)
     await pass(60_000)
     expect(newMembers).toHaveLength(exchanges)

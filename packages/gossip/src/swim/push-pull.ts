@@ -26,11 +26,14 @@ const catchUpTimeoutMs = 500
 const syncsPerRejoin = 4
 
 /**
- * After this many rejoins, as when a partition heals, a node runs one push/pull once no member has rejoined for about
- * `afterRejoinsMs`. The broadcast queues are then so long that the last few alive messages would take ten seconds.
+ * After this many rejoins, as when a partition heals, a node runs `healingRounds` push/pulls, about `healingIntervalMs` apart. The
+ * broadcast queues are then so long that suspicions could expire before gossip delivers their refutations.
  */
 const manyRejoins = 16
-const afterRejoinsMs = 800
+const healingIntervalMs = 1500
+
+/** 1 round for 100 members, and 4 for 1,000. */
+const healingRounds = (size: number): number => Math.max(1, Math.ceil(Math.log2(size / 64)))
 
 /** Mean push/pull interval of an observer, which receives no gossip, in milliseconds per 32 members. */
 const pollMs = 1000
@@ -49,8 +52,9 @@ export class PushPull {
   #cancelNext: (() => void) | undefined
   #cancelRepeat: (() => void) | undefined
   #cancelPoll: (() => void) | undefined
-  #cancelAfterRejoins: (() => void) | undefined
-  /** Rejoins since the last push/pull that they caused. */
+  /** Cancel functions of the healing rounds. */
+  #healing: readonly (() => void)[] = []
+  /** Rejoins since the end of the last healing rounds. */
   #rejoins = 0
   /** Cancel functions of the exchanges scheduled by `syncRejoined`, by member. */
   readonly #scheduled = new Map<string, () => void>()
@@ -85,8 +89,7 @@ export class PushPull {
     this.#cancelNext?.()
     this.#cancelRepeat?.()
     this.#cancelPoll?.()
-    this.#cancelAfterRejoins?.()
-    for (const cancel of this.#scheduled.values()) cancel()
+    for (const cancel of [...this.#scheduled.values(), ...this.#healing]) cancel()
   }
 
   /** Exchanges tables with the member at an address. Resolves to false if it does not respond. */
@@ -111,7 +114,7 @@ export class PushPull {
   syncRejoined(member: MemberRecord): void {
     const { swim, clock } = this.#options
     const { random, settings } = swim.options
-    if (++this.#rejoins >= manyRejoins) this.#syncAfterRejoins()
+    if (++this.#rejoins === manyRejoins) this.#heal()
     if (random() * swim.members.size > syncsPerRejoin || this.#scheduled.has(member.name)) return
     const cancel = clock.after(settings.gossipIntervalMs * (1 + random()), () => {
       this.#scheduled.delete(member.name)
@@ -121,13 +124,16 @@ export class PushPull {
     this.#scheduled.set(member.name, cancel)
   }
 
-  #syncAfterRejoins(): void {
+  /** Schedules all rounds at once. The work of one round makes this node late, which would stretch the interval to the next. */
+  #heal(): void {
     const { swim, clock } = this.#options
-    this.#cancelAfterRejoins?.()
-    this.#cancelAfterRejoins = clock.after(afterRejoinsMs * (0.5 + swim.options.random()), () => {
-      this.#rejoins = 0
-      this.syncWithRandom()
-    })
+    const rounds = healingRounds(swim.members.size)
+    this.#healing = Array.from({ length: rounds }, (_, round) =>
+      clock.after(healingIntervalMs * (round + 0.75 + swim.options.random() / 2), () => {
+        if (round === rounds - 1) this.#rejoins = 0
+        this.syncWithRandom()
+      }),
+    )
   }
 
   async #exchange(

@@ -61,6 +61,8 @@ export interface SwimListener {
 const manyNewMembers = 16
 /** Time after a member's rejoin in which its earlier dead messages may still be gossiped, in milliseconds. */
 const staleVerdictsMs = 3000
+/** Number of broadcasts that gossip cannot send within `staleVerdictsMs`. */
+const longQueue = 64
 const stateNames: readonly Liveness[] = ['alive', 'suspect', 'dead', 'left']
 
 const validAddress = ({ addr }: NodeAddress): boolean => addr.length === 4 || addr.length === 16
@@ -289,10 +291,7 @@ export class Swim {
    * returning node would make healthy members refute suspicions, at a time when the cluster is busy anyway.
    */
   withdrawVerdicts(): void {
-    const { suspect, dead } = messageTypes
-    this.dissemination.broadcasts.forget(
-      (key, [type]) => key !== this.name && (type === suspect || type === dead),
-    )
+    this.#stopGossipingVerdicts()
     for (const name of this.#unconfirmedSuspects) {
       const record = this.members.get(name)
       this.#cancelSuspicion(name)
@@ -300,10 +299,21 @@ export class Swim {
     }
   }
 
+  #stopGossipingVerdicts(): void {
+    const { suspect, dead } = messageTypes
+    this.dissemination.broadcasts.forget(
+      (key, [type]) => key !== this.name && (type === suspect || type === dead),
+    )
+  }
+
   /** Applies a dead or leave message. Returns true if it changed the state of a member. */
   dead(message: Dead): boolean {
     if (message.node === this.name && !this.own.leaving) {
-      if (this.own.dead(message)) this.#listener.declaredDead()
+      if (!this.own.dead(message)) return false
+      // The verdicts may stem from a partition, and a long queue would spread them for longer than `staleVerdictsMs`.
+      if (this.options.settings.watch && this.dissemination.broadcasts.size >= longQueue)
+        this.#stopGossipingVerdicts()
+      this.#listener.declaredDead()
       return false
     }
     const known = this.members.get(message.node)
