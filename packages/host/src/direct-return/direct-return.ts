@@ -5,6 +5,7 @@ import {
   CarillonError,
   type Clock,
   familyOf,
+  type Link,
   type Links,
   type Logger,
   type Membership,
@@ -203,18 +204,23 @@ export class DirectReturn implements Disposable {
       await this.#scan(false)
       if (found !== 'none') return await this.#apply()
     }
-    this.#publish()
-    const { search, unconfirmed, hasSynced } = this.#peers
     const clientSide = clientLinks(links.current(), this.#podRanges)
-    if (services.length > 0) {
-      for (const rules of this.#routing.rules(address => this.#paths.provenFor(address)))
-        await this.#plane.load(mesh, clientSide, { search, unconfirmed }, rules)
-    } else if (!isIdle) await this.#clear()
+    // Claims are published before the rules accept connections, and readiness afterwards.
+    this.#publish()
+    const { hasSynced } = this.#peers
+    if (services.length > 0) await this.#loadRules(mesh, clientSide)
+    else if (!isIdle) await this.#clear()
     this.#isReady = hasSynced
     this.#publish()
     if (this.#closed || isPreparing) return
     this.#paths.update((await this.#canRelay()) ? this.#relayedAddresses() : [], clientSide)
     if (claims.needsScan) this.#scans.request(claims.changes !== before)
+  }
+
+  async #loadRules(mesh: Mesh, clientSide: readonly Link[]): Promise<void> {
+    const { search, unconfirmed } = this.#peers
+    for (const rules of this.#routing.rules(address => this.#paths.provenFor(address)))
+      await this.#plane.load(mesh, clientSide, { search, unconfirmed }, rules)
   }
 
   /** Keeps its identity until a node or an address changes. */
