@@ -28,7 +28,8 @@ const realServer = 'test/kube/{admission-policy,anonymous-probes,etcd-restore,he
 /** Compares our address parser with a library. It is a unit test, so that the long suite runs all its cases. */
 const addressProperties = 'test/fuzz/addresses.test.ts'
 /** Packaging checks that matter only for a release. `npm run release` runs them. */
-const releaseChecks = 'test/packages/{apt,arm,git-install,one-package,release,reproducible,separate}.test.ts'
+const releaseChecks =
+  'test/packages/{apt,arm,git-install,install,one-package,release,reproducible,separate,tarballs}.test.ts'
 /** These run on what is published, not on the sources. */
 const published = {
   globalSetup: 'test/packages/support/setup.mjs',
@@ -134,7 +135,14 @@ export default defineConfig({
           exclude: [...configDefaults.exclude, releaseChecks],
         },
       },
-      { test: { ...published, name: 'release', include: [releaseChecks] } },
+      {
+        test: {
+          ...published,
+          name: 'release',
+          include: [releaseChecks],
+          globalSetup: ['test/packages/support/setup-each.mjs', published.globalSetup],
+        },
+      },
       {
         ...shared,
         test: {

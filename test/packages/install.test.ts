@@ -2,7 +2,8 @@ import { readFileSync, rmSync } from 'node:fs'
 import { join } from 'node:path'
 import { afterAll, describe, expect, it } from 'vitest'
 import { nodes } from '../support/nodes.ts'
-import { type Published, packages, project, run } from './support/packed.ts'
+import { expectImportable } from './support/install.ts'
+import { type Published, packages, project } from './support/packed.ts'
 
 interface Packing {
   install(what: {
@@ -14,15 +15,6 @@ interface Packing {
 
 const { install } = (await import(new URL('../../scripts/lib/pack.mjs', import.meta.url).href)) as Packing
 
-/** A program that prints the number of exports of each entry point, and whether the addon finds the loopback interface. */
-const program = (names: readonly string[]): string => `
-for (const name of ${JSON.stringify(names)}) console.log(name, Object.keys(await import(name)).length)
-const { systemNetwork } = await import('@carillon/sockets')
-const links = await systemNetwork().links()
-console.log(links.current().some(link => link.loopback))
-await links[Symbol.asyncDispose]()
-`
-
 const importable = ({ name, exports }: Published): readonly string[] =>
   exports.map(path => `${name}${path.slice(1)}`)
 
@@ -30,16 +22,7 @@ const everything = packages.flatMap(importable)
 
 describe.each(nodes)('under Node $release, without a compiler', ({ release, path }) => {
   it('every entry point can be imported, and the addon works', async () => {
-    const { printed, code } = await run(
-      await path(),
-      ['--input-type=module', '--eval', program(everything)],
-      { cwd: project },
-    )
-    expect(code, printed).toBe(0)
-    const lines = printed.trim().split('\n')
-    expect(lines.pop()).toBe('true')
-    expect(lines.map(line => line.split(' ')[0])).toEqual(everything)
-    for (const line of lines) expect(Number(line.split(' ')[1]), line).toBeGreaterThan(0)
+    await expectImportable(everything, project, await path())
   })
 
   if (release !== process.versions.node) {
@@ -52,12 +35,7 @@ describe.each(nodes)('under Node $release, without a compiler', ({ release, path
 
     it('npm installs the packages into an empty project', async () => {
       await install({ project: folder, tarballs: light.map(one => one.tarball), node: await path() })
-      const names = light.flatMap(importable)
-      const { printed, code } = await run(await path(), ['--input-type=module', '--eval', program(names)], {
-        cwd: folder,
-      })
-      expect(code, printed).toBe(0)
-      expect(printed.trim().endsWith('true')).toBe(true)
+      await expectImportable(light.flatMap(importable), folder, await path())
     })
   }
 })

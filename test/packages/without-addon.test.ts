@@ -1,4 +1,4 @@
-import { cpSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs'
+import { cpSync, mkdirSync, mkdtempSync, readdirSync, rmSync, symlinkSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { afterAll, beforeAll, expect, it } from 'vitest'
@@ -32,7 +32,12 @@ const modules = join(folder, 'node_modules')
 
 /** Simulates a platform without a prebuilt addon. */
 beforeAll(() => {
-  cpSync(join(readersProject, 'node_modules'), modules, { recursive: true, verbatimSymlinks: true })
+  mkdirSync(modules)
+  for (const name of readdirSync(join(readersProject, 'node_modules'))) {
+    const [from, to] = [join(readersProject, 'node_modules', name), join(modules, name)]
+    if (['carillon', '.bin'].includes(name)) cpSync(from, to, { recursive: true, verbatimSymlinks: true })
+    else symlinkSync(from, to)
+  }
   for (const part of ['prebuilds', 'build'])
     rmSync(join(modules, 'carillon', 'lib', 'sockets', part), { recursive: true, force: true })
   writeFileSync(join(folder, 'package.json'), '{ "private": true, "type": "module" }')

@@ -33,3 +33,16 @@ export async function expectWorking(cwd: string, node = process.execPath): Promi
   const carillon = join(cwd, 'node_modules', '.bin', 'carillon')
   expect(await must(node, [carillon, '--version'], cwd)).toMatch(/^\d+\.\d+\.\d+\n$/)
 }
+
+/** Checks that each entry point has exports, and that the addon of the `sockets` entry point finds the loopback interface. */
+export async function expectImportable(names: readonly string[], cwd: string, node: string): Promise<void> {
+  const source = `
+for (const name of ${JSON.stringify(names)}) console.log(name, Object.keys(await import(name)).length > 0)
+const { systemNetwork } = await import('${names.find(name => name.endsWith('/sockets'))}')
+const links = await systemNetwork().links()
+console.log('loopback', links.current().some(link => link.loopback))
+await links[Symbol.asyncDispose]()
+`
+  const printed = await must(node, ['--input-type=module', '--eval', source], cwd)
+  expect(printed.trim().split('\n')).toEqual([...names, 'loopback'].map(name => `${name} true`))
+}

@@ -13,7 +13,7 @@ declare module 'vitest' {
 const root = fileURLToPath(new URL('../../..', import.meta.url))
 const folder = join(root, 'node_modules', '.cache', 'packed')
 
-/** An empty project into which npm has installed every package from its tarball. */
+/** An empty project into which npm has installed every package from its tarball. Only the release checks have it. */
 export const project: string = join(folder, 'project')
 
 /** A project outside the repository, like a reader's, with the `carillon` tarball and `@kubernetes/client-node` installed. */

@@ -1,10 +1,8 @@
-// Packs and installs the packages under test: each individual package (repacked only if it changed), and the
-// combined `carillon` package.
+// Packs the combined `carillon` package, and installs it into an empty project.
 import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { joinPackages } from '../../../scripts/lib/one-package.mjs'
-import { packAndInstall } from '../../../scripts/lib/pack.mjs'
 import { at, manifest } from '../../../scripts/lib/project.mjs'
 import { run } from '../../../scripts/lib/run.mjs'
 
@@ -19,7 +17,6 @@ async function npm(cwd, ...words) {
 
 /** @param {{ provide(key: 'carillon', value: string): void }} project */
 export default async function setup({ provide }) {
-  await packAndInstall()
   // Outside the repository, because any directory inside it could resolve the workspace packages.
   const folder = mkdtempSync(join(tmpdir(), 'carillon-packages-'))
   joinPackages()
