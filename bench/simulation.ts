@@ -1,9 +1,10 @@
+import { stderr } from 'node:process'
 import type { BenchResult } from './support/result.ts'
 import { choice } from './support/settings.ts'
 import { Simulation } from './support/simulation.ts'
 
 /** The number of cores for each number of members. */
-const coresOf: Readonly<Record<string, number>> = { 40: 2, 100: 2, 250: 250 }
+const coresOf: Readonly<Record<string, number>> = { 40: 2, 100: 2, 250: 250, 1000: 1000 }
 const limitMs = 60_000
 /** The traffic of an event is counted for at least this long. */
 const eventMs = 8000
@@ -19,6 +20,8 @@ export async function run(): Promise<BenchResult[]> {
     await using simulation = await Simulation.form(Number(size), cores)
     const add = (name: string, value: number, unit: string): void => {
       results.push({ name: `${size} members on ${cores} cores, ${name}`, value, unit })
+      // The largest size takes minutes, so report progress.
+      stderr.write(`${size} members, ${name}: ${Number(value.toPrecision(3))} ${unit}\n`)
     }
     const idle = simulation.usage()
     await simulation.run(2000)

@@ -111,7 +111,8 @@ function save(path, text) {
 function runTopic(topic) {
   return new Promise(resolve => {
     const child = fork(at('scripts/lib/bench-child.mjs'), [cache('bench', `${topic}.js`)], {
-      execArgv: ['--expose-gc', '--enable-source-maps'],
+      // The simulation of 1,000 members needs more than the default heap.
+      execArgv: ['--expose-gc', '--enable-source-maps', '--max-old-space-size=8192'],
     })
     /** @type {TopicResults | undefined} */
     let results

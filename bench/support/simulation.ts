@@ -1,7 +1,7 @@
 import { parseAddress } from '@carillon/core'
 import { FakeClock, MemoryNetwork, seededRandom, settle } from '@carillon/core/testing'
 import { Gossip } from '@carillon/gossip'
-import { encodeMessage, encodePacket } from '@carillon/gossip/wire'
+import { encodeStream, nodeStates } from '@carillon/gossip/wire'
 import { SharedCores, type SimulatedProcess } from './shared-cores.ts'
 
 /** What the members have used since their start, as the mean per member. Counts datagrams only, not TCP push/pull. */
@@ -19,9 +19,20 @@ const sliceMs = 2
 
 /** Protocol and delegate versions of a member of the `fast` profile. */
 const vsn = Uint8Array.of(1, 5, 2, 0, 1, 0)
-const membersPerPacket = 25
 /** As long as the metadata of a speaker. */
 const metadataOf = (version: number): Uint8Array => new Uint8Array(80).fill(version)
+
+const { Dissemination } = (await import(
+  new URL('../../../../packages/gossip/dist/swim/dissemination.js', import.meta.url).href
+)) as { Dissemination: { prototype: { queueWidelyKnown(): void } } }
+
+/** Stops members from gossiping the tables that they merge. For 1,000 members, that would take longer than all measurements. */
+function suppressGossipOfTables(): Disposable {
+  const { prototype } = Dissemination
+  const { queueWidelyKnown } = prototype
+  prototype.queueWidelyKnown = () => {}
+  return { [Symbol.dispose]: () => void Object.assign(prototype, { queueWidelyKnown }) }
+}
 
 const addressOf = (index: number): string => `10.0.${(index + 1) >> 8}.${(index + 1) & 255}`
 
@@ -69,34 +80,36 @@ export class Simulation implements AsyncDisposable {
       })
       this.#members.push({ gossip, process })
     }
-    // Injecting `alive` messages takes much less CPU time than real joins.
-    await using injector = await this.#network
-      .host('injector', '10.255.0.1')
-      .datagrams({ address: '10.255.0.1', port: 7946 })
-    for (let from = 0; from < size; from += membersPerPacket) {
-      const messages = this.#members.slice(from, from + membersPerPacket).map((_, i) => {
-        const [node, addr] = [`node-${from + i}`, parseAddress(addressOf(from + i))]
-        return encodeMessage({
-          type: 'alive',
-          incarnation: 1,
-          node,
-          addr,
-          port: 7946,
-          meta: metadataOf(0),
-          vsn,
-        })
-      })
-      const packet = encodePacket(messages, { compress: false })
-      for (let index = 0; index < size; index++)
-        injector.send({ address: addressOf(index), port: 7946 }, packet)
-      await this.run(10)
-    }
+    await this.#introduce()
     const isIdle = (): boolean => this.#members.every(({ gossip }) => gossip.stats().queuedBroadcasts === 0)
     for (let waited = 0; !(this.#hasConverged() && isIdle()); waited += 500) {
       if (waited > 300_000) throw new Error(`${size} simulated members did not become idle`)
       await this.run(500)
     }
     this.#falseFailures.clear()
+  }
+
+  /** Pushes the complete member table to every member, which takes much less CPU time than real joins. */
+  async #introduce(): Promise<void> {
+    const nodes = this.#members.map((_, index) => ({
+      name: `node-${index}`,
+      addr: parseAddress(addressOf(index)),
+      port: 7946,
+      meta: metadataOf(0),
+      incarnation: 1,
+      state: nodeStates.alive,
+      vsn,
+    }))
+    const message = { type: 'pushPull', join: true, nodes, userState: new Uint8Array() } as const
+    const table = encodeStream('dialer', message, { compress: false })
+    const host = this.#network.host('injector', '10.255.0.1')
+    const push = async (index: number): Promise<void> => {
+      const stream = await host.connect({ address: addressOf(index), port: 7946 })
+      stream.resume()
+      stream.end(table)
+    }
+    using _ = suppressGossipOfTables()
+    await Promise.all([...nodes.map((_, index) => push(index)), this.run(100)])
   }
 
   async run(ms: number): Promise<void> {

@@ -143,6 +143,22 @@ peak RSS of nft. Detours are removed by a second update, once the moved connecti
     ],
   },
   {
+    title: 'Simulated scale',
+    topic: 'simulation',
+    method: `Gossip only, with a model of its CPU time and one core for each member. A quarter of the members is partitioned, and then returns.
+Traffic is counted per member, for 8 s or until convergence, without TCP. 5,000 members would need more memory than the machine has.`,
+    products: carillon,
+    rows: [
+      'idle: packets per member',
+      'idle: bytes per member',
+      'rack lost: until converged',
+      'rack lost: packets per member',
+      'rack lost: bytes per member',
+      'rack returns: until converged',
+      'false failures',
+    ].map(name => ({ name: `1000 members on 1000 cores, ${name}`, label: `1,000 members, ${name}` })),
+  },
+  {
     title: 'API server load',
     topic: 'api-load',
     method: `Of each speaker, against a simulated API server with 100 Services. Nodes have 8 kB and speaker Pods 6 kB, padded with text that
