@@ -3,7 +3,7 @@ import type { Fleet, Usage } from './fleet.ts'
 import { monotonic } from './probe-client.ts'
 import type { BenchResult } from './result.ts'
 import { count } from './settings.ts'
-import { largest, summary } from './statistics.ts'
+import { largest, quantile, summary } from './statistics.ts'
 
 /** The longest wait for convergence after an event. A start may take three times as long. */
 const limitMs = 60_000
@@ -160,7 +160,10 @@ async function owner(fleet: Fleet): Promise<readonly BenchResult[]> {
     await pause(1500 + 300 * Math.random())
   }
   fleet.falseFailures([])
-  return [{ name: 'owner lost: downtime', ...summary(downtimesMs), unit: 'ms' }]
+  return [
+    { name: 'owner lost: downtime', ...summary(downtimesMs), unit: 'ms' },
+    { ...result('owner lost: downtime, 99th percentile', quantile(downtimesMs, 0.99), 'ms'), runs },
+  ]
 }
 
 /** Keeps all cores busy and drops 2 % of the gossip, for `CARILLON_BENCH_MINUTES`. */
