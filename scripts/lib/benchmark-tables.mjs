@@ -125,7 +125,8 @@ peak RSS of nft. Detours are removed by a second update, once the moved connecti
   {
     title: 'Scale',
     topic: 'fleet',
-    method: `All hosts share the machine's cores, and 20 VIPs. A rack is a quarter of the hosts. serf has its LAN profile and no VIPs.`,
+    method: `All hosts share the machine's cores, and 20 VIPs. A rack is a quarter of the hosts. serf has its LAN profile and no VIPs.
+100 Carillon hosts saturate two cores, and often do not converge within three minutes.`,
     products: ['Carillon', 'serf'],
     rows: [
       { name: '20 hosts, idle: CPU per host' },
