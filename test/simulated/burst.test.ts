@@ -42,3 +42,23 @@ clusterTest(
     expect(node.gossip.alive()).toEqual(new Set(['node-0']))
   },
 )
+
+clusterTest(
+  'spreads new metadata of all 100 members with less than half of the usual gossip',
+  {},
+  async cluster => {
+    const nodes = await cluster.form(100)
+    await cluster.run(30_000)
+    const sentBytes = () => nodes.reduce((sum, { gossip }) => sum + gossip.stats().bytesSent, 0)
+    const before = sentBytes()
+    for (const { gossip } of nodes) gossip.publish(new Uint8Array(100).fill(7))
+    await cluster.until('every member has all metadata', 5000, () =>
+      nodes.every(({ gossip }) => gossip.members().every(({ meta }) => meta?.[0] === 7)),
+    )
+    await cluster.run(25_000)
+    // memberlist's rule has each member send each of the 100 messages 12 times.
+    const usualBytes = 100 * 100 * 12 * 150
+    expect(sentBytes() - before).toBeLessThan(usualBytes / 2)
+    expect(cluster.deaths()).toEqual([])
+  },
+)

@@ -87,6 +87,7 @@ export class Layer2Announcer implements ClosableAnnouncer {
     settings: Layer2Settings,
     context: AnnouncerContext,
     isSilent: () => boolean = () => false,
+    runQueueDelayMs: () => number = () => 0,
   ) {
     this.name = protocol.name
     this.families = [protocol.family]
@@ -107,6 +108,7 @@ export class Layer2Announcer implements ClosableAnnouncer {
     this.#followUps = new FollowUps(context.clock, settings.probe)
     this.#probeGate = new ProbeGate({
       clock: context.clock,
+      runQueueDelayMs,
       probe: ({ responder, owned }) => responder.probe(owned),
       unanswered: ({ owned }) => {
         if (!this.#conflicts.of(owned)) return

@@ -60,7 +60,7 @@ export function assemble(
   emitter: GuardedEmitter<GossipEvents>,
 ): Components {
   const { name, network, random = Math.random, delegate = {} } = options
-  const lag = new LocalLag(options.clock ?? systemClock, () => swim.members.size)
+  const lag = new LocalLag(options.clock ?? systemClock, () => swim.members.size, options.runQueueDelayMs)
   const { clock } = lag
   const slowClock = lag.stretched(clock)
   const settings = settingsOf(options)
@@ -145,6 +145,7 @@ export function assemble(
       pushPull.syncRejoined(member)
       void selfStatus.onPeerRejoined()
     },
+    needsPushPull: () => pushPull.syncLater(),
     nameConflict: (at, incarnation) => duplicateName.seenAt(at, incarnation),
     allPeersSilent: () => failureDetector?.allPeersSilent ?? false,
     isIsolated: () => selfStatus.state === 'isolated',

@@ -44,6 +44,8 @@ export interface MemberOptions extends Omit<AdaptedOptions, 'keyring'> {
   readonly prepareState?: (join: boolean) => Promise<void>
   /** Resolves once the main thread has handled all earlier events. Absent if the member runs in the main thread. */
   readonly pingMainThread?: () => Promise<void>
+  /** Returns `RunQueueDelay.ms`. Absent if the member runs in the main thread, whose timers show that delay. */
+  readonly runQueueDelayMs?: () => number
   /** Called when a received message is dropped. */
   readonly messageDropped?: () => void
   /** Called when the record of a member changes. */

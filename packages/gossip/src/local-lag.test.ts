@@ -36,3 +36,15 @@ it('returns to full speed three seconds after an overload', () => {
   clock.advance(3150)
   expect(lag.ms).toBe(0)
 })
+
+it('slows down while the main thread waits for a CPU, although all timers are punctual', () => {
+  let waitMs = 40
+  const lag = new LocalLag(
+    new FakeClock(),
+    () => 100,
+    () => waitMs,
+  )
+  expect(lag.stretch(1000)).toBe(5000)
+  waitMs = 0
+  expect(lag.stretch(1000)).toBe(1000)
+})

@@ -17,6 +17,9 @@ const maxSlowdown = 16
  * would then cause retries, suspicions and refutations, whose cost sustains the overload. Lifeguard's local
  * health multiplier has the same purpose, but it reacts only to failed probes, and slows only the probes. The
  * slowdown also grows with the cluster, because the number of messages that a change causes does.
+ *
+ * The timers of a real-time thread stay punctual while it takes the CPU from all other threads, including the main
+ * thread and V8's compiler. The time that the main thread waits for a CPU therefore counts as lag too.
  */
 export class LocalLag {
   /** The given clock, with each timer measured. */
@@ -24,10 +27,15 @@ export class LocalLag {
   #samples: readonly { readonly lateMs: number; readonly until: number }[] = []
   #recordedAt = Number.NEGATIVE_INFINITY
   readonly #members: () => number
+  readonly #runQueueDelayMs: () => number
 
-  /** @param members returns the size of the cluster */
-  constructor(clock: Clock, members: () => number) {
+  /**
+   * @param members returns the size of the cluster
+   * @param runQueueDelayMs see `MemberOptions`
+   */
+  constructor(clock: Clock, members: () => number, runQueueDelayMs: () => number = () => 0) {
     this.#members = members
+    this.#runQueueDelayMs = runQueueDelayMs
     this.clock = {
       now: () => clock.now(),
       date: () => clock.date(),
@@ -54,6 +62,10 @@ export class LocalLag {
 
   /** The lag in milliseconds. It is 0 on a node that is not overloaded. */
   get ms(): number {
+    return Math.max(this.#timerLagMs, this.#runQueueDelayMs())
+  }
+
+  get #timerLagMs(): number {
     if (this.#samples.length < occurrences) return 0
     this.#samples = this.#current()
     return this.#samples[occurrences - 1]?.lateMs ?? 0

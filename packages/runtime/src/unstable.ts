@@ -24,6 +24,7 @@ export {
 } from './thread/channel.ts'
 export { openWorkerChannel, startNetworkWorker, threadModule } from './thread/network-worker.ts'
 export { managePriority, raisePriority } from './thread/realtime-priority.ts'
+export { RunQueueDelay } from './thread/run-queue-delay.ts'
 export { forwardingTelemetry, minLogLevel, type Telemetry, writeTelemetry } from './thread/telemetry.ts'
 export type { NetworkWorkerHost } from './thread/worker-module.ts'
 export { assertNoFieldsLeft } from './util/assert-no-fields-left.ts'

@@ -160,3 +160,20 @@ it('joins a discovered address within seconds if the first attempt fails', async
   await pass(100)
   expect([...a.alive()].sort()).toEqual(['a', 'b'])
 })
+
+it.each([
+  [0, 1000],
+  [4000, 5000],
+  [100_000, 31_000],
+])('after a start that was delayed by %i ms, waits %i ms for the first peer', async (delayMs, waitMs) => {
+  const { prepare, pass } = lab()
+  const a = await prepare('a', { join: ['10.0.0.2'], startDelayMs: () => delayMs })
+  let hasStarted = false
+  void a.start().then(() => {
+    hasStarted = true
+  })
+  await pass(waitMs - 100)
+  expect(hasStarted).toBe(false)
+  await pass(200)
+  expect(hasStarted).toBe(true)
+})

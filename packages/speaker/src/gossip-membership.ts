@@ -52,6 +52,11 @@ export interface GossipMembershipOptions {
   readonly nameOption?: string
   /** The flag that sets `keyFile`. If present, a start without a key file logs a warning that names this flag. */
   readonly keyOption?: string
+  /**
+   * Returns by how much a shortage of CPU time has delayed the start. `start` waits that much longer for the first peer,
+   * which may be just as slow. A node that stops waiting probes for every address, and so adds to the overload.
+   */
+  readonly startDelayMs?: () => number
 }
 
 /** Poll interval for the key file, in milliseconds. During a rotation, hosts get the new key minutes apart. */
@@ -59,6 +64,8 @@ const keyPollMs = 10_000
 
 /** How long the start waits for the first other member, in milliseconds. */
 const firstPeerTimeoutMs = 1000
+/** Upper bound for `startDelayMs`. */
+const maxExtraWaitMs = 30_000
 
 /**
  * Times after the start at which a node without peers joins the discovered addresses again, in milliseconds. The first attempt can
@@ -255,7 +262,8 @@ export class GossipMembership implements Membership, ClusterChannel, AsyncDispos
       const check = (): void => {
         if (this.hasPeers || this.namesake !== undefined) done()
       }
-      const cancel = this.#clock.after(firstPeerTimeoutMs, done)
+      const extraMs = Math.min(maxExtraWaitMs, this.#options.startDelayMs?.() ?? 0)
+      const cancel = this.#clock.after(firstPeerTimeoutMs + extraMs, done)
       this.events.on('membership:changed', check)
       check()
     })

@@ -14,6 +14,12 @@ const retryTimeoutsMs = [50, 100, 150, 300, 400] as const
 /** How long this node defers to a host that claimed the address before probing again. */
 const deferMs = 300
 
+/**
+ * The additional deferral on an overloaded node. Only the main thread can end the probing, and every probe wakes the
+ * real-time thread of each host that claims the address.
+ */
+const backOffMs = (runQueueDelayMs: number): number => Math.min(10_000, 30 * runQueueDelayMs)
+
 /** Offset between the retries of deferred addresses, so that their probes are not sent all at once. */
 const staggerMs = 3
 
@@ -40,6 +46,8 @@ interface ProbeState {
 
 interface ProbeGateOptions {
   readonly clock: Clock
+  /** Returns `RunQueueDelay.ms`. */
+  readonly runQueueDelayMs: () => number
   /** Sends one probe for the address. */
   readonly probe: (entry: InterfaceAddress) => void
   /** Called when all probes have timed out without a claim. */
@@ -183,7 +191,8 @@ export class ProbeGate {
     state.isDeferred = true
     state.requests.length = 0
     this.#staggerSlot = (this.#staggerSlot + 1) % this.#probing.size
-    state.cancel = this.#options.clock.after(deferMs + staggerMs * this.#staggerSlot, () => {
+    const delayMs = deferMs + staggerMs * this.#staggerSlot + backOffMs(this.#options.runQueueDelayMs())
+    state.cancel = this.#options.clock.after(delayMs, () => {
       // If the other host is gone by then, announce the address so that its clients switch to this node.
       Object.assign(state, {
         timeoutsMs: retryTimeoutsMs,

@@ -74,6 +74,7 @@ export function serve(port: MessagePort, host: NetworkWorkerHost): void {
         parseOptions(options),
         context,
         isSilent,
+        () => host.runQueueDelay.ms,
       )
       announcer = opened
       isIsolated = () => host.standings.get(node)?.() === 'isolated'

@@ -3,7 +3,7 @@ import { HostHealth, isDrained, openKernelReconciler, PortWatch, reconcileRoutes
 import type { DirectReturn } from '@carillon/host/direct-return'
 import { usualGossipPort, VipHooks } from '@carillon/host/unstable'
 import { CarillonError, formatEndpoint, type Member, systemClock } from '@carillon/runtime'
-import { definedFields, startNetworkWorker } from '@carillon/runtime/unstable'
+import { definedFields, RunQueueDelay, startNetworkWorker } from '@carillon/runtime/unstable'
 import { systemNetwork } from '@carillon/sockets'
 import {
   assemble,
@@ -107,7 +107,8 @@ async function announce(
   const translations = [openElbManifests(), ...passwordsOf(passwords)]
   const source = new ManifestSource({ files, clock: systemClock, translations })
   await health.start()
-  const cluster = await GossipMembership.prepare({ node, network, log, metrics, ...gossip })
+  const startDelayMs = (): number => new RunQueueDelay().totalMs
+  const cluster = await GossipMembership.prepare({ node, network, log, metrics, startDelayMs, ...gossip })
   members = () => cluster.members()
   const checksEndpoints = options.checkPorts === 'on'
   // The DSR tunnels have fixed device names, so only the speaker on the default port uses them.

@@ -93,6 +93,7 @@ it('does not probe members that send heartbeats, and resumes soon after the hear
     nameConflict() {},
   }
   swim.setListener({
+    needsPushPull: () => {},
     ...listener,
     allPeersSilent: () => false,
     isIsolated: () => false,

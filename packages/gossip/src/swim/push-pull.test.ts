@@ -37,6 +37,7 @@ function lab(others: number, seed = 1) {
   const counters = new MessageCounters(noMetrics, new RecordingLogger(), clock)
   const pushPull = new PushPull({ swim, dialer, counters, clock })
   swim.setListener({
+    needsPushPull: () => {},
     suspected: () => {},
     changed: () => {},
     refuted: () => {},

@@ -194,6 +194,11 @@ export class PushPull {
     return liveness === 'alive' && name !== this.#options.swim.name
   }
 
+  /** Schedules an exchange with a random member, unless one is scheduled already. */
+  syncLater(): void {
+    if (!this.#stopped) this.#repeat(false)
+  }
+
   /** Schedules another exchange, later after few new members. */
   #repeat(soon: boolean): void {
     const { swim, clock } = this.#options

@@ -47,6 +47,8 @@ export interface SwimListener {
   declaredDead(): void
   /** A dead member is alive again. */
   rejoined(member: MemberRecord): void
+  /** So many members change at once that this node may miss some of the changes. */
+  needsPushPull(): void
   /** Peers know this node's name at another address. */
   nameConflict(at: NodeAddress, incarnation: number): void
   /** Whether this node receives no packets from any member, and so may be cut off. */
@@ -57,8 +59,8 @@ export interface SwimListener {
   isHeard(name: string): boolean
 }
 
-/** If one push/pull reveals at least this many new members, the rest of the cluster is assumed to know them already. */
-const manyNewMembers = 16
+/** Number of new members in one push/pull, or of queued broadcasts, from which updates get fewer retransmissions. */
+const manyUpdates = 16
 /** Time after a member's rejoin in which its earlier dead messages may still be gossiped, in milliseconds. */
 const staleVerdictsMs = 3000
 /** Number of broadcasts that gossip cannot send within `staleVerdictsMs`. */
@@ -97,6 +99,7 @@ export class Swim {
     refuted: () => {},
     declaredDead: () => {},
     rejoined: () => {},
+    needsPushPull: () => {},
     nameConflict: () => {},
     allPeersSilent: () => false,
     isIsolated: () => false,
@@ -224,12 +227,24 @@ export class Swim {
     this.#setRecord(next)
     const { addr, port, meta, vsn, incarnation } = next
     const update: Alive = { type: 'alive', incarnation, node: next.name, addr, port, meta, vsn }
-    if (widelyKnown) this.dissemination.queueWidelyKnown(update)
+    // A refutation is urgent, and keeps all its retransmissions.
+    const isNews = known.incarnation === 0 || (known.liveness === 'alive' && !sameBytes(known.meta, meta))
+    const isBulk = isNews && this.#isBulkChange
+    if (widelyKnown || isBulk) this.dissemination.queueWidelyKnown(update)
     else this.dissemination.queue(update)
+    if (isBulk) this.#listener.needsPushPull()
     if (!isLive(known)) {
       this.#emit('join', next)
       if (known.liveness === 'dead' && known.incarnation > 0) this.#noteRejoin(next)
     } else if (!sameBytes(known.meta, next.meta)) this.#emit('update', next)
+  }
+
+  /**
+   * Whether many members join or change their metadata at once. Gossip would deliver each change to each member about ten times, so
+   * further changes get few retransmissions, and push/pull delivers those that a member misses.
+   */
+  get #isBulkChange(): boolean {
+    return this.options.settings.watch !== undefined && this.dissemination.broadcasts.size >= manyUpdates
   }
 
   /** Whether the name of a dead member may move to another address. */
@@ -409,8 +424,7 @@ export class Swim {
     if (!compatible(this.members, nodes)) return false
     // A joining node mostly learns members that the cluster already knows. Gossiping them all would delay
     // real updates.
-    const widelyKnown =
-      this.options.settings.watch !== undefined && this.#countUnknown(nodes) >= manyNewMembers
+    const widelyKnown = this.options.settings.watch !== undefined && this.#countUnknown(nodes) >= manyUpdates
     for (const { name, addr, port, meta, incarnation, state, vsn } of nodes) {
       if (name === this.name) this.own.entry({ addr, port }, incarnation, state)
       if (state === nodeStates.alive)

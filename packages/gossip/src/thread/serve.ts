@@ -66,6 +66,7 @@ export function serve(port: MessagePort, host: NetworkWorkerHost): void {
       metrics,
       recordChanged: record => batcher.recordChanged(record),
       pingMainThread,
+      runQueueDelayMs: () => host.runQueueDelay.ms,
       messageDropped: () => measuring.within(droppedMs),
       ...(callbacks.resolve && { resolve: hostname => mainThread.ask('resolve', hostname) }),
       ...(callbacks.localState && { prepareState }),

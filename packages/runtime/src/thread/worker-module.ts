@@ -2,6 +2,7 @@ import type { MessagePort } from 'node:worker_threads'
 import type { MembershipState } from '../membership.ts'
 import type { Network } from '../network.ts'
 import type { AliveMembers } from './alive-members.ts'
+import type { RunQueueDelay } from './run-queue-delay.ts'
 
 /** The state that the modules in the network worker share. */
 export interface NetworkWorkerHost {
@@ -12,6 +13,7 @@ export interface NetworkWorkerHost {
   readonly mayBeReplaced: Map<string, () => boolean>
   /** The membership state of each node. Set by gossip. */
   readonly standings: Map<string, () => MembershipState>
+  readonly runQueueDelay: RunQueueDelay
 }
 
 /** A module that runs in the network worker. */

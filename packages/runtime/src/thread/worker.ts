@@ -3,6 +3,7 @@
 import { type MessagePort, parentPort } from 'node:worker_threads'
 import { AliveMembers } from './alive-members.ts'
 import { importNetwork } from './import-network.ts'
+import { RunQueueDelay } from './run-queue-delay.ts'
 import type { NetworkWorkerHost, NetworkWorkerModule } from './worker-module.ts'
 
 /** A request to run a module on a port. */
@@ -16,6 +17,7 @@ const host: NetworkWorkerHost = {
   livingMembers: new AliveMembers(),
   mayBeReplaced: new Map(),
   standings: new Map(),
+  runQueueDelay: new RunQueueDelay(),
 }
 
 parentPort?.on('message', ({ module, port }: OpenRequest) => {

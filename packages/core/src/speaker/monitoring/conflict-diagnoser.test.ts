@@ -91,6 +91,26 @@ describe('ConflictDiagnoser', () => {
     expect(probed).toEqual(['192.168.1.2', '192.168.1.3'])
   })
 
+  it('sends no probes for a known MAC address, even after the membership has changed', async () => {
+    const { membership, say: diagnose, asked: probed } = node()
+    await diagnose(macs['192.168.1.2'])
+    membership.mark('b', 'dead')
+    expect(await diagnose(macs['192.168.1.2'])).toMatchObject({ on: 'b' })
+    expect(probed).toEqual(['192.168.1.2', '192.168.1.3'])
+  })
+
+  it('reaches every host of a large cluster in successive lookups', async () => {
+    const membership = new Members(...Array.from({ length: 60 }, (_, i) => `n${i + 10}`))
+    const diagnoser = new ConflictDiagnoser({
+      node: 'n10',
+      membership,
+      resolve: async ({ address }) => [{ mac: `mac of ${address}`, interface: 'eth0' }],
+    })
+    const conflict = { address: vip, interface: 'eth0', mac: 'mac of 192.168.1.60' }
+    expect(await diagnoser.diagnose(conflict, 'n10')).not.toHaveProperty('on')
+    expect(await diagnoser.diagnose(conflict, 'n10')).toMatchObject({ on: 'n69' })
+  })
+
   it('blames the gossip key if gossip rejects the messages of the host', async () => {
     const { membership, say: diagnose } = node()
     membership.mark('b', 'dead')

@@ -150,6 +150,10 @@ export class ConflictDiagnoser implements Disposable {
   async #find(mac: string, via: string): Promise<Host | undefined> {
     const { membership, resolve } = this.#context
     this.#recordHosts()
+    await this.#recordMacs().catch(() => {})
+    // Every probe is a broadcast, and many nodes may have conflicts at the same time.
+    const remembered = [...this.#hosts].find(([name]) => this.#macs.get(name) === mac)
+    if (remembered) return remembered
     const known = [...this.#hosts.values()].map(hostOf)
     // A seed that never joined has no node name, so its IP serves as the name.
     const seeds = (membership?.unanswered?.() ?? []).filter(at => !known.includes(hostOf(at)))
@@ -158,13 +162,16 @@ export class ConflictDiagnoser implements Disposable {
       const address = canonicalAddress(hostOf(at))
       return address === undefined ? [] : [{ name, at, address }]
     })
+    // Successive lookups thereby reach all hosts of a large cluster.
+    targets.sort((a, b) => Number(this.#macs.has(a.name)) - Number(this.#macs.has(b.name)))
     const answers = await Promise.all(
       targets.slice(0, maxProbedHosts).map(async ({ name, at, address }) => {
         const found = await resolve({ address, interfaces: [via], waitMs: replyTimeoutMs })
+        if (found?.[0]) this.#macs.set(name, found[0].mac)
         return found?.some(answer => answer.mac === mac) ? ([name, at] as const) : undefined
       }),
     )
-    return answers.find(found => found !== undefined) ?? all.find(([name]) => this.#macs.get(name) === mac)
+    return answers.find(found => found !== undefined)
   }
 
   [Symbol.dispose](): void {

@@ -207,3 +207,16 @@ it('round-trips a message, and skips invalid faults', () => {
     expect(readFaults(changed)).toMatchObject({ faults: [], more: 1 })
   }
 })
+
+it('sends only lasting faults in a large cluster', async () => {
+  const { clock, sent, speakers } = cluster(...Array.from({ length: 60 }, (_, i) => `n${i}`))
+  const [first, second] = speakers
+  first?.faults.report(silent('192.0.2.1'))
+  await clock.advanceAsync(2000)
+  first?.faults.resolve('192.0.2.1', 'silent')
+  await clock.advanceAsync(5000)
+  expect(sent).toEqual([])
+  first?.faults.report(silent('192.0.2.2'))
+  await clock.advanceAsync(3000)
+  expect(second?.seen()).toEqual(['192.0.2.2 silent by n0'])
+})

@@ -28,8 +28,11 @@ export interface FaultsOptions {
   readonly changed: () => void
 }
 
-/** Changes within this time are batched into one message. */
-const batchMs = 200
+/**
+ * Changes within this time are batched into one message. A message costs a TCP connection to each member, so a large
+ * cluster waits longer, and never learns of the short faults that are common while many nodes rejoin.
+ */
+const batchMs = (members: number): number => 200 + 50 * Math.max(0, members - 16)
 
 /** A non-empty report is resent every `repeatMs`. A peer's report expires after `expiryMs` without a refresh. */
 const repeatMs = 60_000
@@ -236,7 +239,10 @@ export class Faults {
     if (this.#isBatching || this.#isClosed) return
     this.#isBatching = true
     this.#cancelSending?.()
-    this.#cancelSending = this.#options.clock.after(batchMs, this.#send)
+    this.#cancelSending = this.#options.clock.after(
+      batchMs(this.#options.membership?.members().length ?? 1),
+      this.#send,
+    )
   }
 
   /** Rate-limits history events, because one misconfigured pool can affect thousands of addresses. */
