@@ -2,7 +2,7 @@ import { createHash } from 'node:crypto'
 import type { Snapshot } from '@carillon/model'
 import { type Family, familyOf, formatEndpoint } from '@carillon/runtime'
 import { isNotSyn } from '../direct-return/rules/syntax.ts'
-import { directDevices } from '../direct-return/tunnels.ts'
+import { quotedDevices } from '../direct-return/tunnels.ts'
 import { chain, type Elements, listed, makeRules, noRules, ownChain, type Rules } from './nft-table.ts'
 import { limitsOf, type SourceRangeLimit } from './source-ranges.ts'
 import type { Destinations } from './stale-conntrack.ts'
@@ -65,7 +65,7 @@ function limiting(limits: readonly SourceRangeLimit[]): TableFragment {
  * While a speaker starts or stops, its DSR tunnels exist without the DSR rules, and peers still send packets of their connections
  * through them. Translating such a packet would reset its connection.
  */
-const dropTunnelledMidStream = `iifname ${listed(directDevices.map(name => `"${name}"`))} ${isNotSyn} drop`
+const dropTunnelledMidStream = `iifname ${listed(quotedDevices)} ${isNotSyn} drop`
 
 /** An endpoint as an nftables concatenation, `10.0.0.1 . 80`. Maps do not accept the form `[fd00::1]:80`. */
 const pair = ({ address, port }: TargetEndpoint): string => `${address} . ${port}`

@@ -96,6 +96,16 @@ export class Routing {
       })),
       ({ key }) => wanted.has(key),
     )
+    this.claims.awaitOwners(key => this.#unclaimedOf(key, input))
+  }
+
+  /** The buckets of a port that the table assigns to a peer that does not claim them. Older speakers never publish claims. */
+  #unclaimedOf(key: string, { peers }: RoutingInput): Buckets {
+    const claims = peers.claimsOf(key)
+    let unclaimed = 0n
+    for (const [node, owned] of this.#ports.get(key)?.table?.owned ?? [])
+      if (peers.relays(node)) unclaimed |= owned & ~(claims?.get(node) ?? 0n)
+    return unclaimed
   }
 
   /** Whether DSR takes the new connections of a port. */

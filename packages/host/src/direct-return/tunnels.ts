@@ -27,6 +27,9 @@ export const directDevice: string = tunnels.chosen.device
 /** All DSR tunnel devices. A firewall must forward traffic from each of them. */
 export const directDevices: readonly string[] = tunnelKinds.map(kind => tunnels[kind].device)
 
+/** `directDevices`, as nftables strings. */
+export const quotedDevices: readonly string[] = directDevices.map(name => `"${name}"`)
+
 /**
  * The MTU of the devices. nftables sets "don't fragment" on the packets that it passes on, so the devices accept any size and
  * the outer packet is fragmented instead.

@@ -23,15 +23,17 @@ export interface OwnedPort {
   readonly owned: Buckets | undefined
 }
 
-/** How long peers with an older table may still send new connections for a bucket that this node has lost. */
+/** How long peers with an older table may still send new connections for a bucket, once its new owner has claimed it. */
 const tableSkewMs = 6000
 
 interface PortState {
   port: OwnedPort
   /** The claimed buckets other than the owned ones. */
   kept: Buckets
-  /** When `port.owned` last lost a bucket. */
+  /** When `port.owned` last lost a bucket, or the new owner of such a bucket was last known not to claim it. */
   shrunkAt: number
+  /** The new owner of a kept bucket has an older table, and so passes the bucket's new connections back to this node. */
+  awaitsOwner: boolean
   /** When the port last got a table after having none, or a new seed. */
   activatedAt: number
   /** The port may have connections that predate its rules, and no scan has looked for them since the rules were loaded. */
@@ -69,6 +71,7 @@ export class OwnClaims {
         port: { ...port, owned: undefined },
         kept: 0n,
         shrunkAt: Number.NEGATIVE_INFINITY,
+        awaitsOwner: false,
         activatedAt: Number.NEGATIVE_INFINITY,
         isUnscanned: mayInherit(port),
         inherited: new Set(),
@@ -83,6 +86,18 @@ export class OwnClaims {
       const lost = (owned ?? 0n) & ~(port.owned ?? 0n)
       if (lost !== 0n) state.shrunkAt = this.#clock.now()
       state.kept = (state.kept | lost) & ~(port.owned ?? 0n)
+    }
+  }
+
+  /**
+   * Call after `update`. A lost bucket stays claimed until its new owner claims it, however far that node lags behind.
+   *
+   * @param unclaimedOf returns the buckets of a port that the table assigns to a peer that does not claim them
+   */
+  awaitOwners(unclaimedOf: (key: string) => Buckets): void {
+    for (const [key, state] of this.#ports) {
+      if (state.awaitsOwner) state.shrunkAt = this.#clock.now()
+      state.awaitsOwner = state.kept !== 0n && (state.kept & unclaimedOf(key)) !== 0n
     }
   }
 
@@ -143,7 +158,8 @@ export class OwnClaims {
     this.#all = undefined
     for (const { state, buckets, inherited } of found.values()) {
       const used = buckets.size === 0 ? 0n : bucketsOf(buckets) & ~(state.port.owned ?? 0n)
-      state.kept = startedAt - state.shrunkAt < tableSkewMs ? state.kept | used : used
+      const maySkew = state.awaitsOwner || startedAt - state.shrunkAt < tableSkewMs
+      state.kept = maySkew ? state.kept | used : used
       state.inherited = inherited
       if (areRulesLoaded && state.activatedAt <= startedAt) state.isUnscanned = false
     }

@@ -6,7 +6,7 @@ import { bucketCount } from '../buckets/bucket.ts'
 import { connectionLabel } from '../buckets/own-claims.ts'
 import type { Search } from '../dsr-peers.ts'
 import { probeMagic } from '../return-path/probe-frame.ts'
-import { type Mesh, type TunnelKind, tunnelKinds, tunnels } from '../tunnels.ts'
+import { type Mesh, quotedDevices, type TunnelKind, tunnelKinds, tunnels } from '../tunnels.ts'
 import {
   type Action,
   actionOf,
@@ -53,7 +53,6 @@ export const routeChain = 'route'
 
 const families = Object.values(syntaxes)
 const device = (kind: TunnelKind): string => `"${tunnels[kind].device}"`
-const allDevices = tunnelKinds.map(device)
 const quoted = (names: readonly string[]): readonly string[] => names.map(name => `"${name}"`)
 const decide = (action: Action): string => `meta priority set ${actionOf(action)}`
 const isAction = (action: Action): string => `meta priority ${actionOf(action)}`
@@ -149,7 +148,7 @@ function deviceChains({ links, hasEgressHook }: NodeRulesOptions): readonly Chai
   const ingress: Chain = {
     table: 'netdev',
     name: 'from-links',
-    hook: `filter hook ingress devices = ${listed([...quoted(links), ...allDevices])} priority 0`,
+    hook: `filter hook ingress devices = ${listed([...quoted(links), ...quotedDevices])} priority 0`,
     rules: [
       // The chain sees the packet again on the VLAN interface, without the tag.
       'ether type vlan accept',
@@ -172,7 +171,7 @@ function deviceChains({ links, hasEgressHook }: NodeRulesOptions): readonly Chai
 function ipChains(syntax: FamilySyntax, options: NodeRulesOptions): readonly Chain[] {
   const { mesh, links, mtu, search, unconfirmed } = options
   const { family, ip, error, headers } = syntax
-  const isElsewhere = `iifname != ${listed([...quoted(links), ...allDevices])} accept`
+  const isElsewhere = `iifname != ${listed([...quoted(links), ...quotedDevices])} accept`
   const count = (name: CounterName, verdict = ''): string => `counter ${verdict} comment "${name}"`
   const pass = (kind: TunnelKind): string => `dup to meta priority map @to-${kind} device ${device(kind)}`
   const clamp = `tcp option maxseg size > ${mtu - headers} tcp option maxseg size set ${mtu - headers}`
@@ -208,7 +207,7 @@ function ipChains(syntax: FamilySyntax, options: NodeRulesOptions): readonly Cha
       `${ip} daddr != @addresses accept`,
       isElsewhere,
       `tcp flags & syn == syn ${clamp}`,
-      `iifname ${listed(allDevices)} ${label}`,
+      `iifname ${listed(quotedDevices)} ${label}`,
       `ct state established tcp flags & (syn | ack) == ack ${count('heard', 'accept')}`,
       'ct state { established, related } accept',
       'ct status dnat accept',

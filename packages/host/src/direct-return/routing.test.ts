@@ -1,0 +1,76 @@
+import { FakeClock } from '@carillon/runtime/testing'
+import { expect, it } from 'vitest'
+import type { Buckets } from './buckets/bucket.ts'
+import { portKeyOf } from './buckets/own-claims.ts'
+import type { DsrPort } from './dsr-services.ts'
+import { type PeerView, Routing } from './routing.ts'
+import { type Mesh, meshOf } from './tunnels.ts'
+
+const address = '192.0.2.100'
+const key = portKeyOf(address, 'tcp', 80)
+const mesh = meshOf(new Map(Object.entries({ a: '192.168.1.1', b: '192.168.1.2' })), 'a') as Mesh
+
+/** Node `a`, whose Service has just been scaled up from `a` to `a` and `b`. */
+async function scaledUp(exchangesClaims: boolean) {
+  const clock = new FakeClock()
+  const routing = new Routing(clock)
+  const claims = new Map<string, Buckets>()
+  const peers: PeerView = {
+    state: '',
+    unconfirmed: [],
+    takes: () => 'yes',
+    relays: name => exchangesClaims && name === 'b',
+    claimsOf: () => claims,
+    counts: () => true,
+  }
+  const assign = (...nodes: readonly string[]): void => {
+    const endpoints = nodes.map((node, i) => ({
+      address: `10.244.${i}.5`,
+      port: 80,
+      node,
+      far: node !== 'a',
+    }))
+    const port: DsrPort = {
+      service: 'web',
+      key,
+      address,
+      protocol: 'tcp',
+      port: 80,
+      seed: 7,
+      hasLocalPod: true,
+      endpoints,
+    }
+    const service = { key: 'web', isWanted: true, exception: undefined, ports: [port], announcers: new Map() }
+    routing.assign({ mesh, services: [service], peers, takes: () => true, isFailed: undefined })
+  }
+  /** The buckets that `a` still claims without owning them, after some time without connections. */
+  const keptAfter = async (ms: number) => {
+    clock.advance(ms)
+    await routing.claims.scan(
+      async () => {},
+      () => false,
+      true,
+    )
+    assign('a', 'b')
+    return routing.claims.keptOf(key)
+  }
+  assign('a')
+  const all = routing.claims.of(key)
+  const lost = await keptAfter(0)
+  expect([0n, all, 'all']).not.toContain(lost)
+  return { claims, lost: lost as Buckets, keptAfter }
+}
+
+it('claims a lost bucket for as long as its new owner has the old table, and for six more seconds', async () => {
+  const { claims, lost, keptAfter } = await scaledUp(true)
+  expect(await keptAfter(60_000)).toBe(lost)
+  claims.set('b', lost)
+  expect(await keptAfter(10_000)).toBe(lost)
+  expect(await keptAfter(5000)).toBe(lost)
+  expect(await keptAfter(1000)).toBe(0n)
+})
+
+it('does not wait for the claims of an older speaker', async () => {
+  const { keptAfter } = await scaledUp(false)
+  expect(await keptAfter(6000)).toBe(0n)
+})
