@@ -126,12 +126,13 @@ peak RSS of nft. Detours are removed by a second update, once the moved connecti
     title: 'Scale',
     topic: 'fleet',
     method: `All hosts share the machine's cores, and 20 VIPs. A rack is a quarter of the hosts. serf has its LAN profile and no VIPs.
-100 Carillon hosts saturate two cores, and often do not converge within three minutes.`,
+With 100 Carillon hosts, the CPU time of the two cores limits every figure.`,
     products: ['Carillon', 'serf'],
     rows: [
       { name: '20 hosts, idle: CPU per host' },
       { name: '20 hosts, idle: PSS per host', label: '20 hosts, idle: PSS memory per host' },
       { name: '20 hosts, owner lost: downtime', only: carillon },
+      { name: '40 hosts, rack lost: downtime of the worst VIP', only: carillon },
       {
         name: '100 hosts, start: from the last start until converged',
         label: '100 hosts, start: until converged',
