@@ -8,7 +8,7 @@ import type { DsrPeers } from './dsr-peers.ts'
 import type { DsrPort, DsrService } from './dsr-services.ts'
 import { withoutCopiedClaims, withoutFailedNodes } from './failed-nodes.ts'
 import { DetourCache } from './rules/detour-rules.ts'
-import { type VipRouting, type VipRules, vipRules } from './rules/vip-rules.ts'
+import { type PortRouting, type VipRouting, type VipRules, vipRules } from './rules/vip-rules.ts'
 import type { Mesh } from './tunnels.ts'
 
 /** The part of `DsrPeers` that routing depends on. */
@@ -149,13 +149,14 @@ export class Routing {
         this.#rules.set(address, known)
         continue
       }
-      const routing = { address, relay, proven, ports: ports.map(one => this.#routed(one, relay)) }
+      const routed = ports.map(one => this.#routed(one, relay, known?.routing))
+      const routing = { address, relay, proven, ports: routed }
       this.#rules.set(address, { mesh, inputs, routing, rules: vipRules(routing, mesh) })
       const early = known && withoutFailedNodes(known.routing, routing, unconfirmed)
       if (early) switched.set(address, vipRules(early, mesh))
     }
     const final = new Map([...this.#rules].map(([address, { rules }]) => [address, rules]))
-    this.#detours.retain(new Set([...final.values()].flatMap(({ detours }) => detours)))
+    this.#detours.retain([...final.values()].flatMap(({ detours }) => detours))
     if (switched.size === 0) return [final]
     return [
       new Map([...before].map(([address, { rules }]) => [address, switched.get(address) ?? rules])),
@@ -163,7 +164,11 @@ export class Routing {
     ]
   }
 
-  #routed({ port, table, lastPods }: AssignedPort, relay: string | undefined): VipRouting['ports'][number] {
+  #routed(
+    { port, table, lastPods }: AssignedPort,
+    relay: string | undefined,
+    before: VipRouting | undefined,
+  ): PortRouting {
     const { mesh, peers } = this.#input as RoutingInput
     const all = new Map<string, Buckets>([[mesh.node, this.claims.of(port.key)]])
     for (const [node, buckets] of peers.claimsOf(port.key) ?? [])
@@ -173,7 +178,12 @@ export class Routing {
     const kept = this.claims.keptOf(port.key)
     // A node with an older table still sends connections for a removed Pod, as its kube-proxy would.
     const hasPods = kept !== 0n || port.endpoints.some(({ node }) => node === mesh.node)
-    const detours = this.#detours.of({ table, claims, kept, isUdp: port.protocol === 'udp', relay }, mesh)
+    const previous = before?.ports.find(old => old.port.key === port.key)?.detours
+    const detours = this.#detours.of(
+      { table, claims, kept, isUdp: port.protocol === 'udp', relay },
+      mesh,
+      previous,
+    )
     return { port, table, detours, pods: hasPods ? lastPods : [] }
   }
 

@@ -74,21 +74,30 @@ function keyOf({ table, claims, kept, isUdp, relay }: DetourInput): string | und
 /**
  * Computes the detours of ports. Ports with equal detours share their slots. When a node fails, that is true of all ports whose
  * Pods ran on the same nodes, so a failover writes the elements once for each bucket table, and not once for each port.
+ *
+ * A port that shares its slots with no other port keeps them, so that a changed claim rewrites only the elements of its buckets.
+ * Shared slots never change: the VIPs that use them may switch to their new rules in different transactions.
  */
 export class DetourCache {
   readonly #rules = new Map<string, DetourRules>()
+  /** The detours that exactly one port uses, with their keys. */
+  readonly #unshared = new Map<DetourRules, string>()
   readonly #usedSlots = new Set([noDetours.firstSlot])
   #mesh: Mesh | undefined
   #lastSlot = 0
 
-  of(input: DetourInput, mesh: Mesh): DetourRules {
+  /** @param previous the port's detours as of the last `retain` */
+  of(input: DetourInput, mesh: Mesh, previous: DetourRules = noDetours): DetourRules {
     if (mesh !== this.#mesh) this.#rules.clear()
     this.#mesh = mesh
     const key = keyOf(input)
     if (key === undefined) return noDetours
     const known = this.#rules.get(key)
-    if (known) return known
-    const firstSlot = this.#allocate()
+    if (known) {
+      this.#unshared.delete(known)
+      return known
+    }
+    const firstSlot = this.#release(previous) ? previous.firstSlot : this.#allocate()
     const rules: DetourRules = {
       firstSlot,
       chains: [],
@@ -101,11 +110,24 @@ export class DetourCache {
     return rules
   }
 
-  /** Evicts all other rules from the cache. */
-  retain(used: ReadonlySet<DetourRules>): void {
-    for (const [key, rules] of this.#rules) if (!used.has(rules)) this.#rules.delete(key)
+  /** Evicts all other rules from the cache. `used` has one entry for each port. */
+  retain(used: readonly DetourRules[]): void {
+    const users = new Map<DetourRules, number>([[noDetours, 0]])
+    for (const rules of used) users.set(rules, (users.get(rules) ?? 0) + 1)
+    this.#unshared.clear()
+    for (const [key, rules] of this.#rules)
+      if (!users.has(rules)) this.#rules.delete(key)
+      else if (users.get(rules) === 1) this.#unshared.set(rules, key)
     this.#usedSlots.clear()
-    for (const { firstSlot } of [noDetours, ...used]) this.#usedSlots.add(firstSlot)
+    for (const { firstSlot } of users.keys()) this.#usedSlots.add(firstSlot)
+  }
+
+  /** Evicts unshared detours, so that their slots can be reused. Returns false for shared detours. */
+  #release(rules: DetourRules): boolean {
+    const key = this.#unshared.get(rules)
+    if (key === undefined) return false
+    this.#rules.delete(key)
+    return this.#unshared.delete(rules)
   }
 
   #allocate(): number {

@@ -70,8 +70,8 @@ export class Ruleset {
   readonly #users = new Map<string, number>()
   /** The chains that no rule refers to. The next update deletes them: Linux before 6.2 cannot do so in the same transaction. */
   #unused: readonly string[] = []
-  /** The detours in the kernel. */
-  readonly #detours = new Set<DetourRules>()
+  /** The detours in the kernel, by first slot. */
+  readonly #detours = new Map<number, DetourRules>()
   #isInvalid = false
   #hasEgressHook: Promise<boolean> | undefined
 
@@ -165,8 +165,8 @@ export class Ruleset {
     this.#changeChains(transaction, before?.node ?? noPart, interim)
     for (const [old, now] of changes) {
       for (const detours of now.detours) {
-        if (!this.#detours.has(detours)) changeElements(transaction, noPart, detours)
-        this.#detours.add(detours)
+        changeElements(transaction, this.#detours.get(detours.firstSlot) ?? noPart, detours)
+        this.#detours.set(detours.firstSlot, detours)
       }
       this.#changeChains(transaction, old, now)
       changeElements(transaction, old, now)
@@ -181,7 +181,7 @@ export class Ruleset {
     // Obsolete detours are deleted last, and one transaction at a time, so that they delay no failover.
     for (const detours of this.#unusedDetours(vips)) {
       changeElements(transaction, detours, noPart)
-      this.#detours.delete(detours)
+      this.#detours.delete(detours.firstSlot)
       if (transaction.size < maxTransactionSize) continue
       await commit(0)
       if (this.#isUpdatePending()) break
@@ -261,7 +261,7 @@ export class Ruleset {
   }
 
   #unusedDetours(vips: ReadonlyMap<string, VipRules>): ReadonlySet<DetourRules> {
-    const unused = new Set(this.#detours)
+    const unused = new Set(this.#detours.values())
     for (const rules of vips.values()) for (const detours of rules.detours) unused.delete(detours)
     return unused
   }
