@@ -5,7 +5,7 @@ import { tunnelPort } from '../egress/tunnel.ts'
 import { tunnelOverhead } from '../peer-endpoints.ts'
 import type { KernelReconciler } from '../reconciler/kernel-reconciler.ts'
 import { resourceIds } from '../reconciler/managed-resource.ts'
-import { type CounterName, type NodeRulesOptions, nodeRules } from './rules/node-rules.ts'
+import { type CounterName, type NodeRulesOptions, nodeChains, peerElements } from './rules/node-rules.ts'
 import { Ruleset } from './rules/ruleset.ts'
 import { directTable, type RulesPart } from './rules/syntax.ts'
 import type { VipRules } from './rules/vip-rules.ts'
@@ -99,8 +99,10 @@ export class DataPlane implements Disposable {
       hasEgressHook: await this.ruleset.hasEgressHook(),
     }
     const key = JSON.stringify(options)
-    if (this.#node?.key !== key || this.#node.mesh !== mesh)
-      this.#node = { key, mesh, rules: nodeRules({ ...options, mesh }) }
+    if (this.#node?.key !== key || this.#node.mesh !== mesh) {
+      const elements = this.#node?.mesh === mesh ? this.#node.rules.elements : peerElements(mesh)
+      this.#node = { key, mesh, rules: { chains: nodeChains({ ...options, mesh }), elements } }
+    }
     await this.ruleset.update(this.#node.rules, vips)
   }
 

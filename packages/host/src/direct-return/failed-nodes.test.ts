@@ -2,6 +2,7 @@ import { describe, expect, it } from 'vitest'
 import { BucketTables } from './buckets/bucket-table.ts'
 import type { DsrPort } from './dsr-services.ts'
 import { withoutCopiedClaims, withoutFailedNodes } from './failed-nodes.ts'
+import type { DetourRules } from './rules/detour-rules.ts'
 import type { VipRouting } from './rules/vip-rules.ts'
 
 const tables = new BucketTables()
@@ -12,7 +13,7 @@ function routing(nodes: string, firstSlot: number): VipRouting {
   const ports = ['tcp', 'udp'].map(protocol => ({
     port: { key: protocol, protocol, seed: 1 } as DsrPort,
     table,
-    detours: { firstSlot, chains: [], elements: [] },
+    detours: { firstSlot } as DetourRules,
     pods: [],
   }))
   return { address: '192.0.2.1', relay: nodes[0], proven: [], ports }

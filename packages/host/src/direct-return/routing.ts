@@ -7,7 +7,8 @@ import { OwnClaims } from './buckets/own-claims.ts'
 import type { DsrPeers } from './dsr-peers.ts'
 import type { DsrPort, DsrService } from './dsr-services.ts'
 import { withoutCopiedClaims, withoutFailedNodes } from './failed-nodes.ts'
-import { DetourCache } from './rules/detour-rules.ts'
+import { detourElements } from './rules/detour-rules.ts'
+import { DetourSlots } from './rules/detour-slots.ts'
 import { type PortRouting, type VipRouting, type VipRules, vipRules } from './rules/vip-rules.ts'
 import type { Mesh } from './tunnels.ts'
 
@@ -54,7 +55,7 @@ interface Vip {
 export class Routing {
   readonly claims: OwnClaims
   readonly #tables = new BucketTables()
-  readonly #detours = new DetourCache()
+  readonly #detours = new DetourSlots()
   #input: RoutingInput | undefined
   #peerState = ''
   #ports: ReadonlyMap<string, AssignedPort> = new Map()
@@ -149,7 +150,7 @@ export class Routing {
         this.#rules.set(address, known)
         continue
       }
-      const routed = ports.map(one => this.#routed(one, relay, known?.routing))
+      const routed = ports.map(one => this.#routed(one, relay, cached?.routing))
       const routing = { address, relay, proven, ports: routed }
       this.#rules.set(address, { mesh, inputs, routing, rules: vipRules(routing, mesh) })
       const early = known && withoutFailedNodes(known.routing, routing, unconfirmed)
@@ -179,11 +180,8 @@ export class Routing {
     // A node with an older table still sends connections for a removed Pod, as its kube-proxy would.
     const hasPods = kept !== 0n || port.endpoints.some(({ node }) => node === mesh.node)
     const previous = before?.ports.find(old => old.port.key === port.key)?.detours
-    const detours = this.#detours.of(
-      { table, claims, kept, isUdp: port.protocol === 'udp', relay },
-      mesh,
-      previous,
-    )
+    const elements = detourElements({ table, claims, kept, isUdp: port.protocol === 'udp', relay }, mesh)
+    const detours = this.#detours.assign(elements, previous)
     return { port, table, detours, pods: hasPods ? lastPods : [] }
   }
 

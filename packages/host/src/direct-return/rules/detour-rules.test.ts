@@ -1,65 +1,49 @@
 import { expect, it } from 'vitest'
-import { bucketsOf } from '../buckets/bucket.ts'
-import { type Mesh, meshOf } from '../tunnels.ts'
-import { DetourCache, type DetourRules } from './detour-rules.ts'
-import { Ruleset } from './ruleset.ts'
+import { type Mesh, marksOf, meshOf } from '../tunnels.ts'
+import { detourElements } from './detour-rules.ts'
+import { type Action, actionOf } from './syntax.ts'
 
-const mesh = meshOf(new Map(Object.entries({ a: '192.168.1.1', b: '192.168.1.2' })), 'a') as Mesh
+const addresses = new Map([...'abcd'].map((name, i) => [name, `192.168.1.${i + 1}`]))
+const marks = marksOf(addresses.keys())
+const names = new Map([
+  [actionOf('end'), 'end'],
+  ...(['detour', 'detourUnlessSender', 'last'] satisfies Action[]).flatMap(action =>
+    [...marks].map(([node, mark]) => [actionOf(action, mark), `${action} ${node}`] as const),
+  ),
+])
 
-/** Returns a function that sets the buckets that the peer `b` claims for each port, and resolves to the changed `first-hop` keys. */
-function ports() {
-  const cache = new DetourCache()
-  let current: readonly DetourRules[] = []
-  let loaded = ''
-  const ruleset = new Ruleset(
-    async input => {
-      loaded += input
-      return ''
-    },
-    () => false,
-  )
-  const keys = (verb: string): readonly number[] =>
-    [...loaded.matchAll(new RegExp(`^${verb} element .* first-hop \\{ (.*) \\}`, 'gm'))].flatMap(
-      ([, listed = '']) => listed.split(', ').map(element => Number.parseInt(element, 10)),
-    )
-  return async (...claimed: readonly (readonly number[])[]) => {
-    current = claimed.map((buckets, i) => {
-      const claims = new Map([['b', bucketsOf(buckets)]])
-      return cache.of(
-        { table: undefined, claims, kept: 0n, isUdp: false, relay: undefined },
-        mesh,
-        current[i],
-      )
-    })
-    cache.retain(current)
-    loaded = ''
-    const empty = { chains: [], elements: [], tables: [] }
-    await ruleset.update(empty, new Map(current.map((one, i) => [`${i}`, { ...empty, detours: [one] }])))
-    return { slots: current.map(({ firstSlot }) => firstSlot), added: keys('add'), deleted: keys('delete') }
-  }
+/** The actions of the nodes a to d in a map, for a single bucket. `-` stands for no element. */
+function actions(
+  map: 'first-hop' | 'next-hop',
+  chosen: string | undefined,
+  claimants: string,
+  isUdp = false,
+) {
+  const table = chosen === undefined ? undefined : { key: '', owned: new Map([[chosen, 1n]]) }
+  const claims = new Map([...claimants].map(node => [node, 1n]))
+  return [...addresses.keys()].map(node => {
+    const mesh = meshOf(addresses, node) as Mesh
+    const elements = detourElements({ table, claims, kept: 0n, isUdp, relay: 'd' }, mesh)
+    return [...elements[map].keys()].map(value => names.get(value)).join() || '-'
+  })
 }
 
-it('rewrites only the buckets whose claims have changed', async () => {
-  const claim = ports()
-  expect(await claim([1, 2, 3])).toEqual({ slots: [1024], added: [1025, 1026, 1027], deleted: [] })
-  expect(await claim([1, 3, 4])).toEqual({ slots: [1024], added: [1028], deleted: [1026] })
-  expect(await claim([])).toEqual({ slots: [0], added: [], deleted: [1025, 1027, 1028] })
+it('has no detour for a bucket that only the chosen node claims', () => {
+  expect(actions('first-hop', 'b', 'b')).toEqual(['-', '-', '-', '-'])
+  expect(actions('next-hop', 'b', 'b')).toEqual(['-', '-', '-', '-'])
 })
 
-it('writes equal detours once, and moves a port to new slots when its detours diverge', async () => {
-  const claim = ports()
-  expect(await claim([1, 2], [1, 2])).toEqual({ slots: [1024, 1024], added: [1025, 1026], deleted: [] })
-  expect(await claim([1], [1, 2])).toEqual({ slots: [2048, 1024], added: [2049], deleted: [] })
+it('visits the claimants and the chosen node in the order of their names', () => {
+  expect(actions('first-hop', 'b', 'da')).toEqual(['detour b', 'detour a', 'detour a', 'detour a'])
+  expect(actions('next-hop', 'b', 'da')).toEqual(['detour b', 'detour d', '-', 'end'])
 })
 
-it('leaves slots unchanged that another port has just started to share', async () => {
-  const claim = ports()
-  await claim([1], [2])
-  expect(await claim([2], [3])).toEqual({ slots: [2048, 3072], added: [3075], deleted: [1025] })
+it('does not return a TCP packet to the chosen node that has sent it, if that node is the last one', () => {
+  expect(actions('next-hop', 'c', 'a')).toEqual(['detourUnlessSender c', '-', 'end', '-'])
 })
 
-it('does not share slots whose elements another port has just rewritten', async () => {
-  const claim = ports()
-  await claim([1], [2])
-  expect(await claim([3], [1])).toEqual({ slots: [1024, 2048], added: [1027, 2049], deleted: [1025, 2050] })
+it('starts an unknown UDP flow on the chosen node, or on the announcing node if the port has no table', () => {
+  expect(actions('next-hop', 'a', 'c', true)).toEqual(['detour c', '-', 'last a', '-'])
+  expect(actions('next-hop', 'c', 'a', true)).toEqual(['detour c', '-', 'end', '-'])
+  expect(actions('next-hop', undefined, 'ab', true)).toEqual(['detour b', 'last d', '-', '-'])
 })

@@ -1,9 +1,10 @@
 import { compareText } from '@carillon/runtime/unstable'
-import { type Buckets, bucketCount, listBuckets } from '../buckets/bucket.ts'
+import { type Buckets, listBuckets } from '../buckets/bucket.ts'
 import type { BucketTable } from '../buckets/bucket-table.ts'
-import { type Claims, type Detour, detoursOf, foreignClaims } from '../buckets/detours.ts'
+import { type Claims, detoursOf } from '../buckets/detours.ts'
 import type { Mesh } from '../tunnels.ts'
-import { type Action, actionOf, type Elements, type RulesPart } from './syntax.ts'
+import { type Action, actionOf } from './syntax.ts'
+import { idOf, type Transaction } from './transaction.ts'
 
 /** Everything that the detours of a port depend on. */
 export interface DetourInput {
@@ -17,122 +18,111 @@ export interface DetourInput {
   readonly relay: string | undefined
 }
 
-/** The immutable map elements for the detours of one or more ports. */
-export interface DetourRules extends RulesPart {
+const sets = ['first-hop', 'next-hop', 'kept', 'unscanned'] as const
+
+/** The buckets with each value in a map. The elements of a set have the empty value. */
+type BucketsByValue = ReadonlyMap<string, Buckets>
+
+/** The elements of a port in the detour maps and sets. Bit masks make them cheap to compute and compare. */
+export type DetourElements = Readonly<Record<(typeof sets)[number], BucketsByValue>>
+
+/** The immutable elements for the detours of one or more ports. */
+export interface DetourRules {
   /** A packet's slot, the key of the detour maps, is `firstSlot + bucket`. */
   readonly firstSlot: number
+  readonly elements: DetourElements
 }
 
-const noDetours: DetourRules = { firstSlot: 0, chains: [], elements: [] }
-/** A slot must fit into a packet mark. */
-const slotCount = 2 ** 32
+/** An action and its peer, for some buckets. Without a peer, the detour ends at this node. */
+type Hop = readonly [Action, peer: string | undefined, Buckets]
 
-/** The decision for a packet that has reached this node on its detour, and whose connection is unknown here too. */
-function nextStep(
-  { chosen, nodes }: Detour,
-  isUdp: boolean,
-  node: string,
-  relay: string | undefined,
-): readonly [Action, string | undefined] {
-  const [next, further] = nodes.filter(other => compareText(other, node) > 0)
+/** Where the chosen node sends a packet of an unknown connection: to the first other node of the detour. */
+function firstHops(detours: Claims, node: string): readonly Hop[] {
+  const hops: Hop[] = []
+  let routed = 0n
+  for (const [other, buckets] of detours) {
+    if (other === node) continue
+    hops.push(['detour', other, buckets & ~routed])
+    routed |= buckets
+  }
+  return hops
+}
+
+/** Where a node sends a packet that has reached it on a detour, and whose connection is unknown there too. */
+function nextHops(detours: Claims, node: string, { table, isUdp, relay }: DetourInput): readonly Hop[] {
+  let left = detours.get(node) ?? 0n
+  if (left === 0n) return []
+  const hops: Hop[] = []
+  const later = [...detours].filter(([other]) => compareText(other, node) > 0)
+  for (const [i, [next, buckets]] of later.entries()) {
+    const own = left & buckets
+    if (own === 0n) continue
+    // A TCP packet need not return to the chosen node if it has come from there, and no further node follows.
+    const chosen = isUdp ? 0n : own & (table?.owned.get(next) ?? 0n)
+    const ending = later.slice(i + 1).reduce((rest, [, further]) => rest & ~further, chosen)
+    hops.push(['detourUnlessSender', next, ending], ['detour', next, own & ~ending])
+    left &= ~own
+  }
+  if (!isUdp) return [...hops, ['last', undefined, left]]
   // A UDP datagram that no claimant knows starts a new flow.
-  if (next === undefined) return ['last', isUdp ? (chosen ?? relay) : undefined]
-  return [!isUdp && next === chosen && further === undefined ? 'detourUnlessSender' : 'detour', next]
+  if (!table) return [...hops, ['last', relay, left]]
+  return [...hops, ...[...table.owned].map(([chosen, owned]): Hop => ['last', chosen, left & owned])]
 }
 
-function elementsOf(input: DetourInput, firstSlot: number, mesh: Mesh): readonly Elements[] {
-  const { table, claims, kept, isUdp, relay } = input
-  const step = (action: Action, node: string | undefined): string => {
-    const peer = mesh.peers.get(node ?? '')
-    return peer ? actionOf(action, peer.mark) : actionOf('end')
+function byValue(hops: readonly Hop[], { peers }: Mesh): BucketsByValue {
+  const values = new Map<string, Buckets>()
+  for (const [action, name, buckets] of hops) {
+    if (buckets === 0n) continue
+    const peer = peers.get(name ?? '')
+    const value = peer ? actionOf(action, peer.mark) : actionOf('end')
+    values.set(value, (values.get(value) ?? 0n) | buckets)
   }
-  const first: [number, string][] = []
-  const next: [number, string][] = []
-  for (const detour of detoursOf(table, claims)) {
-    const slot = firstSlot + detour.bucket
-    const other = detour.nodes.find(node => node !== mesh.node)
-    if (other !== undefined) first.push([slot, step('detour', other)])
-    if (other === undefined || detour.nodes.includes(mesh.node))
-      next.push([slot, step(...nextStep(detour, isUdp, mesh.node, relay))])
-  }
-  return [
-    { table: 'netdev', set: 'first-hop', entries: first },
-    { table: 'netdev', set: 'next-hop', entries: next },
-    kept === 'all'
-      ? { table: 'netdev', set: 'unscanned', entries: [[firstSlot]] }
-      : { table: 'netdev', set: 'kept', entries: listBuckets(kept).map(bucket => [firstSlot + bucket]) },
-  ]
+  return values
 }
 
-/** Equal for inputs with equal elements. Undefined if there are no elements. */
-function keyOf({ table, claims, kept, isUdp, relay }: DetourInput): string | undefined {
-  const foreign = foreignClaims(table, claims).map(([node, buckets]) => `${node} ${buckets.toString(16)}`)
-  if (foreign.length === 0) return kept === 0n ? undefined : kept.toString(16)
-  return JSON.stringify([kept.toString(16), foreign.sort(), isUdp, table?.key ?? (isUdp && relay)])
+const setOf = (buckets: Buckets): BucketsByValue => new Map(buckets === 0n ? [] : [['', buckets]])
+
+/** The elements of a port on the node of `mesh`. */
+export function detourElements(input: DetourInput, mesh: Mesh): DetourElements {
+  const { table, claims, kept } = input
+  const detours = detoursOf(table, claims)
+  return {
+    'first-hop': byValue(firstHops(detours, mesh.node), mesh),
+    'next-hop': byValue(nextHops(detours, mesh.node, input), mesh),
+    kept: setOf(kept === 'all' ? 0n : kept),
+    // The first slot stands for the whole port.
+    unscanned: setOf(kept === 'all' ? 1n : 0n),
+  }
 }
 
-/**
- * Computes the detours of ports. Ports with equal detours share their slots. When a node fails, that is true of all ports whose
- * Pods ran on the same nodes, so a failover writes the elements once for each bucket table, and not once for each port.
- *
- * A port that shares its slots with no other port keeps them, so that a changed claim rewrites only the elements of its buckets.
- * Shared slots never change: the VIPs that use them may switch to their new rules in different transactions.
- */
-export class DetourCache {
-  readonly #rules = new Map<string, DetourRules>()
-  /** The detours that exactly one port uses, with their keys. */
-  readonly #unshared = new Map<DetourRules, string>()
-  readonly #usedSlots = new Set([noDetours.firstSlot])
-  #mesh: Mesh | undefined
-  #lastSlot = 0
+/** Equal for equal elements, and empty if there are none. */
+export const keyOf = (elements: DetourElements): string =>
+  sets
+    .flatMap(set => [...elements[set]].map(([value, buckets]) => `${set} ${value} ${buckets.toString(16)}`))
+    .join()
 
-  /** @param previous the port's detours as of the last `retain` */
-  of(input: DetourInput, mesh: Mesh, previous: DetourRules = noDetours): DetourRules {
-    if (mesh !== this.#mesh) this.#rules.clear()
-    this.#mesh = mesh
-    const key = keyOf(input)
-    if (key === undefined) return noDetours
-    const known = this.#rules.get(key)
-    if (known) {
-      this.#unshared.delete(known)
-      return known
-    }
-    const firstSlot = this.#release(previous) ? previous.firstSlot : this.#allocate()
-    const rules: DetourRules = {
-      firstSlot,
-      chains: [],
-      // Not stored: the elements are needed only twice, and a failover does not wait for them.
-      get elements() {
-        return elementsOf(input, firstSlot, mesh)
-      },
-    }
-    this.#rules.set(key, rules)
-    return rules
-  }
-
-  /** Evicts all other rules from the cache. `used` has one entry for each port. */
-  retain(used: readonly DetourRules[]): void {
-    const users = new Map<DetourRules, number>([[noDetours, 0]])
-    for (const rules of used) users.set(rules, (users.get(rules) ?? 0) + 1)
-    this.#unshared.clear()
-    for (const [key, rules] of this.#rules)
-      if (!users.has(rules)) this.#rules.delete(key)
-      else if (users.get(rules) === 1) this.#unshared.set(rules, key)
-    this.#usedSlots.clear()
-    for (const { firstSlot } of users.keys()) this.#usedSlots.add(firstSlot)
-  }
-
-  /** Evicts unshared detours, so that their slots can be reused. Returns false for shared detours. */
-  #release(rules: DetourRules): boolean {
-    const key = this.#unshared.get(rules)
-    if (key === undefined) return false
-    this.#rules.delete(key)
-    return this.#unshared.delete(rules)
-  }
-
-  #allocate(): number {
-    do this.#lastSlot = (this.#lastSlot + bucketCount) % slotCount
-    while (this.#usedSlots.has(this.#lastSlot))
-    return this.#lastSlot
+/** Adds the commands that turn the elements of `before` into those of `now`, in the same slots. Undefined stands for no elements. */
+export function changeDetours(
+  transaction: Transaction,
+  before: DetourRules | undefined,
+  now: DetourRules | undefined,
+): void {
+  if (before === now) return
+  for (const set of sets) {
+    const missingFrom = (other: DetourRules | undefined, rules: DetourRules | undefined) =>
+      !rules
+        ? []
+        : [...rules.elements[set]].flatMap(([value, buckets]) =>
+            listBuckets(buckets & ~(other?.elements[set].get(value) ?? 0n)).map(bucket => ({
+              slot: rules.firstSlot + bucket,
+              value,
+            })),
+          )
+    const removed = missingFrom(now, before).map(({ slot }) => slot)
+    const added = missingFrom(before, now).map(({ slot, value }) =>
+      value === '' ? slot : `${slot} : ${value}`,
+    )
+    transaction.changeElements('delete', idOf('netdev', set), removed)
+    transaction.changeElements('add', idOf('netdev', set), added)
   }
 }

@@ -16,12 +16,11 @@ import {
   flowOf,
   isNotSyn,
   isSyn,
-  type RulesPart,
   syntaxes,
   type TableFamily,
 } from './syntax.ts'
 
-/** Inputs of `nodeRules`. */
+/** Inputs of `nodeChains`. */
 export interface NodeRulesOptions {
   readonly mesh: Mesh
   /** The interfaces on which client traffic arrives. */
@@ -264,7 +263,7 @@ function ipChains(syntax: FamilySyntax, options: NodeRulesOptions): readonly Cha
 }
 
 /** The maps from actions to next hops and to other actions. */
-function peerElements({ mesh }: NodeRulesOptions): readonly Elements[] {
+export function peerElements(mesh: Mesh): readonly Elements[] {
   const peers = [...mesh.peers.values()]
   const converted = (action: Action): Elements['entries'] =>
     peers.map(({ mark }) => [actionOf('chosen', mark), actionOf(action, mark)])
@@ -300,7 +299,7 @@ function peerElements({ mesh }: NodeRulesOptions): readonly Elements[] {
 }
 
 /**
- * The rules that do not depend on Services.
+ * The chains that do not depend on Services.
  *
  * The chain of a VIP (`vipRules`) hashes the client to a bucket, and looks up the bucket's node. A packet from a client for another
  * node is tunnelled at once, so the ingress node keeps no state. Any other packet meets conntrack: a known connection is delivered,
@@ -308,11 +307,8 @@ function peerElements({ mesh }: NodeRulesOptions): readonly Elements[] {
  *
  * Replies leave directly on the interfaces that are proven for their VIP, and otherwise through the node that announces the VIP.
  */
-export const nodeRules = (options: NodeRulesOptions): RulesPart => ({
-  chains: [
-    ...routingChains(options),
-    ...deviceChains(options),
-    ...families.flatMap(syntax => ipChains(syntax, options)),
-  ],
-  elements: peerElements(options),
-})
+export const nodeChains = (options: NodeRulesOptions): readonly Chain[] => [
+  ...routingChains(options),
+  ...deviceChains(options),
+  ...families.flatMap(syntax => ipChains(syntax, options)),
+]

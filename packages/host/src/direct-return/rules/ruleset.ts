@@ -1,6 +1,6 @@
 import { sameList } from '@carillon/runtime/unstable'
 import type { RunNft } from '../../accept/nft-loader.ts'
-import type { DetourRules } from './detour-rules.ts'
+import { changeDetours, type DetourRules } from './detour-rules.ts'
 import { type CounterName, countedChain, counterNames, declarations, routeChain } from './node-rules.ts'
 import { type Chain, directTable, noDirectRules, type RulesPart, syntaxes, tableFamilies } from './syntax.ts'
 import { changeElements, idOf, Transaction } from './transaction.ts'
@@ -165,7 +165,7 @@ export class Ruleset {
     this.#changeChains(transaction, before?.node ?? noPart, interim)
     for (const [old, now] of changes) {
       for (const detours of now.detours) {
-        changeElements(transaction, this.#detours.get(detours.firstSlot) ?? noPart, detours)
+        changeDetours(transaction, this.#detours.get(detours.firstSlot), detours)
         this.#detours.set(detours.firstSlot, detours)
       }
       this.#changeChains(transaction, old, now)
@@ -180,7 +180,7 @@ export class Ruleset {
     if (transaction.commands.length > 0) this.#collectGarbage(transaction)
     // Obsolete detours are deleted last, and one transaction at a time, so that they delay no failover.
     for (const detours of this.#unusedDetours(vips)) {
-      changeElements(transaction, detours, noPart)
+      changeDetours(transaction, detours, undefined)
       this.#detours.delete(detours.firstSlot)
       if (transaction.size < maxTransactionSize) continue
       await commit(0)

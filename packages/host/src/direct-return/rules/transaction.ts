@@ -48,7 +48,7 @@ export class Transaction {
 
 /** Adds the commands that turn the elements of one part into those of another. */
 export function changeElements(transaction: Transaction, before: RulesPart, now: RulesPart): void {
-  if (before === now) return
+  if (before.elements === now.elements) return
   const [old, wanted] = [elementsOf(before), elementsOf(now)]
   type Entries = ReadonlyMap<string | number, string | undefined> | undefined
   const missingFrom = (other: Entries, entries: Entries): readonly (readonly [string | number, unknown])[] =>

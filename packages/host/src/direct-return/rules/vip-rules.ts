@@ -99,7 +99,7 @@ function podRules({ port, table, pods }: PortRouting): readonly string[] {
   ]
 }
 
-/** The chains and map elements of one VIP. See `nodeRules` for the path of a packet. */
+/** The chains and map elements of one VIP. See `nodeChains` for the path of a packet. */
 export function vipRules({ address, ports, relay, proven }: VipRouting, mesh: Mesh): VipRules {
   const { ip } = syntaxOf(address)
   const name = `vip-${address.replaceAll(':', '_')}`
