@@ -282,20 +282,26 @@ export class DirectReturn implements Disposable {
       this.#peers.publish({ isReady: this.#isReady, unroutable: this.#unroutable, buckets })
   }
 
-  async #scan(areRulesLoaded: boolean): Promise<void> {
+  async #scan(areRulesLoaded: boolean): Promise<number> {
     const { links } = this.#options
     const own = new Set(links.current().flatMap(link => link.addresses.map(({ address }) => address)))
     const isLocal = (client: string): boolean => own.has(client) || rangesHave(this.#podRanges, client)
-    await this.#routing.claims.scan(async visit => this.#inspector?.scan(visit), isLocal, areRulesLoaded)
+    const entries = await this.#routing.claims.scan(
+      async visit => this.#inspector?.scan(visit),
+      isLocal,
+      areRulesLoaded,
+    )
     this.#hasScanned = true
+    return entries
   }
 
   /** Runs alongside updates, because a large conntrack table takes seconds to read and a failover must not wait for that. */
-  async #rescan(): Promise<void> {
+  async #rescan(): Promise<number> {
     await this.#task.idle()
-    await this.#scan(this.#task.error === undefined).catch((error: unknown) =>
-      this.#options.log.warn({ err: error }, 'cannot read the conntrack table; DSR detours stay in place'),
-    )
+    return await this.#scan(this.#task.error === undefined).catch((error: unknown) => {
+      this.#options.log.warn({ err: error }, 'cannot read the conntrack table; DSR detours stay in place')
+      return 0
+    })
   }
 
   async #clear(): Promise<void> {

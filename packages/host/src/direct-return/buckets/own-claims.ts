@@ -133,17 +133,20 @@ export class OwnClaims {
    *
    * @param isLocal whether a client is this node or one of its Pods; such connections never arrive through a tunnel
    * @param areRulesLoaded whether the kernel has the rules for the current ports, so that no further connection can predate them
+   * @returns the size of the conntrack table
    */
   async scan(
     scan: ScanConnections,
     isLocal: (client: string) => boolean,
     areRulesLoaded: boolean,
-  ): Promise<void> {
+  ): Promise<number> {
     const startedAt = this.#clock.now()
+    let entries = 0
     const found = new Map<string, { state: PortState; buckets: Set<number>; inherited: Set<number> }>()
     for (const [key, state] of this.#ports)
       found.set(key, { state, buckets: new Set(), inherited: new Set() })
     await scan(({ id, protocol, from, to, isClosed, labels }) => {
+      entries++
       const entry = found.get(portKeyOf(to.address, protocol, to.port))
       if (!entry) return false
       const { port, isUnscanned, inherited } = entry.state
@@ -163,5 +166,6 @@ export class OwnClaims {
       state.inherited = inherited
       if (areRulesLoaded && state.activatedAt <= startedAt) state.isUnscanned = false
     }
+    return entries
   }
 }

@@ -2,13 +2,16 @@ import type { Clock } from '@carillon/runtime'
 
 const minIntervalMs = 1000
 const maxIntervalMs = 16_000
-/** The pause after a scan is at least this many times as long as the scan. */
-const pauseFactor = 20
+/**
+ * The shortest pause after a scan, for each conntrack entry: about twenty times the CPU time that an entry takes. The duration of
+ * the scan would be no measure, because on a busy node it consists of waits, and late scans delay resets.
+ */
+const pausePerEntryMs = 0.3
 
 /** Runs conntrack scans one at a time: soon after a table change, and then at doubling intervals. */
 export class ScanSchedule implements Disposable {
   readonly #clock: Clock
-  readonly #scan: () => Promise<void>
+  readonly #scan: () => Promise<number>
   readonly #done: () => void
   #intervalMs = minIntervalMs
   #pauseEndsAt = 0
@@ -16,10 +19,10 @@ export class ScanSchedule implements Disposable {
   #isScanning = false
 
   /**
-   * @param scan must not reject
+   * @param scan resolves to the number of entries that it has read, and must not reject
    * @param done called after each scan; it may request the next scan
    */
-  constructor(clock: Clock, scan: () => Promise<void>, done: () => void) {
+  constructor(clock: Clock, scan: () => Promise<number>, done: () => void) {
     this.#done = done
     this.#clock = clock
     this.#scan = scan
@@ -36,13 +39,12 @@ export class ScanSchedule implements Disposable {
   }
 
   async #run(): Promise<void> {
-    const from = this.#clock.now()
     this.#next = undefined
     this.#intervalMs = Math.min(2 * this.#intervalMs, maxIntervalMs)
     this.#isScanning = true
-    await this.#scan()
+    const entries = await this.#scan()
     this.#isScanning = false
-    this.#pauseEndsAt = this.#clock.now() + pauseFactor * (this.#clock.now() - from)
+    this.#pauseEndsAt = this.#clock.now() + pausePerEntryMs * entries
     this.#done()
   }
 
