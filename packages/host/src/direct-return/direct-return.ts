@@ -94,6 +94,8 @@ export class DirectReturn implements Disposable {
   #hasScanned = false
   /** The kernel has rules that take the claims of the peers into account. */
   #isReady = false
+  /** `OwnClaims.changes` as of the last update. */
+  #tableChanges = 0
   #closed = false
 
   constructor(options: DirectReturnOptions) {
@@ -198,8 +200,6 @@ export class DirectReturn implements Disposable {
     if (!isPreparing) this.#peers.update(speakers(), mesh.peers.keys())
     this.#unroutable = await this.#unroutableOf(services)
     const takes = (address: string): boolean => this.#peers.hasSynced && !this.#unroutable.includes(address)
-    const claims = this.#routing.claims
-    const before = claims.changes
     this.#routing.assign({ mesh, services, peers: this.#peers, takes, isFailed })
     if (!this.#hasScanned && !isPreparing) {
       await this.#scan(false)
@@ -209,19 +209,31 @@ export class DirectReturn implements Disposable {
     // Claims are published before the rules accept connections, and readiness afterwards.
     this.#publish()
     const { hasSynced } = this.#peers
-    if (services.length > 0) await this.#loadRules(mesh, clientSide)
-    else if (!isIdle) await this.#clear()
+    if (services.length > 0) {
+      // On a busy node, the failure is confirmed by the time the tables are switched. Starting over saves a set of detours.
+      if ((await this.#loadRules(mesh, clientSide)) === 'tables') return await this.#apply()
+    } else if (!isIdle) await this.#clear()
     this.#isReady = hasSynced
     this.#publish()
     if (this.#closed || isPreparing) return
     this.#paths.update((await this.#canRelay()) ? this.#relayedAddresses() : [], clientSide)
-    if (claims.needsScan) this.#scans.request(claims.changes !== before)
+    const { needsScan, changes } = this.#routing.claims
+    if (needsScan) this.#scans.request(changes !== this.#tableChanges)
+    this.#tableChanges = changes
   }
 
-  async #loadRules(mesh: Mesh, clientSide: readonly Link[]): Promise<void> {
+  /** Resolves to what it has loaded: all rules, or only the bucket tables after a node failure. */
+  async #loadRules(mesh: Mesh, clientSide: readonly Link[]): Promise<'all' | 'tables'> {
     const { search, unconfirmed } = this.#peers
-    for (const rules of this.#routing.rules(address => this.#paths.provenFor(address)))
-      await this.#plane.load(mesh, clientSide, { search, unconfirmed }, rules)
+    const provenFor = (address: string): readonly string[] => this.#paths.provenFor(address)
+    const switched = this.#routing.switchTables(provenFor)
+    await this.#plane.load(
+      mesh,
+      clientSide,
+      { search, unconfirmed },
+      switched ?? this.#routing.rules(provenFor),
+    )
+    return switched ? 'tables' : 'all'
   }
 
   /** Keeps its identity until a node or an address changes. */

@@ -2,8 +2,10 @@ import type { BucketTable } from './buckets/bucket-table.ts'
 import { type Claims, foreignClaims } from './buckets/detours.ts'
 import type { PortRouting, VipRouting } from './rules/vip-rules.ts'
 
+type PortTable = Omit<PortRouting, 'detours'>
+
 /** Whether only the `failed` nodes lose buckets of a TCP port, and at least one of them does. */
-function losesOnly(failed: readonly string[], before: PortRouting, now: PortRouting): boolean {
+function losesOnly(failed: readonly string[], before: PortTable, now: PortTable): boolean {
   if (!before.table || !now.table || now.port.protocol !== 'tcp' || now.port.seed !== before.port.seed)
     return false
   const { owned } = now.table
@@ -21,10 +23,9 @@ function losesOnly(failed: readonly string[], before: PortRouting, now: PortRout
  */
 export function withoutFailedNodes(
   before: VipRouting,
-  now: VipRouting,
+  now: Omit<VipRouting, 'ports'> & { readonly ports: readonly PortTable[] },
   failed: readonly string[],
 ): VipRouting | undefined {
-  if (failed.length === 0) return undefined
   const ports = before.ports.map(old => {
     const next = now.ports.find(({ port }) => port.key === old.port.key)
     return next && losesOnly(failed, old, next) ? { ...next, detours: old.detours } : old

@@ -1,14 +1,32 @@
 import { FakeClock } from '@carillon/runtime/testing'
 import { expect, it } from 'vitest'
-import type { Buckets } from './buckets/bucket.ts'
+import { type Buckets, bucketCount } from './buckets/bucket.ts'
 import { portKeyOf } from './buckets/own-claims.ts'
 import type { DsrPort } from './dsr-services.ts'
 import { type PeerView, Routing } from './routing.ts'
 import { type Mesh, meshOf } from './tunnels.ts'
 
 const address = '192.0.2.100'
+const allBuckets = (1n << BigInt(bucketCount)) - 1n
 const key = portKeyOf(address, 'tcp', 80)
 const mesh = meshOf(new Map(Object.entries({ a: '192.168.1.1', b: '192.168.1.2' })), 'a') as Mesh
+
+/** Gives the port one Pod on each of the nodes. */
+function assignPods(routing: Routing, peers: PeerView, nodes: readonly string[]): void {
+  const endpoints = nodes.map((node, i) => ({ address: `10.244.${i}.5`, port: 80, node, far: node !== 'a' }))
+  const port: DsrPort = {
+    service: 'web',
+    key,
+    address,
+    protocol: 'tcp',
+    port: 80,
+    seed: 7,
+    hasLocalPod: true,
+    endpoints,
+  }
+  const service = { key: 'web', isWanted: true, exception: undefined, ports: [port], announcers: new Map() }
+  routing.assign({ mesh, services: [service], peers, takes: () => true, isFailed: undefined })
+}
 
 /** Node `a`, whose Service has just been scaled up from `a` to `a` and `b`. */
 async function scaledUp(exchangesClaims: boolean) {
@@ -23,26 +41,7 @@ async function scaledUp(exchangesClaims: boolean) {
     claimsOf: () => claims,
     counts: () => true,
   }
-  const assign = (...nodes: readonly string[]): void => {
-    const endpoints = nodes.map((node, i) => ({
-      address: `10.244.${i}.5`,
-      port: 80,
-      node,
-      far: node !== 'a',
-    }))
-    const port: DsrPort = {
-      service: 'web',
-      key,
-      address,
-      protocol: 'tcp',
-      port: 80,
-      seed: 7,
-      hasLocalPod: true,
-      endpoints,
-    }
-    const service = { key: 'web', isWanted: true, exception: undefined, ports: [port], announcers: new Map() }
-    routing.assign({ mesh, services: [service], peers, takes: () => true, isFailed: undefined })
-  }
+  const assign = (...nodes: readonly string[]): void => assignPods(routing, peers, nodes)
   /** The buckets that `a` still claims without owning them, after some time without connections. */
   const keptAfter = async (ms: number) => {
     clock.advance(ms)
@@ -73,4 +72,29 @@ it('claims a lost bucket for as long as its new owner has the old table, and for
 it('does not wait for the claims of an older speaker', async () => {
   const { keptAfter } = await scaledUp(false)
   expect(await keptAfter(6000)).toBe(0n)
+})
+
+it('switches the bucket table once after a node failure, and keeps the detours until the next step', () => {
+  const routing = new Routing(new FakeClock())
+  const claims = new Map([['b', allBuckets]])
+  const healthy: PeerView = {
+    state: 'up',
+    unconfirmed: [],
+    takes: () => 'yes',
+    relays: () => true,
+    claimsOf: () => claims,
+    counts: () => true,
+  }
+  const proven = (): readonly string[] => []
+  assignPods(routing, healthy, ['a', 'b'])
+  expect(routing.switchTables(proven)).toBeUndefined()
+  const before = routing.rules(proven).get(address)
+  expect(before?.detours[0]?.elements['first-hop'].size).toBe(1)
+
+  assignPods(routing, { ...healthy, state: 'down', unconfirmed: ['b'], takes: () => 'no' }, ['a', 'b'])
+  const switched = routing.switchTables(proven)?.get(address)
+  expect(switched?.tables[0]?.elements()).toEqual([])
+  expect(switched?.detours).toEqual(before?.detours)
+  expect(routing.switchTables(proven)).toBeUndefined()
+  expect(routing.rules(proven).get(address)?.detours[0]?.elements['first-hop'].size).toBe(0)
 })

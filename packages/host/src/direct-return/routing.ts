@@ -7,7 +7,7 @@ import { OwnClaims } from './buckets/own-claims.ts'
 import type { DsrPeers } from './dsr-peers.ts'
 import type { DsrPort, DsrService } from './dsr-services.ts'
 import { withoutCopiedClaims, withoutFailedNodes } from './failed-nodes.ts'
-import { detourElements } from './rules/detour-rules.ts'
+import { type DetourRules, detourElements } from './rules/detour-rules.ts'
 import { DetourSlots } from './rules/detour-slots.ts'
 import { type PortRouting, type VipRouting, type VipRules, vipRules } from './rules/vip-rules.ts'
 import type { Mesh } from './tunnels.ts'
@@ -25,6 +25,9 @@ export interface RoutingInput {
   /** Whether an endpoint fails its health check. */
   readonly isFailed: ((endpoint: TargetEndpoint) => boolean) | undefined
 }
+
+/** Returns the interfaces on which direct replies from a VIP are known to pass. */
+type ProvenFor = (address: string) => readonly string[]
 
 interface AssignedPort {
   readonly port: DsrPort
@@ -121,17 +124,33 @@ export class Routing {
   }
 
   /**
-   * The rules of each VIP, as a sequence of states to load. Those of an unchanged VIP keep their identity.
-   *
-   * After a node failure, a first state switches the bucket tables and keeps the previous detours. New connections then work again
-   * without waiting for the detours, which may have a thousand elements for each port.
+   * The first step after a node failure: the previous rules of each VIP, with the new bucket tables. New connections then work
+   * again without waiting for the detours, which may have a thousand elements for each port. Undefined if no table can be switched.
    */
-  rules(provenFor: (address: string) => readonly string[]): readonly ReadonlyMap<string, VipRules>[] {
-    if (!this.#input) return [new Map()]
+  switchTables(provenFor: ProvenFor): ReadonlyMap<string, VipRules> | undefined {
+    if (!this.#input) return undefined
     const { mesh, peers } = this.#input
     const { unconfirmed } = peers
+    if (unconfirmed.length === 0) return undefined
+    let hasSwitched = false
+    for (const [address, { ports }] of this.#vips) {
+      const cached = this.#rules.get(address)
+      if (cached?.mesh !== mesh) continue
+      const [relay, proven] = [this.relayOf(address), provenFor(address)]
+      const now = { address, relay, proven, ports: ports.map(one => this.#withPods(one)) }
+      const routing = withoutFailedNodes(cached.routing, now, unconfirmed)
+      if (!routing) continue
+      this.#rules.set(address, { mesh, inputs: [], routing, rules: vipRules(routing, mesh) })
+      hasSwitched = true
+    }
+    return hasSwitched ? this.#currentRules() : undefined
+  }
+
+  /** The rules of each VIP. Those of an unchanged VIP keep their identity. */
+  rules(provenFor: ProvenFor): ReadonlyMap<string, VipRules> {
+    if (!this.#input) return new Map()
+    const { mesh, peers } = this.#input
     const before = this.#rules
-    const switched = new Map<string, VipRules>()
     this.#rules = new Map()
     for (const [address, { ports }] of this.#vips) {
       const [relay, proven] = [this.relayOf(address), provenFor(address)]
@@ -145,31 +164,38 @@ export class Routing {
           this.claims.of(port.key),
         )
       const cached = before.get(address)
-      const known = cached?.mesh === mesh ? cached : undefined
-      if (known && sameList(known.inputs, inputs)) {
-        this.#rules.set(address, known)
+      if (cached?.mesh === mesh && sameList(cached.inputs, inputs)) {
+        this.#rules.set(address, cached)
         continue
       }
-      const routed = ports.map(one => this.#routed(one, relay, cached?.routing))
+      const routed = ports.map(one => ({
+        ...this.#withPods(one),
+        detours: this.#detoursOf(one, relay, cached?.routing),
+      }))
       const routing = { address, relay, proven, ports: routed }
       this.#rules.set(address, { mesh, inputs, routing, rules: vipRules(routing, mesh) })
-      const early = known && withoutFailedNodes(known.routing, routing, unconfirmed)
-      if (early) switched.set(address, vipRules(early, mesh))
     }
-    const final = new Map([...this.#rules].map(([address, { rules }]) => [address, rules]))
-    this.#detours.retain([...final.values()].flatMap(({ detours }) => detours))
-    if (switched.size === 0) return [final]
-    return [
-      new Map([...before].map(([address, { rules }]) => [address, switched.get(address) ?? rules])),
-      final,
-    ]
+    this.#detours.retain([...this.#rules.values()].flatMap(({ rules }) => rules.detours))
+    return this.#currentRules()
   }
 
-  #routed(
-    { port, table, lastPods }: AssignedPort,
+  #currentRules(): ReadonlyMap<string, VipRules> {
+    return new Map([...this.#rules].map(([address, { rules }]) => [address, rules]))
+  }
+
+  #withPods({ port, table, lastPods }: AssignedPort): Omit<PortRouting, 'detours'> {
+    const { mesh } = this.#input as RoutingInput
+    // A node with an older table still sends connections for a removed Pod, as its kube-proxy would.
+    const hasPods =
+      this.claims.keptOf(port.key) !== 0n || port.endpoints.some(({ node }) => node === mesh.node)
+    return { port, table, pods: hasPods ? lastPods : [] }
+  }
+
+  #detoursOf(
+    { port, table }: AssignedPort,
     relay: string | undefined,
     before: VipRouting | undefined,
-  ): PortRouting {
+  ): DetourRules {
     const { mesh, peers } = this.#input as RoutingInput
     const all = new Map<string, Buckets>([[mesh.node, this.claims.of(port.key)]])
     for (const [node, buckets] of peers.claimsOf(port.key) ?? [])
@@ -177,12 +203,8 @@ export class Routing {
     // Without a table, and with UDP, a packet of an unknown connection is not reset, but starts a new one.
     const claims = table && port.protocol === 'tcp' ? withoutCopiedClaims(table, all, peers.unconfirmed) : all
     const kept = this.claims.keptOf(port.key)
-    // A node with an older table still sends connections for a removed Pod, as its kube-proxy would.
-    const hasPods = kept !== 0n || port.endpoints.some(({ node }) => node === mesh.node)
-    const previous = before?.ports.find(old => old.port.key === port.key)?.detours
     const elements = detourElements({ table, claims, kept, isUdp: port.protocol === 'udp', relay }, mesh)
-    const detours = this.#detours.assign(elements, previous)
-    return { port, table, detours, pods: hasPods ? lastPods : [] }
+    return this.#detours.assign(elements, before?.ports.find(old => old.port.key === port.key)?.detours)
   }
 
   #assigned(listed: DsrPort, { mesh, peers, takes, isFailed }: RoutingInput): AssignedPort {
