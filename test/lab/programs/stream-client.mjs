@@ -3,7 +3,7 @@
 import { createSocket } from 'node:dgram'
 import { connect } from 'node:net'
 
-/** @typedef {{ servers: string[], silence: number, resumedAt?: string, client?: string, last?: number, error?: string | undefined }} Flow */
+/** @typedef {{ servers: string[], silence: number, resumedAt?: string, movedAt?: string, client?: string, last?: number, error?: string | undefined }} Flow */
 
 const [address, port, count, protocol] = process.argv.slice(2)
 /** @type {Flow[]} */
@@ -32,7 +32,7 @@ setInterval(runningMs, 20)
  */
 function note(flow, answer) {
   const [server, client] = answer.split(' ')
-  if (!flow.servers.includes(server)) flow.servers.push(server)
+  if (!flow.servers.includes(server) && flow.servers.push(server) > 1) flow.movedAt = new Date().toISOString()
   flow.client = client
   const silence = runningMs() - (flow.last ?? runningMs())
   if (silence > flow.silence) Object.assign(flow, { silence, resumedAt: new Date().toISOString() })

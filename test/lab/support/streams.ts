@@ -16,6 +16,8 @@ export interface Stream {
   readonly silence: number
   /** When that silence ended, to find it in logs. */
   readonly resumedAt?: string
+  /** When another server first responded. */
+  readonly movedAt?: string
   readonly error?: string
 }
 

@@ -68,6 +68,7 @@ export interface DirectReturnOptions extends DataPlaneOptions {
  *
  * Invariants:
  * - A node publishes a claim before its rules accept connections in that bucket, and withdraws it only after a conntrack scan.
+ * - A node passes on the detours of a bucket for some seconds after it has withdrawn its claim.
  * - A node keeps its claim to a bucket that it has lost until the new owner claims the bucket.
  * - A node takes no new connections until it knows the claims of its peers.
  * - A node resets a connection only if it knows the claims of all nodes whose kernels respond.

@@ -57,7 +57,7 @@ async function scaledUp(exchangesClaims: boolean) {
   const all = routing.claims.of(key)
   const lost = await keptAfter(0)
   expect([0n, all, 'all']).not.toContain(lost)
-  return { claims, lost: lost as Buckets, keptAfter }
+  return { claims, lost: lost as Buckets, keptAfter, withdrawn: () => routing.claims.withdrawnOf(key) }
 }
 
 it('claims a lost bucket for as long as its new owner has the old table, and for six more seconds', async () => {
@@ -72,6 +72,16 @@ it('claims a lost bucket for as long as its new owner has the old table, and for
 it('does not wait for the claims of an older speaker', async () => {
   const { keptAfter } = await scaledUp(false)
   expect(await keptAfter(6000)).toBe(0n)
+})
+
+it('remembers a withdrawn claim for six seconds', async () => {
+  const { lost, keptAfter, withdrawn } = await scaledUp(false)
+  expect(withdrawn()).toBe(0n)
+  await keptAfter(6000)
+  await keptAfter(5000)
+  expect(withdrawn()).toBe(lost)
+  await keptAfter(1000)
+  expect(withdrawn()).toBe(0n)
 })
 
 it('switches the bucket table once after a node failure, and keeps the detours until the next step', () => {

@@ -162,6 +162,7 @@ export class Routing {
           peers.claimsOf(port.key),
           this.claims.keptOf(port.key),
           this.claims.of(port.key),
+          this.claims.withdrawnOf(port.key),
         )
       const cached = before.get(address)
       if (cached?.mesh === mesh && sameList(cached.inputs, inputs)) {
@@ -202,8 +203,11 @@ export class Routing {
       if (mesh.peers.has(node) && peers.counts(node, port.protocol)) all.set(node, buckets)
     // Without a table, and with UDP, a packet of an unknown connection is not reset, but starts a new one.
     const claims = table && port.protocol === 'tcp' ? withoutCopiedClaims(table, all, peers.unconfirmed) : all
-    const kept = this.claims.keptOf(port.key)
-    const elements = detourElements({ table, claims, kept, isUdp: port.protocol === 'udp', relay }, mesh)
+    const [kept, withdrawn] = [this.claims.keptOf(port.key), this.claims.withdrawnOf(port.key)]
+    const elements = detourElements(
+      { table, claims, kept, withdrawn, isUdp: port.protocol === 'udp', relay },
+      mesh,
+    )
     return this.#detours.assign(elements, before?.ports.find(old => old.port.key === port.key)?.detours)
   }
 

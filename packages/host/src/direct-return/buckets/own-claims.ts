@@ -30,6 +30,9 @@ interface PortState {
   port: OwnedPort
   /** The claimed buckets other than the owned ones. */
   kept: Buckets
+  /** See `withdrawnOf`. */
+  withdrawn: Buckets
+  withdrawnAt: number
   /** When `port.owned` last lost a bucket, or the new owner of such a bucket was last known not to claim it. */
   shrunkAt: number
   /** The new owner of a kept bucket has an older table, and so passes the bucket's new connections back to this node. */
@@ -70,6 +73,8 @@ export class OwnClaims {
       const state = before.get(port.key) ?? {
         port: { ...port, owned: undefined },
         kept: 0n,
+        withdrawn: 0n,
+        withdrawnAt: Number.NEGATIVE_INFINITY,
         shrunkAt: Number.NEGATIVE_INFINITY,
         awaitsOwner: false,
         activatedAt: Number.NEGATIVE_INFINITY,
@@ -122,6 +127,11 @@ export class OwnClaims {
     return state?.isUnscanned ? 'all' : (state?.kept ?? 0n)
   }
 
+  /** The buckets whose claims this node has withdrawn so recently that peers may still send it their detours. */
+  withdrawnOf(key: string): Buckets {
+    return this.#ports.get(key)?.withdrawn ?? 0n
+  }
+
   /** Whether a scan could change a claim. */
   get needsScan(): boolean {
     return [...this.#ports.values()].some(({ kept, isUnscanned }) => isUnscanned || kept !== 0n)
@@ -162,7 +172,11 @@ export class OwnClaims {
     for (const { state, buckets, inherited } of found.values()) {
       const used = buckets.size === 0 ? 0n : bucketsOf(buckets) & ~(state.port.owned ?? 0n)
       const maySkew = state.awaitsOwner || startedAt - state.shrunkAt < tableSkewMs
-      state.kept = maySkew ? state.kept | used : used
+      const idle = maySkew ? 0n : state.kept & ~used
+      state.kept = (state.kept | used) & ~idle
+      if (startedAt - state.withdrawnAt >= tableSkewMs) state.withdrawn = 0n
+      if (idle !== 0n)
+        Object.assign(state, { withdrawn: state.withdrawn | idle, withdrawnAt: this.#clock.now() })
       state.inherited = inherited
       if (areRulesLoaded && state.activatedAt <= startedAt) state.isUnscanned = false
     }

@@ -17,13 +17,13 @@ function actions(
   map: 'first-hop' | 'next-hop',
   chosen: string | undefined,
   claimants: string,
-  isUdp = false,
+  { isUdp = false, withdrawn = 0n } = {},
 ) {
   const table = chosen === undefined ? undefined : { key: '', owned: new Map([[chosen, 1n]]) }
   const claims = new Map([...claimants].map(node => [node, 1n]))
   return [...addresses.keys()].map(node => {
     const mesh = meshOf(addresses, node) as Mesh
-    const elements = detourElements({ table, claims, kept: 0n, isUdp, relay: 'd' }, mesh)
+    const elements = detourElements({ table, claims, kept: 0n, withdrawn, isUdp, relay: 'd' }, mesh)
     return [...elements[map].keys()].map(value => names.get(value)).join() || '-'
   })
 }
@@ -43,7 +43,18 @@ it('does not return a TCP packet to the chosen node that has sent it, if that no
 })
 
 it('starts an unknown UDP flow on the chosen node, or on the announcing node if the port has no table', () => {
-  expect(actions('next-hop', 'a', 'c', true)).toEqual(['detour c', '-', 'last a', '-'])
-  expect(actions('next-hop', 'c', 'a', true)).toEqual(['detour c', '-', 'end', '-'])
-  expect(actions('next-hop', undefined, 'ab', true)).toEqual(['detour b', 'last d', '-', '-'])
+  expect(actions('next-hop', 'a', 'c', { isUdp: true })).toEqual(['detour c', '-', 'last a', '-'])
+  expect(actions('next-hop', 'c', 'a', { isUdp: true })).toEqual(['detour c', '-', 'end', '-'])
+  expect(actions('next-hop', undefined, 'ab', { isUdp: true })).toEqual(['detour b', 'last d', '-', '-'])
+})
+
+it('continues a detour from a node that has just withdrawn its claim', () => {
+  expect(actions('next-hop', 'b', 'd', { isUdp: true })).toEqual(['-', 'detour d', '-', 'last b'])
+  expect(actions('next-hop', 'b', 'd', { isUdp: true, withdrawn: 1n })).toEqual([
+    'detour b',
+    'detour d',
+    'detour d',
+    'last b',
+  ])
+  expect(actions('next-hop', 'b', 'b', { isUdp: true, withdrawn: 1n })).toEqual(['-', '-', '-', '-'])
 })

@@ -13,6 +13,8 @@ export interface DetourInput {
   readonly claims: Claims
   /** See `OwnClaims.keptOf`. */
   readonly kept: Buckets | 'all'
+  /** See `OwnClaims.withdrawnOf`. */
+  readonly withdrawn: Buckets
   readonly isUdp: boolean
   /** The peer that announces the VIP. */
   readonly relay: string | undefined
@@ -49,11 +51,16 @@ function firstHops(detours: Claims, node: string): readonly Hop[] {
 }
 
 /** Where a node sends a packet that has reached it on a detour, and whose connection is unknown there too. */
-function nextHops(detours: Claims, node: string, { table, isUdp, relay }: DetourInput): readonly Hop[] {
-  let left = detours.get(node) ?? 0n
+function nextHops(
+  detours: Claims,
+  node: string,
+  { table, withdrawn, isUdp, relay }: DetourInput,
+): readonly Hop[] {
+  const later = [...detours].filter(([other]) => compareText(other, node) > 0)
+  // Without a next hop, a packet would go straight to the chosen node, and a UDP flow of a later node would start there anew.
+  let left = later.reduce((all, [, buckets]) => all | (buckets & withdrawn), detours.get(node) ?? 0n)
   if (left === 0n) return []
   const hops: Hop[] = []
-  const later = [...detours].filter(([other]) => compareText(other, node) > 0)
   for (const [i, [next, buckets]] of later.entries()) {
     const own = left & buckets
     if (own === 0n) continue

@@ -26,7 +26,7 @@ function ports() {
   return async (...claimed: readonly (readonly number[])[]) => {
     current = claimed.map((buckets, i) => {
       const claims = new Map([['b', bucketsOf(buckets)]])
-      const input = { table: undefined, claims, kept: 0n, isUdp: false, relay: undefined }
+      const input = { table: undefined, claims, kept: 0n, withdrawn: 0n, isUdp: false, relay: undefined }
       return slots.assign(detourElements(input, mesh), current[i])
     })
     slots.retain(current)
