@@ -28,6 +28,8 @@ describeLab(
       for (const node of nodes) lab.speaker(node, '--direct-return', 'annotated')
       await waitForAllPods(lab)
       for (const node of nodes) expect(await net.exec(node, 'nft', [kubeProxy])).toMatchObject({ code: 0 })
+      // SYNs that arrived before any NAT rule have left untranslated entries, which would capture clients that reuse their ports.
+      for (const node of nodes) await net.exec(node, 'conntrack', ['-D', '--reply-src', vip4])
 
       lab.speakers.program = bin
       using clients = await SteadyClients.start(net, { client: vip4 }, port)
