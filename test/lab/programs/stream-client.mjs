@@ -32,7 +32,8 @@ setInterval(runningMs, 20)
  */
 function note(flow, answer) {
   const [server, client] = answer.split(' ')
-  if (!flow.servers.includes(server) && flow.servers.push(server) > 1) flow.movedAt = new Date().toISOString()
+  if (!flow.servers.includes(server)) flow.servers.push(server)
+  if (flow.servers.length > 1) flow.movedAt ??= new Date().toISOString()
   flow.client = client
   const silence = runningMs() - (flow.last ?? runningMs())
   if (silence > flow.silence) Object.assign(flow, { silence, resumedAt: new Date().toISOString() })
