@@ -176,6 +176,50 @@ clusterTest(
   },
 )
 
+for (const pauseMs of [300, 800, 1200, 10_000])
+  for (const afterMs of [0, 100, 250, 2000])
+    clusterTest(
+      `the survivor of a pair that is paused for ${pauseMs} ms, ${afterMs} ms after its peer failed, reports isolated within 0.4 s of resuming`,
+      { profile: 'fast' },
+      async cluster => {
+        await cluster.form(2)
+        await cluster.run(2000)
+        const [survivor, peer] = [cluster.node('node-0'), cluster.node('node-1')]
+        cluster.cut(peer)
+        await cluster.run(afterMs)
+        survivor.freezer.freeze()
+        await cluster.run(pauseMs)
+        survivor.freezer.thaw()
+        await cluster.run(400)
+        const states = [survivor.gossip.standing()]
+        survivor.gossip.on('standing:changed', standing => states.push(standing))
+        await cluster.run(10_000)
+        expect(states).toEqual(['isolated'])
+        cluster.heal()
+        await cluster.until('the node is confirmed', 5000, () => survivor.gossip.standing() === 'confirmed')
+      },
+    )
+
+clusterTest(
+  'an isolated node whose peer returns during a long pause stays paused until the peer confirms it',
+  { profile: 'fast' },
+  async cluster => {
+    await cluster.form(2)
+    await cluster.run(2000)
+    const survivor = cluster.node('node-0')
+    cluster.cut(cluster.node('node-1'))
+    await cluster.run(2000)
+    const states: string[] = []
+    survivor.gossip.on('standing:changed', standing => states.push(standing))
+    survivor.freezer.freeze()
+    await cluster.run(1500)
+    cluster.heal()
+    survivor.freezer.thaw()
+    await cluster.run(3000)
+    expect(states).toEqual(['paused', 'confirmed'])
+  },
+)
+
 clusterTest(
   'a node that repeatedly stalls for over a second is declared dead only once, then gets a longer timeout',
   { profile: 'fast' },

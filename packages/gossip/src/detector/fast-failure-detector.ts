@@ -312,15 +312,20 @@ export class FastFailureDetector {
     return checks
   }
 
-  /** Marks this node as isolated if it once had peers, receives nothing, and is either cut off or its last peer failed. */
+  /**
+   * Marks this node as isolated if it once had peers, receives nothing, and is either cut off or its last peer failed.
+   *
+   * After a pause, the liveness check decides whether this node is cut off. Without a live peer, however, that
+   * check takes seconds to time out, and the last survivor would announce no VIP meanwhile.
+   */
   #checkIsolation(now: number): void {
+    const { isVerifying, resumedAt } = this.#selfStatus
     const isIsolated =
       this.#list.hadPeers &&
       !this.#swim.isLastMember &&
-      now - this.#lastReceivedAt >= this.#settings.accuseMs &&
-      (this.#cutOff || this.#swim.livePeers().length === 0)
-    if (isIsolated && this.#selfStatus.state === 'confirmed' && !this.#selfStatus.isVerifying)
-      this.#selfStatus.setState('isolated')
+      now - Math.max(this.#lastReceivedAt, resumedAt) >= this.#settings.accuseMs &&
+      ((this.#cutOff && !isVerifying) || this.#swim.livePeers().length === 0)
+    if (isIsolated) this.#selfStatus.setState('isolated')
   }
 
   /** Runs the escalation steps that are due for a watched member. Returns the time of the next step. */

@@ -30,8 +30,8 @@ interface SelfStatusOptions {
  * - `paused` is entered when the pause plus the time spent verifying reaches `failoverMs`, or when a peer
  *   turns out to have declared this node dead. Its VIPs may have failed over. A successful check returns to
  *   `confirmed`.
- * - `isolated` is set by the failure detector, or after `maxUnanswered` unanswered checks. A packet from a
- *   peer triggers a new check, whose success returns to `confirmed`.
+ * - `isolated` is set by the failure detector, or after `maxUnanswered` unanswered checks. It ends the checks
+ *   that a pause has started. A packet from a peer triggers a new check, whose success returns to `confirmed`.
  *
  * A check that was started before the latest long pause never confirms this node, because its result is
  * outdated.
@@ -43,6 +43,7 @@ export class SelfStatus {
   #ranAt: number | undefined
   /** A process pause was detected, and no liveness check has settled it yet. */
   #isVerifying = false
+  #resumedAt = Number.NEGATIVE_INFINITY
   #checking = false
   #checkingRejoin = false
   /** A peer was heard since the last check started. */
@@ -63,6 +64,11 @@ export class SelfStatus {
   /** Whether this node is verifying its membership after a process pause. */
   get isVerifying(): boolean {
     return this.#isVerifying
+  }
+
+  /** End of the latest pause that needed a liveness check. */
+  get resumedAt(): number {
+    return this.#resumedAt
   }
 
   /** Whether a peer may have taken over. Correct even if the end of a pause has not been detected yet. */
@@ -116,11 +122,12 @@ export class SelfStatus {
   }
 
   #startVerifying(silentMs: number): void {
-    const { stallAwareClock, failoverMs } = this.#options
+    const { clock, stallAwareClock, failoverMs } = this.#options
     const leftMs = failoverMs() - silentMs
     // An isolated node cannot reach its peers anyway.
     if (leftMs > 0 && this.#state === 'isolated') return
     this.#isVerifying = true
+    this.#resumedAt = clock.now()
     this.#cancel?.()
     if (leftMs > 0) this.#cancel = stallAwareClock.after(leftMs, () => this.#markPaused())
     else {
