@@ -128,9 +128,31 @@ it('declares a disconnected host dead within 0.3 s, and alive once it responds',
   }
 })
 
+it.each([100, 300, 1000, 5000])(
+  'declares one of two hosts dead again within 0.4 s if it fails %i ms after it recovered',
+  async upMs => {
+    const { clock, network, monitor } = await Cluster.begin(2, 'real')
+    network.partition(['n2'])
+    await clock.advanceAsync(1000)
+    network.heal()
+    await clock.advanceAsync(upMs)
+    expect([...monitor.dead()]).toEqual([])
+    network.partition(['n2'])
+    await clock.advanceAsync(400)
+    expect([...monitor.dead()]).toEqual(['n2'])
+  },
+)
+
 it('pings each speaker every ten seconds while all hosts are stable', async () => {
   const { clock, network } = await Cluster.begin(3, 'real')
   const sent = vi.spyOn(network, 'carry')
+  await clock.advanceAsync(20_000)
+  expect(sent.mock.calls.filter(([from]) => from === 'pod')).toHaveLength(6)
+  network.partition(['n3'])
+  await clock.advanceAsync(1000)
+  network.heal()
+  await clock.advanceAsync(15_000)
+  sent.mockClear()
   await clock.advanceAsync(20_000)
   expect(sent.mock.calls.filter(([from]) => from === 'pod')).toHaveLength(6)
 })

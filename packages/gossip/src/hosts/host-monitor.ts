@@ -51,7 +51,7 @@ const slowPingMs = 1000
 const idlePingMs = 10_000
 /** How long a silent host is probed before it is declared dead, in milliseconds. */
 const probeWindowMs = 4 * tickMs
-/** After this many milliseconds, a host's silence no longer keeps the monitor on short ticks. */
+/** After this many milliseconds, a host's silence or recovery no longer keeps the monitor on short ticks. */
 const recentSilenceMs = 10_000
 /** Number of relays for indirect pings to a silent host. */
 const relays = 3
@@ -213,8 +213,11 @@ export class HostMonitor implements AsyncDisposable {
 
   /** Returns a function that gives the current ping interval of a host, in milliseconds. */
   #pingInterval(hosts: readonly MonitoredHost[]): (host: MonitoredHost) => number {
-    const isStable = ({ probe, hasSpeaker, reportsSilentPeers }: MonitoredHost): boolean =>
-      probe ? !isRecent(probe, this.#now) : !hasSpeaker || reportsSilentPeers
+    const isStable = ({ probe, recoveredAt, hasSpeaker, reportsSilentPeers }: MonitoredHost): boolean => {
+      if (probe) return !isRecent(probe, this.#now)
+      // Speakers watch a recovered host only once it has rejoined, so they would not report a flap.
+      return this.#now - recoveredAt >= recentSilenceMs && (!hasSpeaker || reportsSilentPeers)
+    }
     const ms = hosts.every(isStable) ? idlePingMs : Math.max(pingMs, pingMsPerHost * hosts.length)
     return ({ isPingedSlowly }) => (isPingedSlowly ? slowPingMs : ms)
   }
@@ -363,6 +366,7 @@ export class HostMonitor implements AsyncDisposable {
     host.probe = undefined
     if (!host.isDead) return false
     host.isDead = false
+    host.recoveredAt = this.#now
     this.#log.info({ host: host.name }, 'host is up again')
     if (this.#hosts.get(host.name) === host) this.events.emit('hosts:changed')
     return true

@@ -30,6 +30,8 @@ export class MonitoredHost {
   /** Set while the host is silent. */
   probe: HostProbe | undefined
   isDead = false
+  /** When the host last responded again after it was declared dead. */
+  recoveredAt: number = Number.NEGATIVE_INFINITY
   /** Whether the speaker has acknowledged a ping since the host was last declared dead. */
   hasSpeaker = false
   /** Whether the host has ever responded. */
