@@ -774,6 +774,15 @@ describe('probing before use (askFirst)', () => {
     expect(await listen(1400)).toContain(gratuitous('10.0.0.1')[0])
   })
 
+  it('defends an address that a peer claimed just before this node became isolated', async () => {
+    const { announcer, client, listen } = await prepare()
+    announcer.askFirst?.(false)
+    client.transmit('eth0', claim('10.0.0.1'))
+    await listen(300)
+    announcer.askFirst?.(true)
+    expect(await listen(300)).toEqual([question, question, question, ...gratuitous('10.0.0.1')])
+  })
+
   it('announces an address only after probing', async () => {
     const { announcer, listen } = await prepare()
     announcer.announce([advertise('10.0.0.1'), advertise('10.0.0.2')])
@@ -887,6 +896,27 @@ describe('an address conflict', () => {
     announcer.announce([])
     expect(await listen(60_000)).toEqual([])
     expect(conflicts).toEqual([])
+  })
+
+  it('is not reported if a peer claims the address when it rejoins, and takes it back seconds later', async () => {
+    const { announcer, client, listen, conflicts } = await prepare()
+    client.transmit('eth0', claim('10.0.0.1'))
+    await listen(6000)
+    client.transmit('eth0', claim('10.0.0.1'))
+    client.transmit('eth0', claim('10.0.0.1'))
+    await listen(20)
+    announcer.announce([])
+    await listen(60_000)
+    expect(conflicts).toEqual([])
+  })
+
+  it('is reported for a host that ignores probes and repeats its claim', async () => {
+    const { client, listen, conflicts } = await prepare()
+    client.transmit('eth0', claim('10.0.0.1'))
+    await listen(6000)
+    client.transmit('eth0', claim('10.0.0.1'))
+    await listen(1000)
+    expect(conflicts).toEqual([{ address: '10.0.0.1', interface: 'eth0', mac: '02:00:00:00:00:bb' }])
   })
 
   it('ends after a minute without a claim', async () => {

@@ -132,7 +132,10 @@ export class Layer2Announcer implements ClosableAnnouncer {
     this.#conflicts = new ConflictTracker(context.clock, settings.conflictGraceMs, {
       probe: (owned, name) => this.#entryOn(name, owned)?.responder.probe(owned),
       defend: (owned, name) => {
-        if (settings.defend) this.#entryOn(name, owned)?.responder.announce(owned)
+        const entry = this.#entryOn(name, owned)
+        if (!entry || !settings.defend) return
+        this.#probeGate.contest(entry)
+        entry.responder.announce(owned)
       },
       reported: (owned, { interface: name, ...claim }, isNew) => {
         const entry = this.#entryOn(name, owned)

@@ -24,7 +24,7 @@ interface Conflict {
   mac: string
   interface: string
   lastSeen: number
-  /** Time of the first probe. Undefined during the grace period. */
+  /** Time of the first probe. Undefined during a grace period. */
   probedAt: number | undefined
   /** Time of the latest report. Undefined until a claim after the grace period confirms the conflict. */
   reportedAt: number | undefined
@@ -54,10 +54,10 @@ export interface ConflictListener {
  * Decides which claims by other hosts are address conflicts (RFC 5227 section 2.4), and rate-limits reports
  * and defences.
  *
- * The first claim starts a grace period, after which the address is probed. Any claim from then on confirms
- * the conflict and is reported. An unconfirmed claim is forgotten after `DEFEND_INTERVAL_MS`: it came from a
- * former owner, such as a node that rejoined the cluster. A confirmed conflict ends after `CONFLICT_OVER_MS`
- * without a claim. Defences run on their own timer and do not wait for confirmation.
+ * The first claim starts a grace period, after which the address is probed. A reply confirms the conflict, which
+ * is then reported. A later claim does so after another grace period. An unconfirmed claim is forgotten after
+ * `DEFEND_INTERVAL_MS`: it came from a former owner, such as a node that rejoined the cluster. A confirmed conflict
+ * ends after `CONFLICT_OVER_MS` without a claim. Defences run on their own timer and do not wait for confirmation.
  */
 export class ConflictTracker {
   readonly #clock: Clock
@@ -108,7 +108,16 @@ export class ConflictTracker {
     known.mac = mac()
     known.interface = interfaceName
     known.cancel()
-    this.#report(owned, known)
+    if (reportedAt !== undefined || now - probedAt < 2 * PROBE_RETRY_MS) {
+      this.#report(owned, known)
+      return
+    }
+    // This claim is no reply to a probe. The rejoined node may be taking the address back.
+    known.probedAt = undefined
+    known.cancel = this.#clock.after(this.#graceMs, () => {
+      known.probedAt = probedAt
+      this.#report(owned, known)
+    })
   }
 
   /** Forgets an address that this node no longer owns. */

@@ -182,6 +182,11 @@ export class ProbeGate {
     return this.#isEnabled && !this.#verified.has(entry) && !this.#held.has(entry)
   }
 
+  /** Call before a defence. Clients may map the address to another host, so it needs an announcement even if it was held. */
+  contest(entry: InterfaceAddress): void {
+    this.#held.delete(entry)
+  }
+
   /** Handles a claim by another host: defers the address and schedules a retry. */
   onClaim(entry: InterfaceAddress): void {
     this.#held.delete(entry)
