@@ -201,6 +201,24 @@ for (const pauseMs of [300, 800, 1200, 10_000])
     )
 
 clusterTest(
+  'the survivor of a pair that is paused right after its verdict reports isolated within 0.4 s of resuming',
+  { profile: 'fast' },
+  async cluster => {
+    await cluster.form(2)
+    await cluster.run(2000)
+    const survivor = cluster.node('node-0')
+    cluster.cut(cluster.node('node-1'))
+    for (let ms = 0; ms < 400 && survivor.gossip.standing() !== 'isolated'; ms++) await cluster.run(1, 1)
+    expect(survivor.gossip.standing()).toBe('isolated')
+    survivor.freezer.freeze()
+    await cluster.run(1200)
+    survivor.freezer.thaw()
+    expect(survivor.gossip.standing()).toBe('paused')
+    await cluster.until('the node is isolated', 400, () => survivor.gossip.standing() === 'isolated')
+  },
+)
+
+clusterTest(
   'an isolated node whose peer returns during a long pause stays paused until the peer confirms it',
   { profile: 'fast' },
   async cluster => {

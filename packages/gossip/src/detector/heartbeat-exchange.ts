@@ -105,6 +105,11 @@ export class HeartbeatExchange {
   update(now: number, countsHeartbeats: boolean): void {
     const { swim, list, settings, ended } = this.#options
     const { intervalMs, alarmMs } = settings
+    // Without peers, no silence would end the offload, and the detector must keep running to report an isolation.
+    if (list.size === 0) {
+      this.stopOffload()
+      return
+    }
     const from = [...list.all()].flatMap(target => {
       const { name, heartbeat: packet } = target
       const at = swim.members.get(name)
@@ -120,7 +125,6 @@ export class HeartbeatExchange {
     ]
     if (this.#offload && sameList(this.#offload.inputs, inputs) && !this.#offload.running.isOutdated()) return
     this.stopOffload()
-    if (list.size === 0) return
     const running: MemberHeartbeats | undefined = swim.options.transport.heartbeats?.(
       {
         message: heartbeat,
