@@ -898,17 +898,20 @@ describe('an address conflict', () => {
     expect(conflicts).toEqual([])
   })
 
-  it('is not reported if a peer claims the address when it rejoins, and takes it back seconds later', async () => {
-    const { announcer, client, listen, conflicts } = await prepare()
-    client.transmit('eth0', claim('10.0.0.1'))
-    await listen(6000)
-    client.transmit('eth0', claim('10.0.0.1'))
-    client.transmit('eth0', claim('10.0.0.1'))
-    await listen(20)
-    announcer.announce([])
-    await listen(60_000)
-    expect(conflicts).toEqual([])
-  })
+  it.each([1500, 2500, 6000])(
+    'is not reported if a rejoining peer claims the address, and takes it back %i ms later',
+    async ms => {
+      const { announcer, client, listen, conflicts } = await prepare()
+      client.transmit('eth0', claim('10.0.0.1'))
+      await listen(ms)
+      client.transmit('eth0', claim('10.0.0.1'))
+      client.transmit('eth0', claim('10.0.0.1'))
+      await listen(20)
+      announcer.announce([])
+      await listen(60_000)
+      expect(conflicts).toEqual([])
+    },
+  )
 
   it('is reported for a host that ignores probes and repeats its claim', async () => {
     const { client, listen, conflicts } = await prepare()

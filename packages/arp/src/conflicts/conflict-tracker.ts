@@ -17,6 +17,9 @@ const STOPPED_MS = 3000
 /** Delay before the probe is repeated, in case the probe or its reply was lost. */
 const PROBE_RETRY_MS = 1000
 
+/** A claim within this time after a probe counts as the reply. */
+const REPLY_MS = 100
+
 /** A conflict is over after this long without a claim. */
 export const CONFLICT_OVER_MS = 60_000
 
@@ -24,7 +27,7 @@ interface Conflict {
   mac: string
   interface: string
   lastSeen: number
-  /** Time of the first probe. Undefined during a grace period. */
+  /** Time of the latest probe. Undefined during a grace period. */
   probedAt: number | undefined
   /** Time of the latest report. Undefined until a claim after the grace period confirms the conflict. */
   reportedAt: number | undefined
@@ -108,7 +111,7 @@ export class ConflictTracker {
     known.mac = mac()
     known.interface = interfaceName
     known.cancel()
-    if (reportedAt !== undefined || now - probedAt < 2 * PROBE_RETRY_MS) {
+    if (reportedAt !== undefined || now - probedAt < REPLY_MS) {
       this.#report(owned, known)
       return
     }
@@ -161,6 +164,7 @@ export class ConflictTracker {
     conflict.probedAt = this.#clock.now()
     this.#listener.probe(owned, conflict.interface)
     conflict.cancel = this.#clock.after(PROBE_RETRY_MS, () => {
+      conflict.probedAt = this.#clock.now()
       this.#listener.probe(owned, conflict.interface)
       const remainingMs = DEFEND_INTERVAL_MS - PROBE_RETRY_MS
       conflict.cancel = this.#clock.after(remainingMs, () => this.#ongoing.delete(owned))
