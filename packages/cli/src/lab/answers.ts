@@ -2,7 +2,12 @@
 export interface Answer {
   /** Arrival by the client's monotonic clock, in milliseconds. */
   readonly at: number
-  /** The node that sent it. */
+  /**
+   * When the request was sent, by the same clock.
+   * @default at
+   */
+  readonly requestedAt?: number
+  /** The node that sent the response. */
   readonly node: string
 }
 
@@ -16,18 +21,16 @@ export interface Seen {
   readonly changes: number
 }
 
-/** Summarises responses in order of time. Undefined for fewer than two. */
+/**
+ * Summarises responses, given in order of arrival. Undefined for fewer than two. Changes are counted in the order
+ * of the requests, because a slow response from the previous owner can arrive after the first from the next.
+ */
 export function sumUp(answers: readonly Answer[]): Seen | undefined {
-  const [first] = answers
-  const last = answers.at(-1)
-  if (!first || !last || first === last) return undefined
-  let gapMs = 0
-  let changes = 0
-  let previous = first
-  for (const answer of answers.slice(1)) {
-    gapMs = Math.max(gapMs, answer.at - previous.at)
-    if (answer.node !== previous.node) changes++
-    previous = answer
-  }
-  return { gapMs, from: first.node, to: last.node, changes }
+  const requestTime = ({ at, requestedAt = at }: Answer): number => requestedAt
+  const nodes = answers.toSorted((a, b) => requestTime(a) - requestTime(b)).map(({ node }) => node)
+  const [from, ...later] = nodes
+  const to = later.at(-1)
+  if (from === undefined || to === undefined) return undefined
+  const gapMs = answers.reduce((longest, { at }, i) => Math.max(longest, at - (answers[i - 1]?.at ?? at)), 0)
+  return { gapMs, from, to, changes: later.filter((node, i) => node !== nodes[i]).length }
 }

@@ -1,10 +1,11 @@
 import { request } from 'node:http'
 
 // Runs as a process in a lab host: `web-client.js ADDRESS PORT EVERY_MS` sends requests, each on a new
-// connection, and prints a JSON line for every response with its time in milliseconds and the node.
+// connection, and prints a JSON line for every response with its times in milliseconds and the node.
 const [host = '', port = '80', every = '10'] = process.argv.slice(2)
 
 setInterval(() => {
+  const requestedAt = performance.now()
   const outgoing = request({ host, port: Number(port), agent: false, timeout: 300 }, response => {
     let text = ''
     response.setEncoding('utf8')
@@ -12,7 +13,7 @@ setInterval(() => {
       text += chunk
     })
     response.on('end', () =>
-      process.stdout.write(`${JSON.stringify({ at: performance.now(), node: text.trim() })}\n`),
+      process.stdout.write(`${JSON.stringify({ at: performance.now(), requestedAt, node: text.trim() })}\n`),
     )
   })
   outgoing.on('timeout', () => outgoing.destroy())
