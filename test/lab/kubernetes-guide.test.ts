@@ -33,7 +33,8 @@ describeLab('the Kubernetes walk-through', ['kubectl', 'curl'], () => {
       const sysctl =
         'echo 1 > /proc/sys/net/ipv4/conf/all/arp_ignore; echo 2 > /proc/sys/net/ipv4/conf/all/arp_announce'
       await net.exec(name, 'sh', ['-ec', sysctl])
-      await net.ipIn(name, 'address', 'add', `${vip}/32`, 'dev', 'lo')
+      // A local route, because the controller does not assign an IP that is on an interface of a node.
+      await net.ipIn(name, 'route', 'add', 'local', vip, 'dev', 'lo')
       await serveWeb(net, name)
       lab.speaker(name)
     }
@@ -47,11 +48,16 @@ curl() { command curl --silent --max-time 1 "$@" || true; }`
     }
     const [expose = '', request = ''] = blocks('Expose a Service')
     const [exclude = '', restore = ''] = blocks('Test a failover')
-    const servedBy = (name: string): Promise<true> =>
-      eventually(`${name} to answer`, async () => (await run(request)) === name || undefined)
+    const servedBy = (name: string): Promise<string> =>
+      eventually(
+        `${name} to answer`,
+        () => run(request),
+        response => response === name,
+      )
 
     await run(blocks('Create a pool').join(''))
     await run(expose)
+    expect(await lab.waitForAddresses('web')).toEqual([vip])
     // Before the speakers have met, each announces the IP and writes a status.
     for (const name of nodes)
       await lab.speakers.waitForStatus(name, 'both members', ({ members }) =>
