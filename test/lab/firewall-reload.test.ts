@@ -1,4 +1,6 @@
 import { once } from 'node:events'
+import { writeFile } from 'node:fs/promises'
+import { join } from 'node:path'
 import { setTimeout as pause } from 'node:timers/promises'
 import { fileURLToPath } from 'node:url'
 import { expect, it } from 'vitest'
@@ -65,4 +67,26 @@ endpoints: ${JSON.stringify(endpoints)}
       expect(broken(all, repeatedLossMs)).toEqual([])
     },
   )
+
+  it('restores the rules after the reload of a ruleset whose notifications overflow the netlink socket', async () => {
+    const node = 'node-a'
+    const manifests = cluster([node], service('web', { addresses: [to] }))
+    await using lab = await SpeakerLab.build('reload-large', { nodes: [node], manifests })
+    const file = join(lab.folder, 'firewall.nft')
+    const rules = Array.from({ length: 5000 }, (_, i) => `tcp dport ${10_000 + i} counter drop`)
+    await writeFile(file, `flush ruleset\ntable inet firewall { chain deny { ${rules.join('\n')}\n }\n}\n`)
+    const hasRules = async (): Promise<true | undefined> =>
+      (await lab.net.exec(node, 'nft', ['list', 'table', 'inet', 'carillon'])).stdout.includes(to) ||
+      undefined
+    await lab.start([node], ['--accept', 'forward'])
+    await eventually('the first rules', hasRules)
+    // The poll every 10 s can hide one missed notification, but not two in a row.
+    for (let times = 0; times < 2; times++) {
+      // The socket overflows for certain if the speaker does not read it during the transaction.
+      await lab.signal(node, 'SIGSTOP')
+      expect(await lab.net.exec(node, 'nft', ['--file', file])).toMatchObject({ code: 0 })
+      await lab.signal(node, 'SIGCONT')
+      await eventually('the restored rules', hasRules, { withinMs: 5000 })
+    }
+  })
 })

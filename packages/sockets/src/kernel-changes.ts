@@ -96,8 +96,16 @@ export function nftablesEvent({
   return { by: { pid, ...(name && { name: textOf(name) }) } }
 }
 
-/** Calls `changed` for each change, including changes made by this process. Needs CAP_NET_ADMIN for nftables. */
-export function watchKernelChanges(changed: (change: KernelChange) => void): AsyncDisposable {
+/**
+ * Calls `changed` for each change, including changes made by this process. Needs CAP_NET_ADMIN for nftables.
+ *
+ * @param overflowed called when the kernel has dropped notifications, as in the reload of a large firewall.
+ * Any state may have changed then.
+ */
+export function watchKernelChanges(
+  changed: (change: KernelChange) => void,
+  overflowed: () => void = () => {},
+): AsyncDisposable {
   const watches = [
     watchNetlink(native(), {
       protocol: 0,
@@ -111,6 +119,7 @@ export function watchKernelChanges(changed: (change: KernelChange) => void): Asy
         RTM_NEWNETCONF,
       ]),
       context: { operation: 'changes of routing (rtnetlink)' },
+      overflowed,
       each: message => {
         const change = routingChange(message)
         if (change) changed({ ...change, ...(message.port > 0 && { by: { pid: message.port } }) })
@@ -125,6 +134,7 @@ export function watchKernelChanges(changed: (change: KernelChange) => void): Asy
         protocol: linux.NETLINK_NETFILTER,
         groups: NFT_GROUP,
         context: { operation: 'changes of nftables (nfnetlink)', needs: 'CAP_NET_ADMIN' },
+        overflowed,
         each: message => {
           const event = nftablesEvent(message)
           if (!event) return

@@ -40,6 +40,9 @@ export const closedTunnel: string = [
 /** Input for `nft -f` that removes the table. */
 export const noEgressRules: string = `add table ${egressTable}\ndelete table ${egressTable}\n`
 
+/** Fails unless the rules are loaded. Unlike `listEgressTable`, it prints no set. */
+export const egressPresenceCheck: string = `list chain ${egressTable} leaving\n`
+
 /** Prints the table, including a packet counter for each local Pod. Each load resets the counters. */
 export const listEgressTable: string = `list table ${egressTable}\n`
 

@@ -2,10 +2,11 @@ import type { Snapshot } from '@carillon/model'
 import { FakeClock, RecordingLogger, RecordingMetrics, settle } from '@carillon/runtime/testing'
 import type { TunnelPeer } from '@carillon/sockets'
 import { beforeEach, describe, expect, it } from 'vitest'
+import { KernelReconciler } from '../reconciler/kernel-reconciler.ts'
 import { nodes, planned, served } from '../test-support/planned.ts'
 import { Egress } from './egress.ts'
 import { egressPods } from './egress-pods.ts'
-import { closedTunnel, listEgressTable, noEgressRules } from './egress-rules.ts'
+import { closedTunnel, egressPresenceCheck, listEgressTable, noEgressRules } from './egress-rules.ts'
 import { egressStatus } from './egress-status.ts'
 
 const service = (
@@ -84,8 +85,9 @@ describe('Egress', () => {
     log = new RecordingLogger()
   })
 
-  const start = (node: string, snapshot: () => Snapshot): Egress =>
+  const start = (node: string, snapshot: () => Snapshot, keeper?: KernelReconciler): Egress =>
     new Egress({
+      ...(keeper && { keeper }),
       node,
       snapshot,
       clock,
@@ -106,6 +108,10 @@ describe('Egress', () => {
       },
       load: async rules => {
         if (rules === listEgressTable) return printed
+        if (rules === egressPresenceCheck) {
+          if (loaded.length === 0) throw new Error('No such file or directory')
+          return ''
+        }
         if (rules === closedTunnel) isClosed = true
         if (refusal) throw refusal
         if (rules !== closedTunnel) loaded.push(rules)
@@ -190,6 +196,30 @@ describe('Egress', () => {
     await clock.advanceAsync(2000)
     expect(loaded).toHaveLength(1)
     expect(egress.status().error).toBeUndefined()
+  })
+
+  it('restores rules whose removal event was dropped, and leaves intact rules alone', async () => {
+    let overflowed: (() => void) | undefined
+    await using keeper = new KernelReconciler({
+      clock,
+      watch: (_, onOverflow) => {
+        overflowed = onOverflow
+        return { [Symbol.asyncDispose]: async () => {} }
+      },
+    })
+    const { snapshot, plan: first } = planned(service('mail', { '10.244.0.5': 'a' }))
+    using egress = start('a', () => snapshot, keeper)
+    egress.planned(first)
+    await settle()
+    overflowed?.()
+    await clock.advanceAsync(1000)
+    expect([loaded.length, keeper.losses()]).toEqual([1, []])
+
+    const removed = loaded.splice(0)
+    overflowed?.()
+    await clock.advanceAsync(100)
+    expect(loaded).toEqual(removed)
+    expect(keeper.losses()).toMatchObject([{ what: 'the rules and routes for egress', times: 1 }])
   })
 
   it('removes stale rules and the tunnel if no Service uses egress', async () => {

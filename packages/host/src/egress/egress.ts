@@ -20,6 +20,7 @@ import type { KernelReconciler } from '../reconciler/kernel-reconciler.ts'
 import { type EgressPods, type EgressState, egressPods } from './egress-pods.ts'
 import {
   closedTunnel,
+  egressPresenceCheck,
   egressRules,
   egressTableName,
   listEgressTable,
@@ -70,10 +71,6 @@ export class Egress implements Disposable {
   /** This node's tunnel address. */
   #address: string | undefined
   #registration: Disposable | undefined
-  /** Another program has removed the rules. */
-  #isTableGone = false
-  /** Pending kernel events for table deletions by this process. Each reload deletes and recreates the table. */
-  #ownRemovals = 0
   /** For each local Pod IP, the time since which no packet has been seen. Undefined once a packet has been seen. */
   readonly #silentSince = new Map<string, number | undefined>()
   #wanted: EgressPods = { pods: [], refused: new Map() }
@@ -251,19 +248,9 @@ export class Egress implements Disposable {
       await this.#tunnel.set(peers)
     }
     if (this.#loaded) await this.#readPacketCounters()
-    await this.#replace(rules)
+    await this.#load(rules)
     this.#loaded = rules
     this.#needsReload = false
-  }
-
-  async #replace(rules: string): Promise<void> {
-    if (this.#registration) this.#ownRemovals++
-    try {
-      await this.#load(rules)
-    } catch (error) {
-      if (this.#registration) this.#ownRemovals--
-      throw error
-    }
   }
 
   /** The local egress IPs that policy routing sends to a table other than `main`. */
@@ -294,22 +281,24 @@ export class Egress implements Disposable {
     }
   }
 
+  /** Queries the kernel. Events cannot tell: they may be dropped, and each reload also deletes the table. */
+  #hasRules(): Promise<boolean> {
+    return this.#load(egressPresenceCheck).then(
+      () => true,
+      () => false,
+    )
+  }
+
   #register(tunnel: Tunnel): Disposable | undefined {
     if (this.#closed) return undefined
     return this.#options.keeper?.add({
       name: 'the rules and routes for egress',
-      isHit: change => {
-        if (change.kind === 'table' && change.of === egressTableName) {
-          if (this.#ownRemovals > 0) this.#ownRemovals--
-          else this.#isTableGone = true
-        }
-        return this.#isTableGone || (tunnel.isHit?.(change) ?? false)
-      },
+      isHit: change =>
+        (change.kind === 'table' && change.of === egressTableName) || (tunnel.isHit?.(change) ?? false),
       look: async () => {
         await this.#task.idle()
         const missing = (await tunnel.renew?.()) ?? 0
-        if (!this.#isTableGone) return missing
-        this.#isTableGone = false
+        if (!this.#loaded || (await this.#hasRules())) return missing
         await this.#refresh()
         return missing + 1
       },

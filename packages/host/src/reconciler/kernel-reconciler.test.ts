@@ -11,6 +11,7 @@ describe('KernelReconciler', () => {
   let missing: number
   let reconciles: number
   let changed: (change: KernelChange) => void
+  let overflowed: (() => void) | undefined
   let watching: number
 
   beforeEach(() => {
@@ -20,8 +21,9 @@ describe('KernelReconciler', () => {
     missing = 0
     reconciles = 0
     watching = 0
-    const watch = (listener: typeof changed): AsyncDisposable => {
+    const watch = (listener: typeof changed, onOverflow?: () => void): AsyncDisposable => {
       changed = listener
+      overflowed = onOverflow
       watching++
       return { [Symbol.asyncDispose]: async () => void watching-- }
     }
@@ -56,6 +58,21 @@ describe('KernelReconciler', () => {
     await clock.advanceAsync(500)
     expect([reconciles, missing]).toEqual([1, 0])
     expect(metrics.value('carillon_host_restored_total', { what: 'the rules' })).toBe(1)
+  })
+
+  it('reconciles after dropped events, at most twice a second and once after the last overflow', async () => {
+    using _ = add()
+    missing = 1
+    overflowed?.()
+    await clock.advanceAsync(50)
+    expect([reconciles, missing]).toEqual([1, 0])
+    for (let i = 0; i < 220; i++) {
+      overflowed?.()
+      await clock.advanceAsync(10)
+    }
+    expect(reconciles).toBe(5)
+    await clock.advanceAsync(2000)
+    expect(reconciles).toBe(6)
   })
 
   it.each(['first-id', 'first'])('restores the dependency %s first, by ID or name', async dependency => {

@@ -6,7 +6,7 @@ import {
   noMetrics,
   silentLogger,
 } from '@carillon/runtime'
-import { msUntilAligned } from '@carillon/runtime/unstable'
+import { Debounce, msUntilAligned } from '@carillon/runtime/unstable'
 import type { KernelChange } from '@carillon/sockets'
 import type { ManagedResource } from './managed-resource.ts'
 
@@ -15,8 +15,8 @@ export interface KernelReconcilerOptions {
   readonly clock: Clock
   readonly log?: Logger
   readonly metrics?: Metrics
-  /** Subscribes to kernel changes. Throws if this process lacks the privileges. */
-  readonly watch: (changed: (change: KernelChange) => void) => AsyncDisposable
+  /** Subscribes to kernel changes, as `watchKernelChanges` does. Throws if this process lacks the privileges. */
+  readonly watch: (changed: (change: KernelChange) => void, overflowed?: () => void) => AsyncDisposable
   /** Resolves a PID to a process name. Undefined if the process has exited or is not visible. */
   readonly nameOf?: (pid: number) => string | undefined
 }
@@ -35,6 +35,8 @@ export interface Drift {
 
 /** Debounce delay between a kernel event and the reconciliation. */
 const debounceMs = 20
+/** Minimum interval between resyncs for dropped events. A routing daemon can overflow the socket for seconds. */
+const overflowIntervalMs = 500
 /** Default resync interval, because the kernel does not report every change. */
 const checkMs = 10_000
 /** This many removals indicate a configuration problem rather than a one-off restart. */
@@ -56,7 +58,8 @@ interface Entry {
 
 /**
  * Restores kernel state that other programs remove. Reconciles each `ManagedResource` after a kernel event
- * that affects it, and periodically. Counts each drift, and names the responsible program.
+ * that affects it, after the kernel has dropped events, and periodically. Counts each drift, and names the
+ * responsible program.
  *
  * Reconciliations of one resource never overlap. The kernel subscription opens with the first resource and
  * closes with the last, so a reconciler without resources needs no cleanup.
@@ -67,6 +70,8 @@ export class KernelReconciler implements AsyncDisposable {
   readonly #counter: Counter
   readonly #entries = new Set<Entry>()
   readonly #drifts = new Map<string, Drift>()
+  readonly #overflowResync: Debounce
+  #overflowResyncAt = Number.NEGATIVE_INFINITY
   #watch: AsyncDisposable | undefined
 
   constructor(options: KernelReconcilerOptions) {
@@ -77,6 +82,11 @@ export class KernelReconciler implements AsyncDisposable {
       'Kernel objects that were restored after another program removed them',
       ['what'],
     )
+    this.#overflowResync = new Debounce(options.clock, () => {
+      this.#overflowResyncAt = options.clock.now()
+      // Schedule all resources before any runs, so that `after` orders them.
+      for (const entry of this.#entries) this.#schedule(entry)
+    })
   }
 
   /** Manages a resource that already exists in the kernel, until the result is disposed of. */
@@ -102,7 +112,10 @@ export class KernelReconciler implements AsyncDisposable {
 
   #start(): void {
     try {
-      this.#watch = this.#options.watch(change => this.#changed(change))
+      this.#watch = this.#options.watch(
+        change => this.#changed(change),
+        () => this.#overflowed(),
+      )
     } catch (error) {
       this.#log.debug({ err: error }, 'cannot watch kernel changes; falling back to polling')
     }
@@ -121,8 +134,17 @@ export class KernelReconciler implements AsyncDisposable {
       if (!entry.resource.isHit(change)) continue
       // Resolve the name at the first event, before a short-lived process exits.
       entry.by ??= change.by?.name ?? (change.by && this.#options.nameOf?.(change.by.pid))
-      entry.cancel ??= this.#options.clock.after(debounceMs, () => this.#reconcile(entry))
+      this.#schedule(entry)
     }
+  }
+
+  #overflowed(): void {
+    const dueMs = this.#overflowResyncAt + overflowIntervalMs - this.#options.clock.now()
+    this.#overflowResync.within(Math.max(0, dueMs))
+  }
+
+  #schedule(entry: Entry): void {
+    entry.cancel ??= this.#options.clock.after(debounceMs, () => this.#reconcile(entry))
   }
 
   #reconcile(entry: Entry): void {
@@ -177,6 +199,7 @@ export class KernelReconciler implements AsyncDisposable {
 
   /** Stops reconciling. The kernel state stays in place for its owners to remove. */
   async [Symbol.asyncDispose](): Promise<void> {
+    this.#overflowResync.cancel()
     for (const entry of this.#entries) {
       entry.cancel?.()
       entry.cancelResync?.()

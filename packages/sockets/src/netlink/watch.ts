@@ -15,11 +15,13 @@ export interface NetlinkWatch {
   readonly context: ErrorContext
   /** Called with each message; its body is only valid during the call. */
   readonly each: (message: NetlinkMessage) => void
+  /** Called when the kernel has dropped messages because the receive buffer was full (ENOBUFS). */
+  readonly overflowed?: () => void
 }
 
 /** Subscribes to multicast groups until the result is disposed. */
 export function watchNetlink(native: Native, watch: NetlinkWatch): AsyncDisposable {
-  const { protocol, groups, filter, context, each } = watch
+  const { protocol, groups, filter, context, each, overflowed } = watch
   const socket = new native.Socket()
   const batchView = new BatchView(native.arena)
   let open = true
@@ -28,6 +30,7 @@ export function watchNetlink(native: Native, watch: NetlinkWatch): AsyncDisposab
     if (filter) check(socket.filter(filter), 'SO_ATTACH_FILTER', context)
     check(socket.bind(netlinkName(groups)), 'bind', context)
     const received = socket.receive(0, count => {
+      if (count < 0) overflowed?.()
       for (let slot = 0; slot < count && open; slot++) {
         const datagram = batchView.message(slot)
         if (!datagram) continue
