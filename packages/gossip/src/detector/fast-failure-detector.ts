@@ -273,18 +273,18 @@ export class FastFailureDetector {
   }
 
   /**
-   * Discounts the time in which this process may have been stalled. The timer fired `ms` late, but the stall
-   * may have begun earlier.
+   * Discounts the `ms` by which a timer fired late, so that no escalation step is skipped. The stall may have
+   * begun before the timer was due, but discounting that time too would stop the clock on a busy host, where most
+   * timers are late.
    */
   #onStall(ms: number, now: number): void {
     this.#lag.record(ms)
-    const inactiveMs = Math.max(ms, now - Math.max(this.#wokeAt, this.#lastReceivedAt))
     for (const target of this.#list.all()) {
-      target.discount(inactiveMs, now)
+      target.discount(ms, now)
       // The whole host may have been paused, including other members that run on it.
       if (Math.min(ms, now - this.#wokeAt) >= this.#settings.alarmMs) target.reset(now)
     }
-    this.#lastReceivedAt = Math.min(now, this.#lastReceivedAt + inactiveMs)
+    this.#lastReceivedAt = Math.min(now, this.#lastReceivedAt + ms)
   }
 
   #membersOf(names: readonly string[]): readonly MemberRecord[] {
