@@ -143,10 +143,15 @@ export const programs = [
   {
     command: 'iptables',
     debian: 'iptables',
-    for: ['cluster'],
-    why: 'is used by kube-proxy to route Service traffic',
+    for: ['cluster', 'test'],
+    why: 'routes Service traffic, for kube-proxy and in lab tests',
   },
-  { command: 'conntrack', debian: 'conntrack', for: ['cluster'], why: 'is called by kube-proxy' },
+  {
+    command: 'conntrack',
+    debian: 'conntrack',
+    for: ['cluster', 'test'],
+    why: 'is called by kube-proxy, and lists flows in lab tests',
+  },
   { command: 'curl', debian: 'curl', for: ['cluster', 'test'], why: 'is a client of Services' },
   {
     command: 'qemu-aarch64-static',
@@ -250,7 +255,7 @@ async function agreesToInstall(names) {
 /**
  * Installs missing system packages after confirmation, when run as root on Debian or Ubuntu. Otherwise prints
  * how to install them. Adds the sbin folders to PATH, and sets CARILLON_MISSING to a comma-separated list of
- * the commands still missing, so that tests can skip with that reason.
+ * the commands still missing, so that benchmarks can skip those peers.
  *
  * @param {string[]} purposes
  */

@@ -5,12 +5,9 @@ import { noClusterPrograms } from './cluster-programs.ts'
 
 const folders = (env.PATH ?? '').split(delimiter).concat('/usr/sbin', '/sbin')
 
-/** Uses the list that `npm test` passes in CARILLON_MISSING. Without that list, searches PATH. */
 const isMissing = (command: string): boolean => {
   if (command === 'kubectl') return noClusterPrograms !== undefined
-  return env.CARILLON_MISSING === undefined
-    ? !(isAbsolute(command) ? [''] : folders).some(folder => existsSync(join(folder, command)))
-    : env.CARILLON_MISSING.split(',').includes(command)
+  return !(isAbsolute(command) ? [''] : folders).some(folder => existsSync(join(folder, command)))
 }
 
 /**
