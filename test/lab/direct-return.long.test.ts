@@ -202,6 +202,20 @@ describeLab(
       }
     })
 
+    it('keeps connections open while only one speaker runs', async () => {
+      await waitForAllPods(lab)
+      const killed = nodes.slice(1)
+      const all = await during(async () => {
+        for (const name of killed) await lab.end(name, 'SIGKILL')
+        // Longer than the survivor waits for the claims of its peers.
+        await pause(8000)
+        for (const name of killed) lab.speaker(name, '--direct-return', 'annotated')
+        await pause(3000)
+      })
+      expect(broken(all)).toEqual([])
+      await waitForAllPods(lab)
+    })
+
     it('keeps connections open while the set of ready Pods changes', async () => {
       for (const protocol of ['tcp', 'udp'] as const) {
         const all = await during(

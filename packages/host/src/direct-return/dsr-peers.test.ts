@@ -184,4 +184,19 @@ describe('DsrPeers', () => {
     await update()
     expect(a().search).toBe('isolated')
   })
+
+  it('resets nothing without running peers for as long as a kernel responds', async () => {
+    kernels.delete('c')
+    for (const node of ['b', 'c']) await stop(node, 'dead')
+    cluster.standings.set('a', 'isolated')
+    for (const ms of [150, 8000]) {
+      await clock.advanceAsync(ms)
+      await update()
+      expect(a().search).toBe('flood')
+    }
+    kernels.delete('b')
+    await clock.advanceAsync(900)
+    await update()
+    expect(a().search).toBe('isolated')
+  })
 })

@@ -10,8 +10,8 @@ import type { Claims } from './buckets/detours.ts'
  * - `claims`: it follows the claims, and resets the connection if no claimant has it.
  * - `flood`: some claims are unknown, so it copies the packet to all nodes and resets nothing.
  * - `settling`: as `claims`, but other nodes may still be flooding, so a copy of a QUIC packet must not start a new flow.
- * - `isolated`: it reaches no peer, and cannot tell whether they have failed or it is cut off itself. It floods, and resets a
- *   connection only if the client keeps sending.
+ * - `isolated`: it reaches neither a speaker nor a kernel, and cannot tell whether its peers have failed or it is cut off itself.
+ *   It floods, and resets a connection only if the client keeps sending.
  */
 export type Search = 'claims' | 'flood' | 'settling' | 'isolated'
 
@@ -224,13 +224,16 @@ export class DsrPeers implements Disposable {
   #updateSearch(): void {
     const { membership, clock, changed } = this.#options
     const responding = [...this.#absent].flatMap(([name, peer]) => (this.#responds(peer) ? [name] : []))
+    const isIsolated = membership?.standing() === 'isolated'
     const isUnknown =
+      isIsolated ||
       this.#isSyncing ||
       [...this.#running.keys(), ...responding].some(name => !this.#exchange?.peers.has(name))
-    const unsure = membership?.standing() === 'isolated' ? 'isolated' : isUnknown ? 'flood' : undefined
-    if (unsure) {
+    if (isUnknown) {
       this.#cancelSettling?.()
-      this.#search = unsure
+      // A kernel without a speaker still serves its connections, and their clients keep sending.
+      const reachesKernel = [...this.#absent.values()].some(peer => this.#isUp(peer))
+      this.#search = isIsolated && !reachesKernel ? 'isolated' : 'flood'
     } else if (this.#search === 'flood' || this.#search === 'isolated') {
       this.#search = 'settling'
       this.#cancelSettling = clock.after(settleMs, () => {
@@ -274,12 +277,17 @@ export class DsrPeers implements Disposable {
     return isOlder || misses < maxMisses
   }
 
+  /** Unlike `#responds`, false until the first response. */
+  #isUp({ respondedAt, misses }: AbsentPeer): boolean {
+    return respondedAt !== undefined && misses < maxMisses
+  }
+
   #isUnconfirmed({ hadDsr, hasLeft, isOlder, respondedAt, misses }: AbsentPeer): boolean {
     return hadDsr && !hasLeft && !isOlder && respondedAt === undefined && misses < maxMisses
   }
 
   #stateOf(peer: AbsentPeer): string {
-    return `${this.#responds(peer)} ${this.#isUnconfirmed(peer)} ${this.#isRestarting(peer)}`
+    return `${this.#responds(peer)} ${this.#isUp(peer)} ${this.#isUnconfirmed(peer)} ${this.#isRestarting(peer)}`
   }
 
   #isRestarting({ hasLeft, since }: AbsentPeer): boolean {
