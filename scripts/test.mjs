@@ -1,6 +1,6 @@
 // npm test [-- pattern]: set-up, the cheap checks (the first that fails ends the run), then the tests.
 //   --long      the tests that take too long for every change
-//   --cluster   the tests in a real Kubernetes cluster, and alongside them those of its API and of the published packages
+//   --cluster   the tests in a real Kubernetes cluster, those of its API, and alongside them those of the published packages
 //   --release   the packaging and upgrade checks that only a release needs
 import './lib/node-version.mjs'
 import { build } from './lib/build.mjs'
@@ -43,11 +43,12 @@ const suites = {
     needs: ['test', 'cluster'],
     async run() {
       await compile()
-      await Promise.all([
-        test(['e2e']),
-        test(['conformance'], { quiet: true }),
-        test(['packages'], { quiet: true }),
-      ])
+      const inForeground = async () => {
+        await test(['e2e'])
+        // Not in the background: at the lowest priority, an API server gets no CPU for minutes while clusters start.
+        await test(['conformance'])
+      }
+      await Promise.all([inForeground(), test(['packages'], { quiet: true })])
     },
   },
   '--release': {

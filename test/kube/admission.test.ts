@@ -18,8 +18,9 @@ beforeAll(async () => {
   webhook = await Webhook.start()
 })
 afterAll(async () => {
-  await webhook[Symbol.asyncDispose]()
+  // The deletion of a CRD may call its conversion webhook.
   await cluster[Symbol.asyncDispose]()
+  await webhook[Symbol.asyncDispose]()
 })
 afterEach(async () => {
   for (const path of made) await cluster.api.request('DELETE', path)
