@@ -23,6 +23,8 @@ export interface LeaseClientOptions {
   readonly log: Logger
   /** The lease from before a restart. */
   readonly last?: LeasedAddress
+  /** Whether the renewal of `last` is overdue. */
+  readonly isOverdue?: boolean
   /** The address to request if there is no `last` one. */
   readonly wanted?: string
   /** Whether an offered address may be requested. */

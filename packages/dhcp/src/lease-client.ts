@@ -174,8 +174,10 @@ export class LeaseClient {
   readonly #wake = (): void => {
     const now = this.#options.clock.now()
     const held = this.#held
+    // A stalled process can pass both deadlines at once, and still reports an unanswered renewal before the expiry.
+    if (held && now >= held.rebindAt && (now < held.endsAt || (this.awaitsReply && !this.#isRefused)))
+      this.#fail()
     if (held && now >= held.endsAt) this.#expire(held)
-    else if (held && now >= held.rebindAt) this.#fail()
     if (now >= this.#sendAt && !this.#isStopped) this.#sendNext()
     this.#setTimer()
   }
@@ -451,7 +453,7 @@ export class LeaseClient {
 
   /** If no server responds after a restart, the stored lease is used until it expires (RFC 2131 section 3.2). */
   #resume(): void {
-    const { clock, log, changed } = this.#options
+    const { clock, log, changed, isOverdue } = this.#options
     const leased = this.#leased
     if (!leased || this.#isRefused) {
       this.#fail()
@@ -459,7 +461,8 @@ export class LeaseClient {
     }
     const { address, until } = leased
     const leftMs = until.getTime() - clock.date().getTime()
-    this.#held = { leased, rebindAt: clock.now() + (leftMs * 7) / 8, endsAt: clock.now() + leftMs }
+    const rebindMs = isOverdue ? 0 : (leftMs * 7) / 8
+    this.#held = { leased, rebindAt: clock.now() + rebindMs, endsAt: clock.now() + leftMs }
     this.#wanted = address
     log.info({ address, until }, 'no DHCP server replies; using the stored lease')
     changed()

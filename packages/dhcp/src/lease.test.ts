@@ -106,6 +106,22 @@ it('keeps the address until the lease expires without a server, and emits lease:
   expect([told.slice(2), lease.isFailing]).toEqual([[`changed ${address}`], false])
 })
 
+it.each([
+  ['reports an unanswered renewal', 0.8, ['failing 10.0.0.50', 'changed undefined']],
+  ['blames no server if no renewal was sent', 0.4, ['changed undefined']],
+])('%s when the process stalls until after the expiry', async (_, stallsAt, expected) => {
+  const lab = await Lab.build()
+  const lease = await lab.open('a')
+  await lab.pass(minute)
+  lab.server.isOff = true
+  const events: string[] = []
+  lease.events.on('lease:failing', () => events.push(`failing ${lease.current?.address}`))
+  lease.events.on('lease:changed', () => events.push(`changed ${lease.current?.address}`))
+  await lab.pass(stallsAt * leaseTime * 1000 - minute)
+  lab.clock.freeze(leaseTime * 1000)
+  expect(events).toEqual(expected)
+})
+
 it('warns and keeps retrying if no server has ever replied', async () => {
   const lab = await Lab.build()
   lab.server.isOff = true

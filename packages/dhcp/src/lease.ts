@@ -36,6 +36,8 @@ export interface LeaseOptions {
   readonly log?: Logger
   /** The previous `current`, from any host. Requested first, and used until it expires if no server replies. */
   readonly last?: LeasedAddress
+  /** Whether the renewal of `last` is overdue. If no server replies, `lease:failing` then fires within seconds. */
+  readonly isOverdue?: boolean
   /** The address to request if there is no `last` lease. */
   readonly wanted?: string
   /**
@@ -86,7 +88,7 @@ export class Lease implements AsyncDisposable {
 
   private constructor(options: LeaseOptions, links: Links) {
     const { network, clock = systemClock, random = Math.random, log = silentLogger } = options
-    const { family = 4, interface: name, last, wanted, accept, isAnnounced } = options
+    const { family = 4, interface: name, last, isOverdue = false, wanted, accept, isAnnounced } = options
     this.#options = options
     this.#links = links
     this.#log = log.child({ lease: options.hostName ?? options.identifier })
@@ -107,7 +109,7 @@ export class Lease implements AsyncDisposable {
       clock,
       random,
       log: this.#log,
-      ...(last && { last }),
+      ...(last && { last, isOverdue }),
       ...(wanted !== undefined && { wanted }),
       ...(accept && { accept }),
       ...(isAnnounced && { isAnnounced }),

@@ -288,6 +288,38 @@ it('a Service is warned, loses its IP when the lease expires, and gets it back l
   expect(cluster.addresses()).toEqual({ web })
 })
 
+it.each([
+  ['a minute', 60],
+  ['an hour', 3600],
+  ['a day', 86_400],
+])('Events and status warn throughout the last eighth of a lease of %s', async (_, leaseTime) => {
+  const cluster = await Cluster.build(['web'], { leaseTime })
+  const { clock, speakers, warnings } = cluster
+  const passUntil = (fraction: number) => cluster.pass(fraction * leaseTime * second - clock.now())
+  await cluster.pass(10 * second)
+  const { web } = cluster.addresses()
+  cluster.server.isOff = true
+  await passUntil(3 / 4)
+  expect([...warnings]).toEqual([])
+  await passUntil(7 / 8)
+  expect([...warnings]).toEqual([expect.stringContaining(`no DHCP server renews the lease of ${web}`)])
+  // Speakers take the overdue lease over from each other, more often as the expiry approaches.
+  for (const fraction of [0.9, 0.94, 0.96, 0.99]) {
+    await passUntil(fraction)
+    const holders = [...speakers.values()].flatMap(({ leases }) => leases.status()).filter(s => s.address)
+    expect(holders, `at ${fraction}`).toMatchObject([{ address: web, failing: true }])
+  }
+})
+
+it('a Service gets no warning when a speaker takes its lease over and the server replies', async () => {
+  const cluster = await Cluster.build(['web'])
+  await cluster.pass(10 * second)
+  const before = cluster.addresses()
+  await cluster.kill(cluster.leader())
+  await cluster.pass(2 * minute)
+  expect([cluster.addresses(), [...cluster.warnings]]).toEqual([before, []])
+})
+
 it("a new Service does not get another Service's IP from a server that lost its leases", async () => {
   const cluster = await Cluster.build(['web'], { isUsed: () => false })
   await cluster.pass(10 * second)

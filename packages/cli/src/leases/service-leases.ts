@@ -218,7 +218,7 @@ export class ServiceLeases implements AsyncDisposable {
     const { source, network, clock, random, log, links } = this.#options
     // Clusters may share a network, and have Services of the same name.
     const cluster = source.current().namespaces.find(({ metadata }) => metadata.name === 'kube-system')
-    const { leased } = this.#known.get(name) ?? {}
+    const known = this.#known.get(name)
     const { service, pool, family } = wanted
     const { metadata } = service
     try {
@@ -233,7 +233,11 @@ export class ServiceLeases implements AsyncDisposable {
         accept: address => this.#accept(name, family, address),
         isAnnounced: address => address === this.#unexpired(name),
         isPeer: (mac, address) => this.#isAnnouncer(name, mac, address),
-        ...(leased && { last: { ...leased, prefixLength: 32 } }),
+        ...(known?.leased && {
+          last: { ...known.leased, prefixLength: 32 },
+          // While the server is down, speakers take the lease over from each other, and none holds it until its own T2.
+          isOverdue: clock.date().getTime() >= dueAt(known),
+        }),
         ...definedFields({
           interface: linkOf(pool, family, links()),
           wanted: wantedAddress(name, wanted, this.#taken(name, family)),
