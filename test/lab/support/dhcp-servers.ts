@@ -42,6 +42,9 @@ async function kea(folder: string, version: 4 | 6, subnet: string, range: Range)
     },
     'lease-database': { type: 'memfile', name: join(folder, 'leases.csv'), 'lfc-interval': 0 },
     'valid-lifetime': 60,
+    // Hosts warn from T2 until the expiry. By default that is 7.5 s, and one status poll can take longer on a busy machine.
+    'renew-timer': 25,
+    'rebind-timer': 30,
     ...(version === 6 && { 'preferred-lifetime': 60, 'server-id': { type: 'LL', persist: false } }),
     [`subnet${version}`]: [
       { id: 1, subnet, pools: [{ pool: range.join('-') }], ...(version === 6 && { interface: 'eth0' }) },
