@@ -72,6 +72,8 @@ export class LeaseClient {
   #offer: Offer | undefined
   /** The wanted address has been requested in place of the offered one. */
   #hasInsisted = false
+  /** A peer has claimed the wanted address since the last such request went unanswered. */
+  #isClaimed = false
   /** The latest DISCOVER or REQUEST. */
   #request: ClientMessage | undefined
   /** Whether the server has acknowledged the lease only with the over-long client identifier. */
@@ -208,7 +210,10 @@ export class LeaseClient {
     const isRenewal =
       hint !== undefined && hint === this.#leased?.address && !this.#isRefused && this.#attempt % 2 === 0
     const step = this.#yieldTo === undefined ? Math.min(this.#attempt, timeouts.length - 1) : 1
-    this.#send(isRenewal ? 'request' : 'discover', timeouts[step] as number, hint)
+    // Retries speed up before the expiry (RFC 2131 section 4.4.5), so that a server that recovers late gets both messages.
+    const leftMs = (this.#held?.endsAt ?? Number.POSITIVE_INFINITY) - this.#options.clock.now()
+    const timeoutMs = Math.min(timeouts[step] as number, Math.max(timeouts[1], leftMs / 2))
+    this.#send(isRenewal ? 'request' : 'discover', timeoutMs, hint)
     if (this.#attempt++ === failingAttempts && !this.#held) this.#resume()
   }
 
@@ -248,14 +253,14 @@ export class LeaseClient {
 
   /**
    * Servers do not offer an address that responds to ping, but acknowledge a request for it. So the wanted address is
-   * requested first, and the offer is accepted if that fails. Returns false if the server ignores the request for an
-   * unexpired lease, which then stays in use.
+   * requested first, and the offer is accepted if that fails. Returns false if the request for an unexpired lease of this
+   * host or a peer gets no reply: it may have been lost, and accepting the offer would replace the lease for all peers.
    */
   #answerOffer(offer: Offer): boolean {
     const isLeased = this.#wanted !== undefined && this.#wanted === this.#leased?.address
-    if (this.#hasInsisted && isLeased) {
+    if (this.#hasInsisted && (isLeased || this.#isClaimed)) {
       this.#offer = undefined
-      this.#hasInsisted = false
+      this.#hasInsisted = this.#isClaimed = false
       return false
     }
     if (this.#wanted !== undefined && !this.#hasInsisted && (isLeased || !this.#isRefused)) {
@@ -267,6 +272,7 @@ export class LeaseClient {
 
   #acceptOffer({ address, server }: Offer): void {
     this.#offer = undefined
+    this.#hasInsisted = false
     this.#send('request', timeouts[1], address, { server })
   }
 
@@ -419,6 +425,7 @@ export class LeaseClient {
     } else if (type === 'request' && address !== undefined && (isClaim || !this.#declined.has(address))) {
       this.#declined.delete(address)
       this.#wanted = address
+      this.#isClaimed = isClaim || (this.#isClaimed && !isOther)
       if (isOther || (this.#offer && server !== undefined)) this.#restart(soon)
     }
   }
@@ -447,7 +454,7 @@ export class LeaseClient {
     if (before !== address)
       log.info({ address, before, until, dhcpServer: server }, 'a DHCP server has leased an address')
     else if (this.#isFailing) log.info({ address, until, dhcpServer: server }, 'the lease is renewed again')
-    this.#isFailing = false
+    this.#isFailing = this.#isClaimed = false
     changed()
   }
 

@@ -65,6 +65,41 @@ describe('a server that has lost its database', () => {
     await lab.pass(20 * minute)
     expect([lab.addresses(), lab.server.leased, [...seen]]).toEqual(Array(3).fill(['10.0.0.51']))
   })
+
+  it('renews the lease without a gap if it recovers 20 s before the expiry', async () => {
+    for (let seed = 1; seed <= 10; seed++) {
+      const lab = await Lab.build({}, seed)
+      const lease = await lab.peer('a')
+      await lab.pass(minute)
+      const seen = new Set<string | undefined>()
+      lease.events.on('lease:changed', () => seen.add(lease.current?.address))
+      lab.server.isOff = true
+      lab.server.forget()
+      await lab.pass((lease.current?.until.getTime() ?? 0) - lab.clock.date().getTime() - 20_000)
+      lab.server.isOff = false
+      await lab.pass(minute)
+      expect([seed, ...seen]).toEqual([seed, pool[0]])
+    }
+  })
+
+  it('leases the same address again if it is briefly down while a host joins', async () => {
+    for (const options of [{}, ipv6])
+      for (let downMs = 500; downMs <= 20_000; downMs += 1500) {
+        const lab = await Lab.build(options)
+        await lab.peer('a')
+        await lab.pass(minute)
+        const first = lab.addresses()
+        lab.server.forget()
+        await lab.peer('b')
+        // The joining host has an offer of another address by now.
+        await lab.pass(200)
+        lab.server.isOff = true
+        await lab.pass(downMs)
+        lab.server.isOff = false
+        await lab.pass(2 * minute)
+        expect([downMs, lab.each(), lab.server.leased]).toEqual([downMs, [...first, ...first], first])
+      }
+  })
 })
 
 it.each([
