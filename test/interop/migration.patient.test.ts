@@ -49,11 +49,13 @@ describeLab('guide for migrating from MetalLB', needs, () => {
   const verifyMigrated = async (name: string): Promise<void> => {
     const [listMembers = ''] = members ?? []
     const command = listMembers.replace('POD', `carillon-speaker-${name}`)
-    await eventually(`${name} to list all members`, async () => {
-      const rows = (await cluster.run(command)).trimEnd().split('\n').slice(1)
-      const alive = rows.filter(row => row.endsWith(' alive')).map(row => row.split(' ')[0])
-      return alive.sort().join() === nodes.join() || undefined
-    })
+    const listsAll = (output: string): boolean => {
+      const alive = output.split('\n').filter(row => row.endsWith(' alive'))
+      const names = alive.map(row => row.split(' ')[0])
+      return names.sort().join() === nodes.join()
+    }
+    // The command fails while the speaker is starting. A timeout reports the last error.
+    await eventually(`${name} to list all members`, () => cluster.run(command).catch(String), listsAll)
     await cluster.waitForOwners()
   }
   const addressesNow = async (): Promise<readonly string[]> => {
