@@ -1,3 +1,5 @@
+import { type IncomingMessage, request } from 'node:http'
+import { json } from 'node:stream/consumers'
 import type { SpeakerStatus } from '@carillon/core'
 import { CarillonError, type Endpoint, formatEndpoint } from '@carillon/runtime'
 import { parseEndpoint } from './endpoint.ts'
@@ -19,37 +21,54 @@ export const statusPath = (of: string | undefined): string =>
   of === undefined ? '/api/v1/status' : `/api/v1/status?of=${encodeURIComponent(of)}`
 
 /** Gets the status of a speaker; `of` restricts it to a Service or address. Throws `NO_SPEAKER` or `BAD_ANSWER`. */
-export async function fetchStatus(at: Endpoint, of?: string): Promise<SpeakerStatus> {
+export async function fetchStatus(at: Endpoint, of?: string, timeoutMs = 5000): Promise<SpeakerStatus> {
   const where = formatEndpoint(at)
-  const response = await get(where, statusPath(of), AbortSignal.timeout(5000))
+  const signal = AbortSignal.timeout(timeoutMs)
   try {
-    return (await response.json()) as SpeakerStatus
+    return (await json(await get(where, statusPath(of), signal))) as SpeakerStatus
   } catch (error) {
-    throw new CarillonError(
-      'BAD_ANSWER',
-      `${where} did not return a valid speaker response`,
-      { address: where },
-      { cause: error },
-    )
+    if (signal.aborted) throw timedOut(where, timeoutMs, error)
+    throw error instanceof CarillonError ? error : badResponse(where, error)
   }
 }
 
-/** Sends a GET request to a speaker. Throws `NO_SPEAKER`, or `BAD_ANSWER` for an error status. */
-export async function get(where: string, path: string, signal: AbortSignal): Promise<Response> {
-  let response: Response
-  try {
-    response = await fetch(`http://${where}${path}`, { signal })
-  } catch (error) {
+/**
+ * Sends a GET request to a speaker. Throws `NO_SPEAKER`, or `BAD_ANSWER` for an error status.
+ *
+ * Avoids `fetch`, whose first call loads and compiles an HTTP parser. That costs more CPU time than the rest of a
+ * command, and on an overloaded host it uses up the timeout.
+ */
+export async function get(where: string, path: string, signal: AbortSignal): Promise<IncomingMessage> {
+  const response = await new Promise<IncomingMessage>((resolve, reject) => {
+    request(`http://${where}${path}`, { signal, agent: false }, resolve).on('error', reject).end()
+  }).catch(error => {
     throw noSpeaker(where, error)
-  }
-  if (response.ok) return response
-  await response.body?.cancel()
+  })
+  if (response.statusCode === 200) return response
+  response.destroy()
   throw new CarillonError(
     'BAD_ANSWER',
-    `${where} returned HTTP status ${response.status}: check that it is a speaker`,
+    `${where} returned HTTP status ${response.statusCode}: check that it is a speaker`,
     { address: where },
   )
 }
+
+/** The error for a response that no speaker sends. */
+export const badResponse = (where: string, cause?: unknown): CarillonError =>
+  new CarillonError(
+    'BAD_ANSWER',
+    `${where} did not return a valid speaker response`,
+    { address: where },
+    { cause },
+  )
+
+const timedOut = (where: string, timeoutMs: number, cause: unknown): CarillonError =>
+  new CarillonError(
+    'NO_SPEAKER',
+    `no response from a speaker at ${where} within ${timeoutMs / 1000} s: it is paused or overloaded, or a firewall drops the request`,
+    { address: where },
+    { cause },
+  )
 
 /** The error for a failed connection. */
 export const noSpeaker = (where: string, cause: unknown): CarillonError =>

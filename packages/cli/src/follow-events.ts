@@ -1,6 +1,6 @@
 import type { SpeakerEvent } from '@carillon/core'
 import { CarillonError, formatEndpoint } from '@carillon/runtime'
-import { get, noSpeaker } from './client.ts'
+import { badResponse, get, noSpeaker } from './client.ts'
 import { parseEndpoint } from './endpoint.ts'
 
 /** A message in the event stream of a speaker. */
@@ -23,24 +23,18 @@ export const eventsPath = (last: string | undefined): string =>
 /** Maximum event size in characters. A speaker never sends more. */
 const maxEvent = 1 << 20
 
-const badResponse = (where: string, cause?: unknown): CarillonError =>
-  new CarillonError(
-    'BAD_ANSWER',
-    `${where} did not return a valid speaker response`,
-    { address: where },
-    { cause },
-  )
-
 /** The events of the speaker that serves HTTP at an address, by default at port 7472. */
 export const eventsAt = (http: string): FollowEvents =>
   async function* listen(last, signal) {
     const where = formatEndpoint(parseEndpoint('--http', http, 7472))
-    const { body, headers } = await get(where, eventsPath(last), signal)
-    if (!body || !headers.get('content-type')?.startsWith('text/event-stream')) throw badResponse(where)
+    const response = await get(where, eventsPath(last), signal)
     try {
-      yield* readEvents(body, where)
+      if (!response.headers['content-type']?.startsWith('text/event-stream')) throw badResponse(where)
+      yield* readEvents(response, where)
     } catch (error) {
       throw error instanceof CarillonError ? error : noSpeaker(where, error)
+    } finally {
+      response.destroy()
     }
   }
 
