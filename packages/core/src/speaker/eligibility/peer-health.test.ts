@@ -35,3 +35,18 @@ it('peers are steady after one was healthy for a minute, and failing after none 
   expect(health.update()).toBe('steady')
   health[Symbol.dispose]()
 })
+
+it('a peer is steady a minute after its recovery, however long its health check was failing', () => {
+  const clock = new FakeClock()
+  let published = fails
+  const peers = { others: () => [{ name: 'b' } as Member], metadataOf: () => published }
+  using health = new PeerHealth(clock, peers, () => {})
+  health.update()
+  clock.advance(300_000)
+  published = works
+  expect(health.update()).toBe('unsteady')
+  clock.advance(59_999)
+  expect(health.update()).toBe('unsteady')
+  clock.advance(1)
+  expect(health.update()).toBe('steady')
+})

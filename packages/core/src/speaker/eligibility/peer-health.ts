@@ -21,8 +21,8 @@ export class PeerHealth implements Disposable {
   readonly #clock: Clock
   readonly #peers: Pick<Peers, 'others' | 'metadataOf'>
   readonly #changed: () => void
-  /** By peer, the last time that it published a failing health check. */
-  readonly #failedAt = new Map<string, number>()
+  /** By peer, when its health checks last recovered. Infinite while a check is failing, as updates can be minutes apart. */
+  readonly #recoveredAt = new Map<string, number>()
   /** The last time that any peer was healthy. */
   #healthyAt: number
   #cancel: (() => void) | undefined
@@ -40,18 +40,21 @@ export class PeerHealth implements Disposable {
     const now = this.#clock.now()
     const members = this.#peers.others()
     const names = new Set(members.map(({ name }) => name))
-    for (const name of this.#failedAt.keys()) if (!names.has(name)) this.#failedAt.delete(name)
+    for (const name of this.#recoveredAt.keys()) if (!names.has(name)) this.#recoveredAt.delete(name)
     let [isAnyHealthy, isSteady] = [false, false]
     for (const member of members) {
       const metadata = this.#peers.metadataOf(member)
       if (!metadata) continue
       const { unable, last: lowestPriority, lost: deprioritized, unserved: unhealthy } = metadata
-      if (unhealthy) this.#failedAt.set(member.name, now)
+      const recoveredAt = unhealthy
+        ? Number.POSITIVE_INFINITY
+        : Math.min(now, this.#recoveredAt.get(member.name) ?? Number.NEGATIVE_INFINITY)
+      this.#recoveredAt.set(member.name, recoveredAt)
       const isHealthy =
         (unable.ipv4 === undefined || unable.ipv6 === undefined) && !lowestPriority && !deprioritized
       if (!isHealthy) continue
       isAnyHealthy = true
-      if (now - (this.#failedAt.get(member.name) ?? Number.NEGATIVE_INFINITY) >= steadyMs) isSteady = true
+      if (now - recoveredAt >= steadyMs) isSteady = true
     }
     if (isAnyHealthy) this.#healthyAt = now
     const remainingMs = this.#healthyAt + recoveryMs - now
