@@ -182,6 +182,16 @@ export default defineConfig({
       },
       {
         ...shared,
+        test: {
+          ...clusters,
+          name: 'e2e-alone',
+          include: ['test/e2e/*.alone.test.ts'],
+          globalSetup: 'test/support/build-kubernetes.ts',
+          maxWorkers: 1,
+        },
+      },
+      {
+        ...shared,
         test: { ...lab, name: 'long', include: ['test/{lab,interop}/**/*.long.test.ts'] },
       },
       {
@@ -198,6 +208,7 @@ export default defineConfig({
           ...lab,
           name: 'alone',
           include: ['test/**/*.alone.test.ts'],
+          exclude: [...configDefaults.exclude, 'test/e2e/**'],
           fileParallelism: false,
         },
       },

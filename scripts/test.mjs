@@ -49,6 +49,7 @@ const suites = {
         await test(['conformance'])
       }
       await Promise.all([inForeground(), test(['packages'], { quiet: true })])
+      await test(['e2e-alone'])
     },
   },
   '--release': {

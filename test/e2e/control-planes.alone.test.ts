@@ -6,7 +6,7 @@ import { execPath } from 'node:process'
 import { createInterface } from 'node:readline'
 import { setTimeout as pause } from 'node:timers/promises'
 import { fileURLToPath } from 'node:url'
-import { afterAll, beforeAll, expect, it } from 'vitest'
+import { afterAll, beforeAll, beforeEach, expect, it } from 'vitest'
 import { monotonic } from '../lab/support/arp-watch.ts'
 import { describeLab } from '../lab/support/needs.ts'
 import { bin, SpeakerLab } from '../lab/support/speaker-lab.ts'
@@ -20,7 +20,10 @@ const client = fileURLToPath(new URL('./support/readiness.mjs', import.meta.url)
 /** Longer than the client's request timeout. */
 const quietMs = 2000
 
-/** Hosts with an etcd member and an API server each, as kubeadm sets them up. */
+/**
+ * Hosts with an etcd member and an API server each, as kubeadm sets them up. Runs alone: alongside a cluster, an API
+ * server can be slow for seconds, and the VIP then rightly fails over.
+ */
 describeLab('control-plane VIP on three hosts', ['go'], () => {
   let lab: SpeakerLab
   let programs = ''
@@ -97,6 +100,10 @@ describeLab('control-plane VIP on three hosts', ['go'], () => {
     })
     writeFileSync(join(lab.folder, 'accounts.pub'), publicKey)
     writeFileSync(join(lab.folder, 'accounts.key'), privateKey)
+  })
+
+  beforeEach(({ onTestFailed }) => {
+    onTestFailed(() => void process.stderr.write(nodes.map(node => lab.log(node)).join('\n')))
   })
 
   afterAll(() => lab?.[Symbol.asyncDispose]())
