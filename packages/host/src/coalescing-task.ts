@@ -49,6 +49,12 @@ export class CoalescingTask implements Disposable {
     return this.#next
   }
 
+  /** Ends the cooldown after the last run, so that urgent work starts at once. */
+  skipCooldown(): void {
+    this.#cooldownEndsAt = 0
+    this.#wake?.()
+  }
+
   async #begin(): Promise<void> {
     await this.#current
     await this.#coolDown()

@@ -222,6 +222,34 @@ describe('Egress', () => {
     expect(keeper.losses()).toMatchObject([{ what: 'the rules and routes for egress', times: 1 }])
   })
 
+  it('restores removed rules during the cooldown after a slow update', async () => {
+    let overflowed: (() => void) | undefined
+    await using keeper = new KernelReconciler({
+      clock,
+      watch: (_, onOverflow) => {
+        overflowed = onOverflow
+        return { [Symbol.asyncDispose]: async () => {} }
+      },
+    })
+    const { snapshot, plan } = planned(service('mail', { '10.244.0.5': 'a' }))
+    let delayMs = 0
+    const slowSnapshot = (): Snapshot => {
+      if (delayMs > 0) clock.advance(delayMs)
+      delayMs = 0
+      return snapshot
+    }
+    using egress = start('a', slowSnapshot, keeper)
+    egress.planned(plan)
+    delayMs = 1000
+    await settle()
+
+    const removed = loaded.splice(0)
+    expect(removed).toHaveLength(1)
+    overflowed?.()
+    await clock.advanceAsync(100)
+    expect(loaded).toEqual(removed)
+  })
+
   it('removes stale rules and the tunnel if no Service uses egress', async () => {
     const { snapshot, plan: first } = planned(service('mail', { '10.244.0.5': 'a' }, 'lan', false))
     using egress = start('a', () => snapshot)

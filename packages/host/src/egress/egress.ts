@@ -299,6 +299,7 @@ export class Egress implements Disposable {
         await this.#task.idle()
         const missing = (await tunnel.renew?.()) ?? 0
         if (!this.#loaded || (await this.#hasRules())) return missing
+        this.#task.skipCooldown()
         await this.#refresh()
         return missing + 1
       },
