@@ -198,15 +198,19 @@ describe('Egress', () => {
     expect(egress.status().error).toBeUndefined()
   })
 
-  it('restores rules whose removal event was dropped, and leaves intact rules alone', async () => {
-    let overflowed: (() => void) | undefined
-    await using keeper = new KernelReconciler({
+  /** Reports dropped kernel events to the latest `createKeeper`. */
+  let overflowed: (() => void) | undefined
+  const createKeeper = (): KernelReconciler =>
+    new KernelReconciler({
       clock,
       watch: (_, onOverflow) => {
         overflowed = onOverflow
         return { [Symbol.asyncDispose]: async () => {} }
       },
     })
+
+  it('restores rules whose removal event was dropped, and leaves intact rules alone', async () => {
+    await using keeper = createKeeper()
     const { snapshot, plan: first } = planned(service('mail', { '10.244.0.5': 'a' }))
     using egress = start('a', () => snapshot, keeper)
     egress.planned(first)
@@ -223,14 +227,7 @@ describe('Egress', () => {
   })
 
   it('restores removed rules during the cooldown after a slow update', async () => {
-    let overflowed: (() => void) | undefined
-    await using keeper = new KernelReconciler({
-      clock,
-      watch: (_, onOverflow) => {
-        overflowed = onOverflow
-        return { [Symbol.asyncDispose]: async () => {} }
-      },
-    })
+    await using keeper = createKeeper()
     const { snapshot, plan } = planned(service('mail', { '10.244.0.5': 'a' }))
     let delayMs = 0
     const slowSnapshot = (): Snapshot => {
