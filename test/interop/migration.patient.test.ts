@@ -54,7 +54,7 @@ describeLab('guide for migrating from MetalLB', needs, () => {
       const names = alive.map(row => row.split(' ')[0])
       return names.sort().join() === nodes.join()
     }
-    // The command fails while the speaker is starting. A timeout reports the last error.
+    // The command can time out on an overloaded machine. If it never succeeds, the test reports its last error.
     await eventually(`${name} to list all members`, () => cluster.run(command).catch(String), listsAll)
     await cluster.waitForOwners()
   }

@@ -66,7 +66,7 @@ esac
     const { folder } = this.lab.speakers
     const script = 'cd "$0" && PATH="$0/bin:$PATH" KUBECONFIG="$0/kubeconfig" exec sh -c "$1"'
     const { code, stdout, stderr } = await execute('sh', ['-c', script, folder, command])
-    if (code !== 0) throw new Error(`${command} exited with ${code}: ${stderr}${stdout}`)
+    if (code !== 0) throw new Error(`${command} exited with ${code}: ${stderr}`)
     return stdout
   }
 
