@@ -1,8 +1,8 @@
-import { pinnedVersion, sampled } from './support/figures.ts'
+import { sampled, versionOf } from './support/cluster-samples.ts'
 import type { BenchResult } from './support/result.ts'
 
 /** Programs under test that are not Debian packages. */
-export const versions: readonly string[] = [pinnedVersion('Kubernetes')]
+export const versions: readonly string[] = [versionOf('Kubernetes')]
 
 /**
  * Measures how long new connections fail in a three-node cluster after a node's link is cut. A client opens a
@@ -12,5 +12,5 @@ export const versions: readonly string[] = [pinnedVersion('Kubernetes')]
  * (Cluster), and `_REJOINS`, the number of additional runs in which a node rejoins after 5 to 90 s (0).
  */
 export async function run(): Promise<BenchResult[]> {
-  return sampled('client-figures')
+  return sampled('clients')
 }

@@ -1,8 +1,8 @@
-import { pinnedVersion, sampled } from './support/figures.ts'
+import { sampled, versionOf } from './support/cluster-samples.ts'
 import type { BenchResult } from './support/result.ts'
 
 /** Programs under test that are not Debian packages. */
-export const versions: readonly string[] = [pinnedVersion('Kubernetes'), pinnedVersion('MetalLB')]
+export const versions: readonly string[] = [versionOf('Kubernetes'), versionOf('MetalLB')]
 
 /**
  * Measures the share of established connections that break in a three-node cluster when the node that announces
@@ -11,5 +11,5 @@ export const versions: readonly string[] = [pinnedVersion('Kubernetes'), pinnedV
  * Settings: `CARILLON_BENCH_RUNS` (5).
  */
 export async function run(): Promise<BenchResult[]> {
-  return sampled('connection-figures')
+  return sampled('connections')
 }

@@ -1,12 +1,8 @@
-import type { ChildProcess } from 'node:child_process'
-import { once } from 'node:events'
-import { existsSync, mkdtempSync, readdirSync, rmSync } from 'node:fs'
-import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { env, execPath, hrtime } from 'node:process'
 import { setTimeout as pause } from 'node:timers/promises'
 import { fileURLToPath } from 'node:url'
-import { LabNet } from '@carillon/cli/unstable'
+import { Lab } from '../test/harness/lab.ts'
 import type { BenchResult } from './support/result.ts'
 import { count } from './support/settings.ts'
 import { summary } from './support/statistics.ts'
@@ -25,12 +21,12 @@ const now = (): number => Number(hrtime.bigint()) / 1e6
  * etcd's election. Each host runs an etcd member with a 500 ms election timeout, which allows etcd's shortest lease: 1 s.
  *
  * `CARILLON_BENCH_ROUNDS` sets the rounds per fault (5). `CARILLON_BENCH_ETCD` names the etcd program; by default
- * it is the one that `npm run test:cluster` builds.
+ * it is the one of the cluster tests.
  */
 export async function run(): Promise<BenchResult[]> {
   const rounds = count('CARILLON_BENCH_ROUNDS', 5)
-  const etcd = env.CARILLON_BENCH_ETCD ?? builtEtcd()
-  const peer = etcd === undefined ? undefined : await measure('etcd', rounds, etcd)
+  const etcd = env.CARILLON_BENCH_ETCD ?? join(env.KUBEBUILDER_ASSETS ?? '', 'etcd')
+  const peer = await measure('etcd', rounds, etcd)
   const results: BenchResult[] = []
   for (const kind of ['gossip', 'quorum'] as const) {
     const times = await measure(kind, rounds)
@@ -40,35 +36,22 @@ export async function run(): Promise<BenchResult[]> {
         product: kind === 'quorum' ? 'Carillon with a quorum' : 'Carillon',
         ...summary(times[fault]),
         unit: 'ms',
-        ...(peer && { peer: { name: 'etcd', ...summary(peer[fault]) } }),
+        peer: { name: 'etcd', ...summary(peer[fault]) },
       })
   }
   return results
 }
 
-function builtEtcd(): string | undefined {
-  const cache = fileURLToPath(new URL('../carillon/', import.meta.url))
-  const folders = existsSync(cache) ? readdirSync(cache).filter(name => name.startsWith('kubernetes-')) : []
-  return folders.map(name => join(cache, name, 'etcd')).find(path => existsSync(path))
-}
-
 async function measure(kind: Kind, rounds: number, etcd?: string): Promise<Record<Fault, number[]>> {
-  const folder = mkdtempSync(join(tmpdir(), 'carillon-bench-leaders-'))
-  using _folder = { [Symbol.dispose]: () => rmSync(folder, { recursive: true }) }
-  await using net = new LabNet('leaders')
-  await net.bridge('switch')
-  const ports = new Map<string, Awaited<ReturnType<LabNet['join']>>>()
+  await using lab = new Lab('leaders')
   for (const host of hosts) {
-    await net.host(host)
-    ports.set(host, await net.join('switch', host, [`${addressOf(host)}/24`]))
-    if (etcd !== undefined) net.spawn(host, etcd, etcdArguments(host, folder), { stdio: 'ignore' })
+    await lab.addHost(host, [`${addressOf(host)}/24`])
+    if (etcd !== undefined) lab.net.spawn(host, etcd, etcdArguments(host, lab.folder), { stdio: 'ignore' })
   }
-  const children = new Map<string, ChildProcess>()
   const terms: { readonly host: string; readonly at: number }[] = []
   const start = (host: string): void => {
-    const child = net.spawn(host, execPath, [program, kind, host, ...hosts.map(addressOf)])
+    const { child } = lab.launch(host, [execPath, program, kind, host, ...hosts.map(addressOf)])
     child.stdout?.on('data', line => terms.push({ host, at: Number.parseFloat(String(line)) }))
-    children.set(host, child)
   }
   const termAfter = async (since: number, except?: string): Promise<number> => {
     for (; now() < since + 30_000; await pause(5)) {
@@ -85,16 +68,12 @@ async function measure(kind: Kind, rounds: number, etcd?: string): Promise<Recor
       // A restarted voter waits for one lease. The random part varies the phase of the heartbeats.
       await pause(3500 + Math.random() * 500)
       const leader = terms.at(-1)?.host as string
-      const child = children.get(leader) as ChildProcess
-      const port = ports.get(leader) as Parameters<LabNet['cut']>[0]
-      const exited = once(child, 'exit')
-      if (fault === 'cut') await net.cut(port, true)
-      else child.kill('SIGKILL')
+      if (fault === 'cut') await lab.disconnect(leader)
+      else lab.signal(leader, 'SIGKILL')
       const since = now()
       times[fault].push((await termAfter(since, leader)) - since)
-      child.kill('SIGKILL')
-      await exited
-      await net.cut(port, false)
+      await lab.stop(leader, 'SIGKILL')
+      await lab.reconnect(leader)
       start(leader)
     }
   return times

@@ -1,8 +1,8 @@
-import { pinnedVersion, sampled } from './support/figures.ts'
+import { sampled, versionOf } from './support/cluster-samples.ts'
 import type { BenchResult } from './support/result.ts'
 
 /** Programs under test that are not Debian packages. */
-export const versions: readonly string[] = [pinnedVersion('Kubernetes'), pinnedVersion('MetalLB')]
+export const versions: readonly string[] = [versionOf('Kubernetes'), versionOf('MetalLB')]
 
 /**
  * Compares layer 2 failover in one three-node cluster: first Carillon, then MetalLB's speakers with default and
@@ -15,5 +15,5 @@ export const versions: readonly string[] = [pinnedVersion('Kubernetes'), pinnedV
  * Settings: `CARILLON_BENCH_RUNS` (5), and `CARILLON_BENCH_SECONDS` for the false failovers (60).
  */
 export async function run(): Promise<BenchResult[]> {
-  return sampled('metallb-figures')
+  return sampled('metallb')
 }

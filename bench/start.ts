@@ -114,7 +114,7 @@ function megabytes(child: ChildProcess): number {
   return (Number(/^Pss:\s+(\d+)/m.exec(shares)?.[1]) * 1024) / 1e6
 }
 
-/** Measures the idle memory of `carillon run`, and the time from its start to the first announcement. */
+/** Measures the idle memory of `carillon run`, the time from its start to the first announcement, and its time to stop. */
 export async function run(): Promise<BenchResult[]> {
   if (getuid?.() !== 0) throw new Error('this benchmark creates network namespaces: run it as root')
   const folder = mkdtempSync(join(tmpdir(), 'carillon-bench-start-'))
@@ -127,14 +127,17 @@ export async function run(): Promise<BenchResult[]> {
     await wire.ready()
 
     const times: number[] = []
+    const stops: number[] = []
     for (let i = 0; i < runs; i++) {
       const first = wire.announcement()
       const began = performance.timeOrigin + performance.now()
       const child = start(folder)
       children.push(child)
       times.push((await first) - began)
+      const stopping = performance.now()
       child.kill('SIGTERM')
       await exited(child)
+      stops.push(performance.now() - stopping)
     }
 
     const idle = start(folder)
@@ -153,6 +156,7 @@ export async function run(): Promise<BenchResult[]> {
     const peer = { name: 'bare Node', value: megabytes(bare) }
     return [
       { name: 'start to first announcement', ...summary(times), unit: 'ms', note: 'goal: at most 350' },
+      { name: 'SIGTERM to exit', ...summary(stops), unit: 'ms', note: 'goal: at most 2,000' },
       { name: 'memory with 100 VIPs, idle', value: before, unit: 'MB', peer, note: 'goal: at most 60' },
       { name: 'memory after a status request', value: after, unit: 'MB', peer },
     ]

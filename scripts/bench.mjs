@@ -10,6 +10,7 @@ import { figuresOf, formatNumber, resultFile } from './lib/bench-results.mjs'
 import { benchmarkFiles } from './lib/benchmarks-page.mjs'
 import { build } from './lib/build.mjs'
 import { debianVersion } from './lib/debian-version.mjs'
+import { installKubernetes } from './lib/kubernetes.mjs'
 import { at, cache, readJson } from './lib/project.mjs'
 import { main, Stop } from './lib/run.mjs'
 import { setUp } from './lib/setup.mjs'
@@ -19,7 +20,7 @@ import { table } from './lib/table.mjs'
 /** @typedef {{ results: Measurement['results'], peers: string[], versions: string[] }} TopicResults */
 
 /** Topics that need a real Kubernetes cluster. */
-const inCluster = ['at-rest', 'clients', 'connections', 'control-planes', 'memory', 'metallb', 'speed']
+const inCluster = ['clients', 'connections', 'metallb', 'speed']
 
 await main(async () => {
   const all = readdirSync(at('bench'))
@@ -36,6 +37,9 @@ await main(async () => {
   const needsCluster = topics.some(topic => inCluster.includes(topic))
   await setUp(['build', 'bench', ...(needsCluster ? ['cluster'] : [])])
   await build()
+  // `leaders` compares with etcd.
+  if (needsCluster || topics.includes('leaders'))
+    process.env.KUBEBUILDER_ASSETS = await installKubernetes('current-etcd')
   if (needsCluster) {
     // All topics share one build of the container images.
     const images = mkdtempSync(join(tmpdir(), 'carillon-images-'))

@@ -1,7 +1,7 @@
-// Checks the licences and known vulnerabilities of all production dependencies. Exits with 1 on a
-// non-permissive licence or a high or critical vulnerability. An unreachable registry is only a warning.
+// Checks that all production dependencies have a permissive licence. With --audit, a high or critical
+// vulnerability fails too. An unreachable registry is only a warning.
 //
-//   node scripts/check-dependencies.mjs
+//   node scripts/check-dependencies.mjs [--audit]
 import { productionDependencies } from './lib/production.mjs'
 import { manifest } from './lib/project.mjs'
 import { main, run } from './lib/run.mjs'
@@ -31,7 +31,7 @@ await main(async () => {
   )
   for (const { name, version, license, by } of nonPermissive)
     console.error(`${name}@${version} (via ${by}) has the licence ${license}, which is not permissive`)
-  const found = await vulnerabilities()
+  const found = process.argv.includes('--audit') ? await vulnerabilities() : []
   for (const { severity, module_name: name, title, url } of found)
     console.error(`${severity}: ${name}: ${title} (${url})`)
   console.log(

@@ -54,7 +54,7 @@ const siblings = {
   ],
 }
 /**
- * Whether a module is test-only: only tests and a package's support/ and testing/ folders may import it.
+ * Whether a module is test-only: only tests and a package's test-support/ and testing/ folders may import it.
  *
  * @param {string} from
  */
@@ -65,7 +65,7 @@ const pureNodeModules = ['node:buffer', 'node:crypto', 'node:zlib']
 /** Tests that may import package sources by path, because they cover internals that no package exports. */
 const testsOfSources = [
   'test/simulated/golden-vectors.test.ts',
-  'test/simulated/spread.long.test.ts',
+  'test/simulated/long/spread.test.ts',
   'test/fuzz/parsers',
   'test/kube/ipam-ownership.test.ts',
   'test/kube/kubeconfig.test.ts',
@@ -190,7 +190,7 @@ function checkImport(name, folder, file, { from, typeOnly, names }, declared) {
   if (dependency.startsWith('@carillon/')) {
     const sibling = dependency.slice('@carillon/'.length)
     if (!(siblings[name] ?? []).includes(sibling)) return report(file, `${name} may not import ${dependency}`)
-    if (isTestOnly(from) && !isTest && !['support', 'testing'].includes(inside[0]))
+    if (isTestOnly(from) && !isTest && !['test-support', 'testing'].includes(inside[0]))
       report(file, `${from} is for tests`)
     if (wireRoot !== undefined && !isTest && from === '@carillon/runtime')
       for (const symbol of names.filter(symbol => !wireNames.has(symbol)))
@@ -213,6 +213,8 @@ function checkImport(name, folder, file, { from, typeOnly, names }, declared) {
 function checkOutside(file, folder, { from }) {
   const isSource = within(at('packages'), join(dirname(file), from))
   if (isSource && testsOfSources.some(path => within(at(path), file))) return
+  // Benchmarks share the labs of the tests.
+  if (folder === at('bench') && within(at('test'), join(dirname(file), from))) return
   if (from.startsWith('.') && !within(folder, join(dirname(file), from)))
     report(file, `${from} leaves ${relative(root, folder)}/; import packages by their names`)
 }

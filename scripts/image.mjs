@@ -89,7 +89,7 @@ async function saveWithoutEngine({ folder, names, platform, file }) {
  * @param {{ engine: string, name: string, folder: string }} options
  */
 async function testImage({ engine, name, folder }) {
-  await setUp(['build', 'test'])
+  await setUp(['build', 'lab', 'image'])
   await build()
   const root = join(folder, 'root')
   mkdirSync(root)
@@ -98,7 +98,7 @@ async function testImage({ engine, name, folder }) {
   await must('du', ['--summarize', '--block-size=M', root])
   process.env.CARILLON_IMAGE_ROOT = root
   const { failed, skipped } = summed(
-    await vitest(process.execPath, ['--project', 'long-patient', 'test/lab/confined.patient.test.ts']),
+    await vitest(process.execPath, ['--project', 'hosts', 'test/hosts/confined.test.ts']),
   )
   for (const { name, reason } of skipped) console.error(`Not run: ${name}: ${reason}`)
   return failed.length + skipped.length > 0 ? 1 : 0

@@ -145,6 +145,6 @@ await record(
 )
 
 writeFileSync(
-  at('packages/kubernetes/src/support/ipam/netbox-responses.json'),
+  at('packages/kubernetes/src/test-support/ipam/netbox-responses.json'),
   `${JSON.stringify({ version: netbox['netbox-version'], exchanges })}\n`,
 )

@@ -15,6 +15,8 @@ import { at, manifest } from './lib/project.mjs'
 import { main, run, Stop } from './lib/run.mjs'
 import { setUp } from './lib/setup.mjs'
 
+const releaseChecks = ['--part', '--newest-kubernetes', 'packaging', 'debian', 'upgrade']
+
 await main(async () => {
   const { to, key, compare } = parseOptions()
   if (existsSync(to) && !existsSync(join(to, 'SHA256SUMS')))
@@ -29,7 +31,7 @@ await main(async () => {
   await build()
   if (
     compare === undefined &&
-    (await run(process.execPath, [at('scripts/test.mjs'), '--release'])).code !== 0
+    (await run(process.execPath, [at('scripts/test.mjs'), ...releaseChecks])).code !== 0
   )
     throw new Stop('The packaging checks failed, so no release was made.')
   // Imported late, because its dependencies are installed by `setUp`.

@@ -26,15 +26,15 @@ await main(async () => {
   }
   const minutes = number('minutes', values.minutes ?? process.env.CARILLON_SOAK_MINUTES ?? '60', 0.1)
   process.env.CARILLON_SOAK_SECONDS = String(Math.round(minutes * 60))
-  const seed = values.seed ?? process.env.CARILLON_SOAK_SEED ?? String(Date.now() % 1_000_000)
-  process.env.CARILLON_SOAK_SEED = String(Math.floor(number('seed', seed, 0)))
+  const seed = values.seed ?? process.env.CARILLON_SEED ?? String(Date.now() % 1_000_000)
+  process.env.CARILLON_SEED = String(Math.floor(number('seed', seed, 0)))
   const { source = 'files,kubernetes' } = values
   if (!['files', 'kubernetes', 'files,kubernetes'].includes(source))
     throw new Stop(`--source ${source}: expected files or kubernetes. Omit the option to run both.`, 2)
   process.env.CARILLON_SOAK_SOURCE = source
-  await setUp(['build', 'test'])
+  await setUp(['build', 'lab', 'soak'])
   await build()
-  const { failed, skipped } = summed(await vitest(process.execPath, ['--project', 'alone', 'test/soak/']))
+  const { failed, skipped } = summed(await vitest(process.execPath, ['--project', 'soak']))
   for (const { name, reason } of skipped) console.error(`Not run: ${name}: ${reason}`)
   return failed.length + skipped.length > 0 ? 1 : 0
 })

@@ -7,17 +7,15 @@ permissions:
 jobs:
   test:
     runs-on: ubuntu-latest
-    timeout-minutes: 90
-    # Root on Debian with the right to make network namespaces: nothing is skipped.
+    timeout-minutes: 20
+    # The labs need root on Debian, and create network namespaces.
     container:
       image: node:20-bookworm
       options: --privileged
     steps:
       - uses: actions/checkout@v4
-      # Debian's is too old for Kubernetes, which the tests compile.
-      - uses: actions/setup-go@v5
-        with:
-          go-version-file: test/support/kubernetes/go.mod
-          cache-dependency-path: test/support/*/go.sum
+      # Installs Kubernetes from conda-forge.
+      - uses: mamba-org/setup-micromamba@v2
+        with: { init-shell: none }
       - run: .ci/run
       - run: npm run docs

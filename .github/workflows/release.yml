@@ -1,10 +1,13 @@
-# Makes the release that a version tag names, publishes its packages to npm, and attaches all of it to the tag.
+# On a version tag: builds the release, publishes the npm packages, and attaches the artifacts to the tag.
 name: release
 on:
   push: { tags: ["v*"] }
 permissions:
   contents: read
 jobs:
+  full-suite:
+    uses: ./.github/workflows/full-suite.yml
+    with: { options: --newest-kubernetes }
   test:
     runs-on: ubuntu-24.04
     timeout-minutes: 240
@@ -13,22 +16,21 @@ jobs:
       options: --privileged
     steps:
       - uses: actions/checkout@v4
-      # Debian's is too old for Kubernetes and K3s, which the tests compile.
+      # Debian's Go is too old for etcd, Kubernetes and K3s.
       - uses: actions/setup-go@v5
         with:
           go-version-file: test/support/kubernetes/go.mod
           cache-dependency-path: test/support/*/go.sum
-      - run: .ci/run
-      - run: CARILLON_FIGURES=1 npm run test:cluster -- k3s policies metallb
+      - run: npm test
       - run: node scripts/rehearse-release.mjs
   publish:
-    needs: test
+    needs: [full-suite, test]
     runs-on: ubuntu-24.04
     environment: npm
     permissions:
       contents: write # the release, with its files
       id-token: write # npm provenance
-    # Root on Debian with the right to mount, for the image.
+    # Building the image needs root on Debian, and mounts file systems.
     container:
       image: node:22-bookworm
       options: --privileged
@@ -36,11 +38,16 @@ jobs:
       - uses: actions/checkout@v4
         with: { fetch-depth: 0 }
       - run: git config --global --add safe.directory "$PWD"
-      # Provenance is signed with what npm of this line knows.
+      # Debian's Go is too old for etcd, Kubernetes and K3s.
+      - uses: actions/setup-go@v5
+        with:
+          go-version-file: test/support/kubernetes/go.mod
+          cache-dependency-path: test/support/*/go.sum
+      # Provenance needs a current npm.
       - run: npm install --global npm@11
       - run: npm run release
       - run: tar --create --file "carillon-$GITHUB_REF_NAME.tar" release
-      # Provenance holds only for a package that names the repository that it comes from.
+      # Provenance requires a `repository` field in each package.
       - run: |
           registry=$(npm config get registry)
           npm config set "${registry#https:}:_authToken" "$NPM_TOKEN"

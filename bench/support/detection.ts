@@ -39,14 +39,14 @@ export async function serfDetection(
     if (joins.size < count * count) throw new Error('the serf agents did not find each other within 20 s')
     await pause(2000 + Math.random() * 1000)
     const at = monotonic()
-    if (fault === 'cut') await segment.cut(victim)
+    if (fault === 'cut') await segment.disconnect(victim.name)
     else agents[0]?.kill('SIGKILL')
     await wait(60_000, () => times.size === count - 1)
     const took = [...times.values()].map(time => time - at)
     if (took.length > 0) found.push({ firstMs: Math.min(...took), lastMs: Math.max(...took) })
     for (const agent of agents) agent.kill('SIGKILL')
     await Promise.all(agents.map(exited))
-    await segment.heal(victim)
+    await segment.reconnect(victim.name)
   }
   return found
 }

@@ -2,6 +2,7 @@ import type { ChildProcess } from 'node:child_process'
 import { mkdirSync, rmSync } from 'node:fs'
 import { join } from 'node:path'
 import { setTimeout as pause } from 'node:timers/promises'
+import { setUp } from '../../test/harness/lab.ts'
 import { monotonic, type Outage, ProbeClient } from './probe-client.ts'
 import { exited, kill, Segment, type SegmentNode } from './segment.ts'
 import { type SpeakerKind, vip } from './speakers.ts'
@@ -51,7 +52,7 @@ export class FailoverLab implements AsyncDisposable {
   readonly #segment: Segment
   readonly #kind: SpeakerKind
   readonly #families: readonly Family[]
-  readonly #program: string
+  #program = ''
   /** PIDs of the echo servers by node. They keep running when a speaker is restarted. */
   readonly #servers = new Map<string, number>()
   readonly #speakers = new Map<string, Started>()
@@ -62,24 +63,19 @@ export class FailoverLab implements AsyncDisposable {
     this.#segment = segment
     this.#kind = kind
     this.#families = families
-    this.#program = segment.compile('answers.cc')
   }
 
   static async build(kind: SpeakerKind, count: number, families: readonly Family[]): Promise<FailoverLab> {
     const segment = await Segment.build(kind.name.replace(' ', '-'), count)
-    try {
-      const lab = new FailoverLab(segment, kind, families)
+    return setUp(new FailoverLab(segment, kind, families), async lab => {
+      lab.#program = segment.compile('answers.cc')
       for (const { name } of segment.nodes) {
         if (kind.announcesOnly) await segment.net.serve(name, [vip[4], vip[6]])
         const server = segment.spawn(name, [...realTime, lab.#program, 'serve', name])
         lab.#servers.set(name, server.pid as number)
       }
       for (const node of segment.nodes) lab.#start(node)
-      return lab
-    } catch (error) {
-      await segment[Symbol.asyncDispose]()
-      throw error
-    }
+    })
   }
 
   /** Performs one run: waits for a stable owner, injects the fault, records the outage, and restores the node. */
@@ -137,10 +133,10 @@ export class FailoverLab implements AsyncDisposable {
     const clients = new Map(this.#families.map(family => [family, this.#startClient(family)]))
     try {
       await pause(500)
-      await this.#segment.cut(node)
+      await this.#segment.disconnect(node.name)
       await pause(Math.max(disconnectMs, this.#kind.timeoutMs) + Math.random() * this.#kind.phaseMs)
       const backAt = monotonic()
-      await this.#segment.heal(node)
+      await this.#segment.reconnect(node.name)
       await pause(this.#kind.timeoutMs)
       const end = monotonic() - 100
       return new Map([...clients].map(([family, client]) => [family, client.outage(backAt, end)]))
@@ -205,7 +201,8 @@ export class FailoverLab implements AsyncDisposable {
     if (process.pid !== undefined) kill(process.pid, 'SIGKILL')
     await this.#clear(node)
     await exited(process)
-    await this.#segment.heal(node)
+    await this.#segment.setCarrier(node.name, 'up')
+    await this.#segment.reconnect(node.name)
     await this.#flushNeighbors()
     this.#start(node)
   }
@@ -219,8 +216,8 @@ export class FailoverLab implements AsyncDisposable {
   async #inject({ node, process }: Started, fault: Exclude<Fault, 'returned' | 'other'>): Promise<number> {
     const pids = await this.#speaker(node)
     const at = monotonic()
-    if (fault === 'cut') await this.#segment.cut(node)
-    else if (fault === 'unplugged') await this.#segment.unplug(node)
+    if (fault === 'cut') await this.#segment.disconnect(node.name)
+    else if (fault === 'unplugged') await this.#segment.setCarrier(node.name, 'down')
     else if (fault === 'stopped') kill(process.pid as number, 'SIGTERM')
     else for (const pid of pids) kill(pid, fault === 'killed' ? 'SIGKILL' : 'SIGSTOP')
     return at

@@ -104,10 +104,11 @@ export class Fleet implements AsyncDisposable {
   async dropGossip(percent: number): Promise<void> {
     const chain = 'add chain bridge loss forward { type filter hook forward priority 0; }'
     const rule = `add rule bridge loss forward th dport 7946 numgen random mod 100 < ${percent} drop`
-    const { code, stderr } = await this.#segment.net.exec('switch', 'nft', [
+    await this.#segment.run(
+      'switch',
+      'nft',
       `add table bridge loss; ${chain}; flush table bridge loss; ${rule}`,
-    ])
-    if (code !== 0) throw new Error(`nft: ${stderr.trim()}`)
+    )
   }
 
   #host(node: SegmentNode): Host {

@@ -5,7 +5,7 @@ import { env, execPath } from 'node:process'
 import { createInterface } from 'node:readline'
 import { setTimeout as pause } from 'node:timers/promises'
 import { fileURLToPath } from 'node:url'
-import { execute } from '@carillon/cli/unstable'
+import { setUp } from '../../test/harness/lab.ts'
 import { totalProcessorTime } from './processor-time.ts'
 import { Segment } from './segment.ts'
 
@@ -92,14 +92,7 @@ export class MemberCluster implements AsyncDisposable {
   }
 
   static async build(label: string, kind: MemberKind, count: number): Promise<MemberCluster> {
-    const cluster = new MemberCluster(await Segment.build(label, count))
-    try {
-      await cluster.#start(kind)
-      return cluster
-    } catch (error) {
-      await cluster[Symbol.asyncDispose]()
-      throw error
-    }
+    return setUp(new MemberCluster(await Segment.build(label, count)), cluster => cluster.#start(kind))
   }
 
   async #start(kind: MemberKind): Promise<void> {
@@ -133,18 +126,8 @@ export class MemberCluster implements AsyncDisposable {
 
   /** Drops this percentage of each member's incoming UDP packets. */
   async drop(percent: number): Promise<void> {
-    const rules = `table inet bench {
-  chain incoming {
-    type filter hook input priority 0
-    meta l4proto udp numgen random mod 100 < ${percent} drop
-  }
-}
-`
-    for (const { name } of this.segment.nodes) {
-      const args = ['netns', 'exec', this.segment.net.namespace(name), 'nft', '-f', '-']
-      const { code, stderr } = await execute('ip', args, rules)
-      if (code !== 0) throw new Error(`nft in ${name}: ${stderr.trim()}`)
-    }
+    for (const { name } of this.segment.nodes)
+      await this.segment.dropInbound(name, `meta l4proto udp numgen random mod 100 < ${percent}`)
   }
 
   /** Measures resource usage over `seconds`. */

@@ -1,10 +1,9 @@
 import { type ChildProcess, execFileSync } from 'node:child_process'
-import { mkdtempSync, rmSync } from 'node:fs'
-import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { getuid } from 'node:process'
 import { fileURLToPath } from 'node:url'
-import { execute, LabNet, type LabPort } from '@carillon/cli/unstable'
+import type { LabPort } from '@carillon/cli/unstable'
+import { Lab, setUp } from '../../test/harness/lab.ts'
 
 /** A host of a segment. */
 export interface SegmentNode {
@@ -15,77 +14,35 @@ export interface SegmentNode {
 }
 
 /** A layer 2 segment: nodes and a client on one bridge, plus a temporary folder. Cleans up on disposal, SIGINT and SIGTERM. */
-export class Segment implements AsyncDisposable {
-  readonly net: LabNet
-  readonly folder: string
+export class Segment extends Lab {
   readonly nodes: SegmentNode[] = []
   readonly #interrupted = (): void => {
     void this[Symbol.asyncDispose]().finally(() => process.exit(130))
   }
 
   private constructor(name: string) {
-    this.net = new LabNet(`bench-${name}`)
-    this.folder = mkdtempSync(join(tmpdir(), `carillon-bench-${name}-`))
+    super(`bench-${name}`)
     for (const signal of ['SIGINT', 'SIGTERM'] as const) process.once(signal, this.#interrupted)
   }
 
   /** Creates `count` nodes: `n1` at `10.77.0.11` and `fd77::11`, and so on. */
   static async build(name: string, count: number): Promise<Segment> {
     if (getuid?.() !== 0) throw new Error('this benchmark creates network namespaces: run it as root')
-    const segment = new Segment(name)
-    try {
-      await segment.net.bridge('switch')
-      await segment.net.host('client')
-      await segment.net.join('switch', 'client', ['10.77.0.1/24', 'fd77::1/64'])
+    return setUp(new Segment(name), async segment => {
+      await segment.addHost('client', ['10.77.0.1/24', 'fd77::1/64'])
       for (let number = 1; number <= count; number++) {
         const name = `n${number}`
         const address = `10.77.0.${10 + number}`
-        await segment.net.host(name)
-        const port = await segment.net.join('switch', name, [`${address}/24`, `fd77::${10 + number}/64`])
+        const port = await segment.addHost(name, [`${address}/24`, `fd77::${10 + number}/64`])
         segment.nodes.push({ name, number, address, port })
       }
-      return segment
-    } catch (error) {
-      await segment[Symbol.asyncDispose]()
-      throw error
-    }
+    })
   }
 
   /** Runs a program on a node; its output is ignored unless `listen` is set. */
   spawn(host: string, commandLine: readonly string[], listen = false): ChildProcess {
     const [command = '', ...args] = commandLine
     return this.net.spawn(host, command, args, { stdio: ['ignore', listen ? 'pipe' : 'ignore', 'ignore'] })
-  }
-
-  /** The switch silently drops everything from and to a node, which keeps its carrier. */
-  async cut(node: SegmentNode): Promise<void> {
-    await this.#bridge(node, 0)
-  }
-
-  /** Takes the node's link down, so that the node loses its carrier. */
-  async unplug(node: SegmentNode): Promise<void> {
-    await this.net.ipIn('switch', 'link', 'set', node.port.port, 'down')
-  }
-
-  /** Reverts `cut` and `unplug`. */
-  async heal(node: SegmentNode): Promise<void> {
-    await this.net.ipIn('switch', 'link', 'set', node.port.port, 'up')
-    await this.#bridge(node, 3)
-  }
-
-  async #bridge(node: SegmentNode, state: 0 | 3): Promise<void> {
-    const args = [
-      '-n',
-      this.net.namespace('switch'),
-      'link',
-      'set',
-      'dev',
-      node.port.port,
-      'state',
-      `${state}`,
-    ]
-    const { code, stderr } = await execute('bridge', args)
-    if (code !== 0) throw new Error(`bridge ${args.join(' ')}: ${stderr.trim()}`)
   }
 
   /** Makes `node` forward traffic for these addresses to another node with DNAT, as kube-proxy does. */
@@ -103,22 +60,12 @@ export class Segment implements AsyncDisposable {
       'add chain inet forward out { type nat hook postrouting priority srcnat; }',
       'add rule inet forward out ct status dnat masquerade',
     ]
-    await this.#nft(node, [...chains, ...rules].join('; '))
+    await this.run(node.name, 'nft', [...chains, ...rules].join('; '))
   }
 
   /** Reverts `forward`. */
   async stopForwarding(node: SegmentNode): Promise<void> {
-    await this.#nft(node, 'delete table inet forward')
-  }
-
-  async #nft(node: SegmentNode, command: string): Promise<void> {
-    const { code, stderr } = await this.net.exec(node.name, 'nft', [command])
-    if (code !== 0) throw new Error(`nft on ${node.name}: ${stderr.trim()}`)
-  }
-
-  /** Signals every process of a node, except the listed PIDs. */
-  async signal(node: SegmentNode, signal: NodeJS.Signals, except: readonly number[] = []): Promise<void> {
-    for (const pid of await this.net.processes(node.name)) if (!except.includes(pid)) kill(pid, signal)
+    await this.run(node.name, 'nft', 'delete table inet forward')
   }
 
   /** Compiles a C++ file of bench/support into the segment's folder. Returns the path of the binary. */
@@ -130,10 +77,9 @@ export class Segment implements AsyncDisposable {
     return program
   }
 
-  async [Symbol.asyncDispose](): Promise<void> {
+  override async [Symbol.asyncDispose](): Promise<void> {
     for (const signal of ['SIGINT', 'SIGTERM'] as const) process.removeListener(signal, this.#interrupted)
-    await this.net[Symbol.asyncDispose]()
-    rmSync(this.folder, { recursive: true, force: true })
+    await super[Symbol.asyncDispose]()
   }
 }
 

@@ -16,10 +16,12 @@ import { run, Stop } from './run.mjs'
 export async function build({ capture = false } = {}) {
   await step('The TypeScript sources do not compile.', [tsc, '-b'], capture)
   for (const name of readdirSync(at('packages'))) removeOrphans(at('packages', name))
-  // The compiled benchmarks are inside node_modules, where Node's lookup does not reach the root
-  // package.json.
-  mkdirSync(cache('bench'), { recursive: true })
-  writeFileSync(cache('bench', 'package.json'), '{ "type": "module" }\n')
+  // The compiled benchmarks and their harness are inside node_modules, where Node's lookup does not reach the
+  // root package.json.
+  for (const folder of ['bench', 'test']) {
+    mkdirSync(cache(folder), { recursive: true })
+    writeFileSync(cache(folder, 'package.json'), '{ "type": "module" }\n')
+  }
   const page = at('packages/web/scripts/build-page.mjs')
   if (existsSync(page)) await step('The dashboard does not build.', [page], capture)
   await buildAddon(capture)

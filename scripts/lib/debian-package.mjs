@@ -193,9 +193,9 @@ Depends: libc6 (>= ${newestSymbol('GLIBC', binaries)}), libstdc++6, passwd, init
 Recommends: nftables
 Section: net
 Priority: optional
-Description: load balancer for Linux hosts without a load balancer
- Hosts agree on who announces which service address by ARP, NDP or BGP, and
- take over from each other within about 0.15 s.
+Description: virtual IP failover for Linux hosts
+ Hosts elect an owner for each virtual IP, announce it with ARP, NDP or BGP,
+ and fail over within about 0.15 s.
 `,
   )
   const file = `carillon_${version}_${architecture}.deb`

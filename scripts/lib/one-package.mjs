@@ -93,6 +93,6 @@ function copySources(from, to) {
  * @param {string} path
  */
 const isShipped = path =>
-  !/\.test\.|\.tsbuildinfo$|\.sha256$|\/dist\/page$|\/(build-page|bundle|code-cache)\.mjs$|\/rehearsal$/.test(
+  !/\.test\.|\.tsbuildinfo$|\.sha256$|\/dist\/page$|\/(build-page|bundle|code-cache)\.mjs$|\/(rehearsal|test-support)$/.test(
     path,
   )

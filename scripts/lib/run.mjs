@@ -1,6 +1,4 @@
 import { spawn } from 'node:child_process'
-import { writeFileSync } from 'node:fs'
-import { constants, setPriority } from 'node:os'
 import { root } from './project.mjs'
 
 /**
@@ -8,23 +6,7 @@ import { root } from './project.mjs'
  * @property {NodeJS.ProcessEnv | undefined} [env] added to the environment of this process
  * @property {boolean} [capture]
  * @property {string} [cwd]
- * @property {boolean} [lowPriority]
  */
-
-/**
- * Lowers the CPU priority of a process that leads its own session. A nice value counts only within a scheduling group, and
- * Linux makes one per session (autogroup). Without the second step, the process would get as much CPU as a whole lab node.
- *
- * @param {number} pid
- */
-function lowerPriority(pid) {
-  setPriority(pid, constants.priority.PRIORITY_LOW)
-  try {
-    writeFileSync(`/proc/${pid}/autogroup`, '10')
-  } catch {
-    // This system has no autogroups.
-  }
-}
 
 /**
  * Runs a command, by default in the repository root. Resolves to its exit code and, with `capture`, its
@@ -36,25 +18,21 @@ function lowerPriority(pid) {
  * @param {RunOptions} [options]
  * @returns {Promise<{ code: number, output: string }>}
  */
-export function run(command, args, { env = {}, capture = false, cwd = root, lowPriority = false } = {}) {
+export function run(command, args, { env = {}, capture = false, cwd = root } = {}) {
   return new Promise(resolve => {
     const child = spawn(command, args, {
       cwd,
       env: { ...process.env, ...env },
       stdio: capture ? ['ignore', 'pipe', 'pipe'] : 'inherit',
-      detached: lowPriority,
     })
-    if (lowPriority && child.pid !== undefined) lowerPriority(child.pid)
     let output = ''
     for (const stream of [child.stdout, child.stderr]) {
       stream?.setEncoding('utf8').on('data', text => {
         output += text
       })
     }
-    // Ctrl-C reaches the child through the process group, unless it is detached. Wait for the child to clean up.
-    const interrupt = () => {
-      if (lowPriority && child.pid !== undefined) process.kill(-child.pid, 'SIGINT')
-    }
+    // Ctrl-C reaches the child through the process group. Wait for the child to clean up.
+    const interrupt = () => {}
     const forward = () => child.kill('SIGTERM')
     process.on('SIGINT', interrupt)
     process.on('SIGTERM', forward)

@@ -28,9 +28,12 @@ async function installDependencies() {
   if (readStamp() === wanted && existsSync(at('node_modules', '.modules.yaml'))) return
   console.log(`Installing dependencies with ${manifest.packageManager}`)
   const args = ['--yes', manifest.packageManager, 'install', '--frozen-lockfile', '--prefer-offline']
-  const { code } = await run('npx', args, { env: { CI: 'true', CARILLON_SETUP: '1' } }) // CI: no pnpm prompts
+  // CI: no pnpm prompts.
+  const { code, output } = await run('npx', args, { capture: true, env: { CI: 'true', CARILLON_SETUP: '1' } })
   if (code !== 0)
-    throw new Stop(`The dependencies could not be installed (npx ${args.join(' ')} exited with ${code}).`)
+    throw new Stop(
+      `${output}The dependencies could not be installed (npx ${args.join(' ')} exited with ${code}).`,
+    )
   writeFileSync(stamp, wanted)
 }
 

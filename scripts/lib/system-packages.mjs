@@ -9,65 +9,80 @@ export const programs = [
   {
     command: 'ip',
     debian: 'iproute2',
-    for: ['start', 'test', 'bench'],
+    for: ['start', 'lab', 'bench'],
     why: 'builds the network of the lab',
   },
   {
     command: 'ping',
     debian: 'iputils-ping',
-    for: ['test'],
+    for: ['lab'],
     why: 'makes the kernel of a lab client use an address',
   },
-  { command: 'arping', debian: 'iputils-arping', for: ['test'], why: 'sends ARP requests in lab tests' },
-  { command: 'ndisc6', debian: 'ndisc6', for: ['test'], why: 'sends neighbor solicitations in lab tests' },
-  { command: 'tshark', debian: 'tshark', for: ['test'], why: 'decodes our frames in lab tests' },
+  { command: 'arping', debian: 'iputils-arping', for: ['lab'], why: 'sends ARP requests in lab tests' },
+  { command: 'ndisc6', debian: 'ndisc6', for: ['lab'], why: 'sends neighbor solicitations in lab tests' },
+  { command: 'tshark', debian: 'tshark', for: ['lab'], why: 'decodes our frames in lab tests' },
   {
     command: 'python3',
     debian: 'python3',
-    for: ['build', 'test'],
+    for: ['build', 'lab'],
     why: 'builds the native addon, and is a client in lab tests',
   },
-  { command: 'radvd', debian: 'radvd', for: ['test'], why: 'gives the hosts of a lab another IPv6 prefix' },
-  { command: 'tcpdump', debian: 'tcpdump', for: ['test'], why: 'records frames in lab tests' },
+  { command: 'radvd', debian: 'radvd', for: ['hosts'], why: 'gives the hosts of a lab another IPv6 prefix' },
+  { command: 'tcpdump', debian: 'tcpdump', for: ['lab'], why: 'records frames in lab tests' },
   {
     command: 'nft',
     debian: 'nftables',
-    for: ['test', 'bench'],
+    for: ['lab', 'bench'],
     why: 'injects packet loss in lab tests',
   },
-  { command: 'promtool', debian: 'prometheus', for: ['test'], why: 'validates the alert rules' },
+  { command: 'promtool', debian: 'prometheus', for: ['lab'], why: 'validates the alert rules' },
   {
     command: 'prometheus',
     debian: 'prometheus',
-    for: ['test'],
+    for: ['lab'],
     why: 'evaluates the dashboard and the alerts',
   },
   {
     command: 'serf',
     debian: 'serf',
-    for: ['test', 'bench'],
+    for: ['lab', 'bench'],
     why: 'is a peer in gossip interoperability tests',
   },
   {
     command: 'keepalived',
     debian: 'keepalived',
-    for: ['test', 'bench'],
+    for: ['hosts', 'interop', 'bench'],
     why: 'is a peer in VRRP interoperability tests, and the baseline of failover benchmarks',
   },
   {
     command: 'dnsmasq',
     debian: 'dnsmasq-base',
-    for: ['test'],
+    for: ['hosts'],
     why: 'is a DHCP server in lab tests',
   },
-  { command: 'kea-dhcp4', debian: 'kea-dhcp4-server', for: ['test'], why: 'is a DHCPv4 server in lab tests' },
-  { command: 'kea-dhcp6', debian: 'kea-dhcp6-server', for: ['test'], why: 'is a DHCPv6 server in lab tests' },
-  { command: 'busybox', debian: 'busybox', for: ['test'], why: 'is the DHCP client of a lab host' },
-  { command: 'nginx', debian: 'nginx-light', for: ['test', 'bench'], why: 'is the target of health checks' },
+  {
+    command: 'kea-dhcp4',
+    debian: 'kea-dhcp4-server',
+    for: ['hosts'],
+    why: 'is a DHCPv4 server in lab tests',
+  },
+  {
+    command: 'kea-dhcp6',
+    debian: 'kea-dhcp6-server',
+    for: ['hosts'],
+    why: 'is a DHCPv6 server in lab tests',
+  },
+  {
+    command: 'busybox',
+    debian: 'busybox',
+    for: ['hosts', 'debian'],
+    why: 'is the DHCP client of a lab host',
+  },
+  { command: 'nginx', debian: 'nginx-light', for: ['hosts', 'bench'], why: 'is the target of health checks' },
   {
     command: 'go',
     debian: 'golang-go',
-    for: ['test', 'bench'],
+    for: ['lab', 'bench'],
     why: 'builds the memberlist peer for interoperability tests',
   },
   {
@@ -76,55 +91,60 @@ export const programs = [
     for: ['bench'],
     why: 'measures the CPU time and memory of nft',
   },
-  { command: 'zsh', debian: 'zsh', for: ['test'], why: 'tests the zsh completion' },
-  { command: 'fish', debian: 'fish', for: ['test'], why: 'tests the fish completion' },
+  { command: 'zsh', debian: 'zsh', for: ['lab'], why: 'tests the zsh completion' },
+  { command: 'fish', debian: 'fish', for: ['lab'], why: 'tests the fish completion' },
   {
     command: 'faketime',
     debian: 'faketime',
-    for: ['test'],
+    for: ['soak'],
     why: 'sets the clock of one process in the soak test',
   },
   {
     command: 'prlimit',
     debian: 'util-linux',
-    for: ['test'],
+    for: ['soak'],
     why: 'limits open files in the soak test',
   },
-  { command: 'mount', debian: 'mount', for: ['test'], why: 'mounts small disks in the soak test' },
-  { command: 'runc', debian: 'runc', for: ['test'], why: 'runs Pods under their security context' },
+  { command: 'mount', debian: 'mount', for: ['soak'], why: 'mounts small disks in the soak test' },
+  {
+    command: 'runc',
+    debian: 'runc',
+    for: ['hosts', 'cluster', 'image'],
+    why: 'runs Pods under their security context',
+  },
   {
     command: '/usr/share/containers/seccomp.json',
     debian: 'golang-github-containers-common',
-    for: ['test'],
+    for: ['hosts', 'image'],
     why: 'is the default seccomp profile of Pods',
   },
   {
     command: '/usr/share/gocode/src/github.com/hashicorp/memberlist',
     debian: 'golang-github-hashicorp-memberlist-dev',
-    for: ['test', 'bench'],
+    for: ['lab', 'bench'],
     why: 'is the library of the memberlist peer',
   },
-  { command: '/usr/lib/frr/bgpd', debian: 'frr', for: ['test'], why: 'is a BGP peer in lab tests' },
-  { command: 'bird', debian: 'bird2', for: ['test'], why: 'is a BGP peer in lab tests' },
-  { command: 'gobgpd', debian: 'gobgpd', for: ['test'], why: 'is a BGP peer in lab tests' },
-  { command: 'exabgp', debian: 'exabgp', for: ['test'], why: 'is a BGP peer in lab tests' },
+  { command: '/usr/lib/frr/bgpd', debian: 'frr', for: ['lab'], why: 'is a BGP peer in lab tests' },
+  { command: 'bird', debian: 'bird2', for: ['lab'], why: 'is a BGP peer in lab tests' },
+  { command: 'gobgpd', debian: 'gobgpd', for: ['lab'], why: 'is a BGP peer in lab tests' },
+  { command: 'exabgp', debian: 'exabgp', for: ['lab'], why: 'is a BGP peer in lab tests' },
   {
     command: 'dockerd',
     debian: 'docker.io',
-    for: ['test'],
+    for: ['debian'],
     why: 'installs firewall rules that forwarding must coexist with',
   },
-  { command: 'ufw', debian: 'ufw', for: ['test'], why: 'is a firewall that forwarding must coexist with' },
+  { command: 'ufw', debian: 'ufw', for: ['debian'], why: 'is a firewall that forwarding must coexist with' },
   {
     command: 'wg-quick',
     debian: 'wireguard-tools',
-    for: ['test'],
+    for: ['debian'],
     why: 'routes all traffic of a lab host through a tunnel',
   },
   {
     command: 'wireguard-go',
     debian: 'wireguard-go',
-    for: ['test'],
+    for: ['debian'],
     why: 'provides WireGuard if the kernel does not',
   },
   {
@@ -143,29 +163,29 @@ export const programs = [
   {
     command: 'iptables',
     debian: 'iptables',
-    for: ['cluster', 'test'],
+    for: ['cluster', 'lab'],
     why: 'routes Service traffic, for kube-proxy and in lab tests',
   },
   {
     command: 'conntrack',
     debian: 'conntrack',
-    for: ['cluster', 'test'],
+    for: ['cluster', 'lab'],
     why: 'is called by kube-proxy, and lists flows in lab tests',
   },
-  { command: 'curl', debian: 'curl', for: ['cluster', 'test'], why: 'is a client of Services' },
+  { command: 'curl', debian: 'curl', for: ['cluster', 'lab'], why: 'is a client of Services' },
   {
     command: 'qemu-aarch64-static',
     debian: 'qemu-user-static',
-    for: ['release checks'],
+    for: ['packaging'],
     why: 'runs ARM binaries',
   },
   {
     command: '/usr/aarch64-linux-gnu/lib/libstdc++.so.6',
     debian: 'libstdc++6-arm64-cross',
-    for: ['release checks'],
+    for: ['packaging'],
     why: 'is needed by ARM binaries',
   },
-  { command: 'chromium', debian: 'chromium', for: ['test'], why: 'runs the dashboard tests' },
+  { command: 'chromium', debian: 'chromium', for: ['browser'], why: 'runs the dashboard tests' },
 ]
 
 // A plain user's PATH lacks the sbin folders on Debian, although `ip` works without root.
@@ -186,11 +206,11 @@ function installed(command) {
 }
 
 /**
- * The programs that `purpose` ('build', 'start', 'test', 'bench') needs and this machine lacks.
+ * The programs that `purpose` needs and this machine lacks.
  *
  * @param {string} purpose
  */
-export const missingPrograms = purpose =>
+const missingPrograms = purpose =>
   programs.filter(program => program.for.includes(purpose) && !installed(program.command))
 
 // Debian consults this script before it starts a newly installed service.

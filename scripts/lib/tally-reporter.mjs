@@ -5,6 +5,8 @@ import { root } from './project.mjs'
 /** @import { Reporter, TestModule, TestSpecification } from 'vitest/node' */
 /** @import { FileTally, Tally } from './tally.mjs' */
 
+const progressIntervalMs = 15_000
+
 /**
  * The first line of the first error, and the seed if a property failed.
  * @param {readonly { message?: string }[] | undefined} errors
@@ -18,16 +20,26 @@ function reasonOf(errors) {
 const hasEnded = module => ['passed', 'failed', 'skipped'].includes(module?.state() ?? '')
 
 /**
- * A vitest reporter that writes the `Tally` of a run to the file named by CARILLON_TALLY.
+ * A vitest reporter that prints progress, and writes the `Tally` of a run to the file named by CARILLON_TALLY.
  * @implements {Reporter}
  */
 export default class TallyReporter {
   /** @type {readonly TestSpecification[]} */
   #specifications = []
+  #ended = 0
+  #printedAt = performance.now()
 
   /** @param {readonly TestSpecification[]} specifications */
   onTestRunStart(specifications) {
     this.#specifications = specifications
+  }
+
+  /** @param {TestModule} module */
+  onTestModuleEnd({ moduleId }) {
+    this.#ended++
+    if (performance.now() - this.#printedAt < progressIntervalMs) return
+    this.#printedAt = performance.now()
+    console.log(`${this.#ended} of ${this.#specifications.length} files done: ${relative(root, moduleId)}`)
   }
 
   /**
@@ -54,11 +66,11 @@ export default class TallyReporter {
  * @param {TestSpecification} specification
  * @returns {FileTally}
  */
-function tallyOf({ moduleId, project, testModule }) {
+function tallyOf({ moduleId, testModule }) {
   const file = relative(root, moduleId)
   const ms = testModule?.diagnostic().duration ?? 0
   /** @type {FileTally} */
-  const tally = { file, project: project.name, ms, passed: 0, failed: [], skipped: [] }
+  const tally = { file, ms, passed: 0, failed: [], skipped: [] }
   for (const test of testModule?.children.allTests() ?? []) {
     const result = test.result()
     const name = `${file} > ${test.fullName}`

@@ -1,34 +1,39 @@
 import { existsSync, mkdirSync, mkdtempSync, rmSync } from 'node:fs'
-import { join } from 'node:path'
+import { join, relative } from 'node:path'
 import { at, cache, readJson } from './project.mjs'
-import { run } from './run.mjs'
+import { run, Stop } from './run.mjs'
 
 /** @import { Tally } from './tally.mjs' */
+
+const program = at('node_modules/vitest/vitest.mjs')
+
+/** Lists the test files of all projects, relative to the repository. */
+export async function testFiles() {
+  const { code, output } = await run(process.execPath, [program, 'list', '--filesOnly', '--json'], {
+    capture: true,
+  })
+  if (code !== 0) throw new Stop(`${output}The test files cannot be listed.`)
+  /** @type {{ file: string, projectName: string }[]} */
+  const listed = JSON.parse(output.slice(output.search(/^\[$/m)))
+  return listed.map(({ file, projectName }) => ({ file: relative(at(), file), project: projectName }))
+}
 
 /**
  * Runs vitest under the given Node.
  * @param {string} node
  * @param {readonly string[]} args
- * @param {{ quiet?: boolean, env?: Record<string, string> }} [options] `quiet`: runs at the lowest priority, and prints at the end
+ * @param {NodeJS.ProcessEnv} [env]
  * @returns {Promise<Tally>}
  */
-export async function vitest(node, args, { quiet = false, env = {} } = {}) {
+export async function vitest(node, args, env = {}) {
   mkdirSync(cache(), { recursive: true })
   const folder = mkdtempSync(cache('tally-'))
   const file = join(folder, 'tally.json')
-  const { code, output } = await run(
+  const { code } = await run(
     node,
-    [
-      at('node_modules/vitest/vitest.mjs'),
-      'run',
-      '--passWithNoTests',
-      '--reporter=default',
-      `--reporter=${at('scripts/lib/tally-reporter.mjs')}`,
-      ...args,
-    ],
-    { env: { ...env, CARILLON_TALLY: file }, capture: quiet, lowPriority: quiet },
+    [program, 'run', '--reporter=minimal', `--reporter=${at('scripts/lib/tally-reporter.mjs')}`, ...args],
+    { env: { ...env, CARILLON_TALLY: file } },
   )
-  if (quiet) process.stdout.write(output)
   /** @type {Tally} */
   const tally = existsSync(file) ? readJson(file) : { files: [], failed: [] }
   rmSync(folder, { recursive: true })

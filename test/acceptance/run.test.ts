@@ -2,7 +2,6 @@ import { ManifestSource, noMetrics, type PlanDocument, Speaker } from '@carillon
 import { FakeClock, MemoryNetwork, RecordingLogger, seededRandom, settle } from '@carillon/core/testing'
 import fc from 'fast-check'
 import { expect, it } from 'vitest'
-import { allCases } from '../support/properties.ts'
 import { asYaml, runOnFiles } from './carillon.ts'
 import { endpoint, l2, type Manifest, node, pinned, pool, service, slice } from './manifests.ts'
 
@@ -125,6 +124,6 @@ it('the status of a running speaker matches carillon plan after any sequence of 
       }
       await speaker[Symbol.asyncDispose]()
     }),
-    { ...allCases, numRuns: 6, examples: [[advertisedLast]] },
+    { numRuns: 6, examples: [[advertisedLast]] },
   )
 })

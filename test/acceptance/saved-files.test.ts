@@ -1,6 +1,5 @@
 import fc from 'fast-check'
 import { expect, it } from 'vitest'
-import { allCases } from '../support/properties.ts'
 import { runOnFiles } from './carillon.ts'
 
 type Files = Readonly<Record<string, string | Uint8Array>>
@@ -69,7 +68,7 @@ it('the plan does not depend on file encoding, line endings or layout', async ()
       for (const [way, save] of Object.entries(ways))
         expect({ way, ...(await plan(save(documents))) }).toEqual({ way, ...clean })
     }),
-    { ...allCases, numRuns: 3 },
+    { numRuns: 3 },
   )
 })
 

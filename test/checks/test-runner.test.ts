@@ -1,83 +1,102 @@
-import { existsSync, readFileSync } from 'node:fs'
-import { setTimeout as pause } from 'node:timers/promises'
+import { readdirSync, readFileSync } from 'node:fs'
 import fc from 'fast-check'
-import { describe, expect, it, vi } from 'vitest'
-import { allCases } from '../support/properties.ts'
+import { describe, expect, it } from 'vitest'
+import { parse } from 'yaml'
 
-const { Results } = await import(new URL('../../scripts/lib/tally.mjs', import.meta.url).href)
+const at = (path: string): URL => new URL(`../../${path}`, import.meta.url)
+const script = (name: string) => import(at(`scripts/lib/${name}.mjs`).href)
+const { Results } = await script('tally')
+const { parts } = await script('suites')
+const { narrowed, parseSelection } = await script('test-selection')
+const files: { file: string; project: string }[] = await (await script('vitest')).testFiles()
 
-describe('retries', () => {
-  const flaky = 'test/lab/flaky.test.ts'
-  const passing = (file: string, ms = 0) => ({ file, project: 'lab', ms, passed: 1, failed: [], skipped: [] })
-  const failing = (file: string) => ({
-    ...passing(file),
-    passed: 0,
-    failed: [{ name: file, reason: 'too late' }],
+function selected(...args: string[]): { runs: string[][]; scripts: object }[] {
+  const { suites, patterns } = parseSelection(args)
+  return narrowed(suites, patterns, files)
+}
+
+describe('suites', () => {
+  it('every test file belongs to a suite', () => {
+    const projects = selected('.test.ts').flatMap(({ runs }) => runs.flat())
+    const covered = files.filter(({ project }) => projects.includes(project)).map(({ file }) => file)
+    const all = readdirSync(at('test'), { withFileTypes: true })
+      .filter(({ name }) => name !== 'node_modules')
+      .flatMap(entry => {
+        const path = `test/${entry.name}`
+        return entry.isFile()
+          ? [path]
+          : readdirSync(at(path), { recursive: true }).map(name => `${path}/${name}`)
+      })
+    expect(all.filter(file => file.endsWith('.test.ts') && !covered.includes(file))).toEqual([])
   })
 
-  async function outcome(files: readonly object[], second: (file: string) => object) {
-    const results = new Results({ [flaky]: 'a known cause' })
-    results.add({ files, failed: [] })
-    const run = vi.fn(async ({ file }) => ({ files: [second(file)], failed: [] }))
-    await results.retry(run)
-    return { ...results.summary({ skippedIsFailed: true }), retries: run.mock.calls.length }
+  it('the nightly workflow runs every part, and CONTRIBUTING.md describes it', () => {
+    const { jobs } = parse(readFileSync(at('.github/workflows/full-suite.yml'), 'utf8'))
+    expect(jobs.part.strategy.matrix.part).toEqual(Object.keys(parts))
+    const guide = readFileSync(at('CONTRIBUTING.md'), 'utf8')
+    expect(Object.keys(parts).filter(name => !guide.includes(`| \`${name}\` |`))).toEqual([])
+  })
+
+  it('a pattern searches all suites, runs each project once, and skips the repository checks', () => {
+    expect(selected('/egress.test')).toMatchObject([
+      { runs: [['unit']] },
+      { runs: [['lab']] },
+      { runs: [['dataplane']] },
+    ])
+    expect(selected('/egress.test')[0]?.scripts).toEqual({})
+  })
+
+  it('rejects a pattern that matches nothing, even alongside one that matches', () => {
+    expect(() => selected('arp', 'no-such-file')).toThrow('No test file matches "no-such-file"')
+    expect(() => selected('--part', 'k3s', 'egress')).toThrow('No test file matches "egress"')
+  })
+
+  it('lists the parts if none is named', () => {
+    expect(() => selected('--part', 'host')).toThrow('Name a part: simulation, lab, hosts,')
+  })
+})
+
+describe('the summary', () => {
+  const passing = { file: 'a', ms: 0, passed: 1, failed: [], skipped: [] }
+  const findings = [{ name: 'b', reason: 'the cause' }]
+  function summary(tallies: readonly object[], skippedIsFailed = false) {
+    const results = new Results()
+    results.add({ files: tallies, failed: [] })
+    return results.summary({ skippedIsFailed })
   }
 
-  it.each(['packages/core/src/a.test.ts', 'test/lab/unlisted.test.ts'])('does not retry %s', async file => {
-    const { hasPassed, retries, lines } = await outcome([failing(file)], passing)
-    expect([hasPassed, retries, lines.at(-1)]).toEqual([false, 0, '0 passed, 1 failed, 0 skipped'])
-  })
-
-  it('a listed lab can pass on retry, and the summary reports the retry', async () => {
-    const { hasPassed, lines } = await outcome([failing(flaky)], passing)
-    expect(hasPassed).toBe(true)
-    expect(lines.slice(-4)).toEqual([
-      `Retried: ${flaky}: too late`,
-      '  known cause: a known cause',
-      'Files that passed only on a retry: 1',
-      '1 passed, 0 failed, 0 skipped',
+  it('names a failed test, which fails the run', () => {
+    const { hasPassed, lines } = summary([{ ...passing, failed: findings }])
+    expect([hasPassed, ...lines.slice(-2)]).toEqual([
+      false,
+      'Failed: b: the cause',
+      '1 passed, 1 failed, 0 skipped',
     ])
   })
 
-  it('retries a file only once', async () => {
-    expect(await outcome([failing(flaky)], failing)).toMatchObject({ hasPassed: false, retries: 1 })
+  it('accepts a skipped test, unless all tests are required or none ran', () => {
+    const skipping = { ...passing, skipped: findings }
+    expect(summary([skipping]).hasPassed).toBe(true)
+    expect(summary([skipping], true).hasPassed).toBe(false)
+    expect(summary([{ ...skipping, passed: 0 }]).hasPassed).toBe(false)
   })
 
-  it('rejects a retry entry for a deterministic test or without a cause', () => {
-    expect(() => new Results({ 'test/simulated/a.test.ts': 'a cause' })).toThrow('only a lab file')
-    expect(() => new Results({ [flaky]: '' })).toThrow('with a cause')
-  })
-
-  it('flaky-labs.json lists only files that exist', () => {
-    const listed = Object.keys(
-      JSON.parse(readFileSync(new URL('../flaky-labs.json', import.meta.url), 'utf8')),
+  it('lists the 20 slowest files', () => {
+    const { lines } = summary(
+      Array.from({ length: 30 }, (_, i) => ({ ...passing, file: `f${i}`, ms: i * 1000 })),
     )
-    expect(listed.filter(file => !existsSync(new URL(`../../${file}`, import.meta.url)))).toEqual([])
-  })
-
-  it('the summary lists the 20 slowest files', async () => {
-    const files = Array.from({ length: 30 }, (_, i) => passing(`f${i}`, i * 1000))
-    const { lines } = await outcome(files, passing)
-    expect([lines[1], lines[20], lines.length]).toEqual(['   29.0 s  f29', '   10.0 s  f10', 23])
+    expect([lines[1], lines[20], lines.length]).toEqual(['   29.0 s  f29', '   10.0 s  f10', 22])
   })
 })
 
 describe('property tests', () => {
-  const longerThanBudget = (): Promise<void> => pause(350)
-
-  it('a failing property reports its seed, even if its first case exceeds the time budget', async () => {
-    const property = fc.asyncProperty(fc.constant(1), () => longerThanBudget().then(() => false))
-    await expect(fc.assert(property, { seed: 42 })).rejects.toThrow('{ seed: 42,')
+  it('a failing property reports the seed of the run', () => {
+    const property = fc.property(fc.nat(), () => false)
+    expect(() => fc.assert(property)).toThrow(`{ seed: ${process.env.CARILLON_SEED ?? 1},`)
   })
 
   it('a property fails if it ran no case', () => {
     const property = fc.property(fc.nat(), () => true)
     expect(() => fc.assert(property, { numRuns: 0 })).toThrow('ran no case')
-  })
-
-  it('a property starts no case after its time budget unless allCases is set', async () => {
-    const property = fc.asyncProperty(fc.nat(), longerThanBudget)
-    expect((await fc.check(property, { numRuns: 2 })).numRuns).toBe(1)
-    expect((await fc.check(property, { ...allCases, numRuns: 2 })).numRuns).toBe(2)
   })
 })

@@ -2,9 +2,8 @@ import { settle } from '@carillon/core/testing'
 import { Controller, KubernetesSource, LeaderElection } from '@carillon/kubernetes'
 import fc from 'fast-check'
 import { expect, it } from 'vitest'
-import type { MockRecord } from '../../packages/kubernetes/src/support/ipam/ipam-database.ts'
-import { MockIpam } from '../../packages/kubernetes/src/support/ipam/mock-ipam.ts'
-import { allCases } from '../support/properties.ts'
+import type { MockRecord } from '../../packages/kubernetes/src/test-support/ipam/ipam-database.ts'
+import { MockIpam } from '../../packages/kubernetes/src/test-support/ipam/mock-ipam.ts'
 import type { Json } from './support/json.ts'
 import { KubeFixture } from './support/kube-fixture.ts'
 
@@ -205,6 +204,6 @@ it.each(['netbox', 'phpipam'] as const)(
           await site.converge()
         },
       ),
-      { ...allCases, endOnFailure: true, numRuns: Number(process.env.CARILLON_IPAM_RUNS ?? 4) },
+      { endOnFailure: true, numRuns: Number(process.env.CARILLON_IPAM_RUNS ?? 4) },
     ),
 )

@@ -4,7 +4,7 @@ import { dirname, join } from 'node:path'
 import { FakeClock } from '@carillon/core/testing'
 import { afterAll, beforeAll, describe, expect, it } from 'vitest'
 import { kubeconfig } from '../../packages/kubernetes/src/client/kubeconfig/kubeconfig.ts'
-import { certificates } from '../../packages/kubernetes/src/support/certificates.ts'
+import { certificates } from '../../packages/kubernetes/src/test-support/certificates.ts'
 import { missing } from '../support/missing.ts'
 import { Kubectl } from './support/kubectl.ts'
 

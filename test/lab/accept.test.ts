@@ -106,7 +106,7 @@ describeLab('--accept local', ['arping', 'curl', 'nft'], () => {
 
   it('fails over when the owner crashes, and cleans up when the crashed host restarts', async () => {
     const owner = (await ownerOf('web')) ?? ''
-    await lab.signal(owner, 'SIGKILL')
+    lab.signal(owner, 'SIGKILL')
     await lab.exited(owner)
     expect(await traces(owner)).toContain(vip)
     const next = await eventually('another host to answer', async () => {

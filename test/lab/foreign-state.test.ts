@@ -29,7 +29,7 @@ describeLab('addresses, sysctls and netfilter state of other programs', ['nft', 
   const run = (...args: readonly string[]): Promise<Outcome> =>
     lab.net.exec(node, process.execPath, [bin, 'run', ...args])
   const crash = async (): Promise<void> => {
-    await lab.signal(node, 'SIGKILL')
+    lab.signal(node, 'SIGKILL')
     await lab.exited(node)
   }
   const arpSettings = (link: string): string =>

@@ -1,6 +1,6 @@
 import { seededRandom } from '@carillon/core/testing'
 import { expect, it } from 'vitest'
-import { runChaos } from '../support/mishaps.ts'
+import { runChaos } from '../support/chaos-events.ts'
 import { membersOf } from './support/simulated-members.ts'
 import { SimulatedWorkers } from './support/simulated-workers.ts'
 

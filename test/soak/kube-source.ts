@@ -131,7 +131,7 @@ export class KubeSource implements SoakSource {
     const lab = this.#lab
     const before = lab.wanted
     const after = edited(before, [...lab.nodes.keys()], choice)
-    if (fault.startsWith('api')) for (const process of lab.processes) process.allowErrors(apiUnreachable)
+    if (fault.startsWith('api')) for (const process of lab.programs) process.allowErrors(apiUnreachable)
     switch (fault) {
       case 'apiAway':
         await this.#send({ fault: 'down' })
@@ -166,16 +166,16 @@ export class KubeSource implements SoakSource {
         return undoSteps(() => this.#startController(number))
       }
       case 'brokenEdit':
-        for (const process of lab.processes)
+        for (const process of lab.programs)
           process.allowErrors(/the configuration has invalid objects|pools are wrong/)
         await this.#send({ apply: inSystem(overlapping) })
         return undoSteps(() => this.#send({ delete: [overlappingKey] }))
       case 'diskFull':
-        for (const process of lab.processes) process.fillDisk()
+        for (const process of lab.programs) process.fillDisk()
         await lab.want(after)
         return undoSteps(
           () => {
-            for (const { disk } of lab.processes) disk.free()
+            for (const { disk } of lab.programs) disk.free()
           },
           () => lab.want(before),
         )

@@ -1,6 +1,6 @@
 import type { LabNet } from '@carillon/cli/unstable'
 import type { SpeakerStatus } from '@carillon/core'
-import { HttpClient } from '../lab/support/asker.ts'
+import { HttpClient } from '../lab/support/http-client.ts'
 import { eventually } from '../support/eventually.ts'
 import type { SoakProcess } from './soak-process.ts'
 

@@ -1,10 +1,10 @@
 import { seededRandom } from '@carillon/core/testing'
 import { type Fault, faultText, type Round, type SourceName, type Undo } from './fault.ts'
+import { injectFault } from './inject-fault.ts'
 import { pause } from './pause.ts'
 import { schedule } from './schedule.ts'
 import { SoakLab } from './soak-lab.ts'
 import type { SoakProcess } from './soak-process.ts'
-import { injectFault } from './strike.ts'
 import { arpViolations, everyAddress, ownerDisagreements, routeViolations } from './violations.ts'
 
 /** Number of IPs that are probed repeatedly during a fault. */
@@ -81,7 +81,7 @@ export class Soak {
     const lab = this.#lab
     const text = round.map(faultText).join(', ')
     this.#history.push(`${this.#second()}: ${text}`)
-    for (const process of lab.processes) process.clearAllowedErrors()
+    for (const process of lab.programs) process.clearAllowedErrors()
     const from = performance.now()
     let undo: Undo[] = []
     for (const fault of round) undo.push(await injectFault(lab, fault))
@@ -136,7 +136,7 @@ export class Soak {
 
   /** Throws if a process has exited unexpectedly or logged an unexpected error. */
   #assertHealthy(): void {
-    for (const process of this.#lab.processes) {
+    for (const process of this.#lab.programs) {
       process.readLog()
       const { unexpectedExits, unexpectedErrors } = process
       const [first] = [...unexpectedExits, ...unexpectedErrors]
@@ -145,7 +145,7 @@ export class Soak {
   }
 
   #checkMemory(): void {
-    for (const process of this.#lab.processes) {
+    for (const process of this.#lab.programs) {
       process.sampleMemory()
       const kilobytes = process.memory.at(-1)?.kilobytes ?? 0
       if (kilobytes > maxKilobytes) throw new Error(`${process.name} holds ${kilobytes} kB`)

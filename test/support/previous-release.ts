@@ -26,7 +26,8 @@ export const previousRelease = {
 
 /** A global setup for vitest. */
 export async function setup(): Promise<void> {
-  if (existsSync(builtMarker)) return
+  // Without root, the upgrade tests are skipped.
+  if (process.getuid?.() !== 0 || existsSync(builtMarker)) return
   rmSync(folder, { recursive: true, force: true })
   await run('git', ['clone', '--no-checkout', repository, folder], repository)
   await run('git', ['checkout', commit])

@@ -4,6 +4,7 @@ import { join } from 'node:path'
 import { execPath } from 'node:process'
 import { setTimeout as pause } from 'node:timers/promises'
 import { fileURLToPath } from 'node:url'
+import { setUp } from '../../../test/harness/lab.ts'
 import { CommandChannel } from '../command-channel.ts'
 import { exited, Segment, type SegmentNode } from '../segment.ts'
 import { wallClock } from '../wall-clock.ts'
@@ -44,8 +45,7 @@ export class ClusterLab implements AsyncDisposable {
 
   /** Resolves when the API server is ready, with no Services yet. `nodes` is the number of Nodes backed by a lab host. */
   static async build(nodes = 1): Promise<ClusterLab> {
-    const lab = new ClusterLab(await Segment.build('kubernetes', nodes))
-    try {
+    return setUp(new ClusterLab(await Segment.build('kubernetes', nodes)), async lab => {
       const addresses = lab.segment.nodes.map(({ address }) => address)
       const args = [program('api-server'), '10.77.0.1', lab.#kubeconfig, ...addresses]
       lab.#server = new CommandChannel(lab.#spawn('client', args))
@@ -53,11 +53,7 @@ export class ClusterLab implements AsyncDisposable {
       const secret = join(lab.segment.folder, 'secret')
       mkdirSync(secret)
       writeFileSync(join(secret, 'secretkey'), 'A'.repeat(22))
-      return lab
-    } catch (error) {
-      await lab[Symbol.asyncDispose]()
-      throw error
-    }
+    })
   }
 
   /** Sends a command to the API server. */

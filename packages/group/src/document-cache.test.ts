@@ -5,7 +5,7 @@ import type { ClaimTable } from './claim-table.ts'
 import { encodeClaims, type TaskClaim, taskKey } from './claims.ts'
 import type { Group } from './group.ts'
 import { mergeClaims } from './merge-claims.ts'
-import { MemoryGroups } from './testing/memory-groups.ts'
+import { MemoryGroups } from './test-support/memory-groups.ts'
 import { digestOf } from './version-info.ts'
 
 it('replicates setData, also of an object that was modified in place', async () => {

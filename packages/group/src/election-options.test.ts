@@ -3,8 +3,8 @@ import { taskKey } from './claims.ts'
 import { checkElectionOptions, checkHandOverOptions, checkLeadOptions } from './election-options.ts'
 import type { Group } from './group.ts'
 import { Placement } from './placement.ts'
-import { MemoryGroups } from './testing/memory-groups.ts'
-import { ranked, TermLog } from './testing/term-log.ts'
+import { MemoryGroups } from './test-support/memory-groups.ts'
+import { ranked, TermLog } from './test-support/term-log.ts'
 
 it.each([
   [checkElectionOptions, { quorum: 0 }, 'quorum must be'],

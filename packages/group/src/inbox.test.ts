@@ -1,7 +1,7 @@
 import { once } from 'node:events'
 import { beforeEach, expect, it } from 'vitest'
 import type { Group } from './group.ts'
-import { MemoryGroups } from './testing/memory-groups.ts'
+import { MemoryGroups } from './test-support/memory-groups.ts'
 
 let cluster: MemoryGroups
 let a: Group

@@ -1,5 +1,5 @@
 import { expect, it, vi } from 'vitest'
-import { MemoryGroups } from './testing/memory-groups.ts'
+import { MemoryGroups } from './test-support/memory-groups.ts'
 
 it("a member's own entry shows its new IP address after a DHCP change", async () => {
   const cluster = new MemoryGroups()

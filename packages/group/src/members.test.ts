@@ -1,6 +1,6 @@
 import { expect, it } from 'vitest'
 import type { Group } from './group.ts'
-import { endless, MemoryGroups } from './testing/memory-groups.ts'
+import { endless, MemoryGroups } from './test-support/memory-groups.ts'
 
 it('replicates member data before emitting member:join', async () => {
   const cluster = new MemoryGroups()

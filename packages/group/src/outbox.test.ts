@@ -1,7 +1,7 @@
 import type { MemoryHost } from '@carillon/runtime/testing'
 import { expect, it, vi } from 'vitest'
 import type { Group } from './group.ts'
-import { MemoryGroups } from './testing/memory-groups.ts'
+import { MemoryGroups } from './test-support/memory-groups.ts'
 
 const large = 'x'.repeat(1000)
 

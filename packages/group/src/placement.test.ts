@@ -2,7 +2,7 @@ import { elect } from '@carillon/runtime'
 import { expect, it } from 'vitest'
 import type { Group } from './group.ts'
 import { Placement } from './placement.ts'
-import { MemoryGroups } from './testing/memory-groups.ts'
+import { MemoryGroups } from './test-support/memory-groups.ts'
 
 const membersOf = (count: number, protocolVersion = 2): { name: string; protocolVersion: number }[] =>
   Array.from({ length: count }, (_, i) => ({ name: `worker-${i}`, protocolVersion }))

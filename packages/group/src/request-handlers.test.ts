@@ -2,7 +2,7 @@ import { AsyncLocalStorage } from 'node:async_hooks'
 import { CarillonError } from '@carillon/runtime'
 import { expect, it } from 'vitest'
 import type { Group } from './group.ts'
-import { MemoryGroups } from './testing/memory-groups.ts'
+import { MemoryGroups } from './test-support/memory-groups.ts'
 import type { ContextPropagation } from './tracing.ts'
 
 async function pair(): Promise<[MemoryGroups, Group, Group]> {

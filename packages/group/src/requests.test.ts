@@ -1,7 +1,7 @@
 import { beforeEach, expect, it } from 'vitest'
 import type { Group } from './group.ts'
 import type { GroupMember } from './member-watch.ts'
-import { MemoryGroups } from './testing/memory-groups.ts'
+import { MemoryGroups } from './test-support/memory-groups.ts'
 
 let cluster: MemoryGroups
 let a: Group

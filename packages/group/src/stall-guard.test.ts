@@ -1,6 +1,6 @@
 import { expect, it } from 'vitest'
 import type { Task, Term } from './task.ts'
-import { endless, MemoryGroups } from './testing/memory-groups.ts'
+import { endless, MemoryGroups } from './test-support/memory-groups.ts'
 
 /** A group of one that leads a task, and the terms of that task. */
 async function leading(task: Task = endless) {

@@ -2,7 +2,7 @@ import type { Clock } from '@carillon/runtime'
 import { expect, it } from 'vitest'
 import type { Group } from './group.ts'
 import type { Task } from './task.ts'
-import { MemoryGroups } from './testing/memory-groups.ts'
+import { MemoryGroups } from './test-support/memory-groups.ts'
 import { TokenRefused } from './token-refused.ts'
 
 let tokens: number[]

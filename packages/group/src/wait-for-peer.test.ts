@@ -1,6 +1,6 @@
 import type { Resolve } from '@carillon/gossip'
 import { expect, it } from 'vitest'
-import { endless, MemoryGroups } from './testing/memory-groups.ts'
+import { endless, MemoryGroups } from './test-support/memory-groups.ts'
 
 const leader = ['10.0.0.1']
 const dnsError = (code: string): Error => Object.assign(new Error(`getaddrinfo ${code} workers`), { code })

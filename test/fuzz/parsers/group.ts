@@ -1,6 +1,6 @@
 import { decodeClaims } from '../../../packages/group/src/claims.ts'
 import { decodeDocument } from '../../../packages/group/src/document.ts'
-import { MemoryGroups } from '../../../packages/group/src/testing/memory-groups.ts'
+import { MemoryGroups } from '../../../packages/group/src/test-support/memory-groups.ts'
 import { versionInfoOf } from '../../../packages/group/src/version-info.ts'
 import { assertUnpolluted, kindsOf, type Parser, textOf } from '../parser.ts'
 

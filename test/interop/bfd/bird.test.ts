@@ -26,7 +26,7 @@ describeBfd('BFD with BIRD', () => {
     bird = await BirdBfd.start(
       lab.net,
       'router',
-      join(lab.folder, 'bird'),
+      join(lab.routerFolder, 'bird'),
       lines('interval 200 ms; multiplier 30;'),
     )
     ours = await OurBfd.start(lab.net, 'ours')

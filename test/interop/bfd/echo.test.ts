@@ -35,7 +35,7 @@ describeBfd('BFD echo with FRR', () => {
     frr = await Bfdd.start(
       lab.net,
       'router',
-      join(lab.folder, 'frr'),
+      join(lab.routerFolder, 'frr'),
       `
 bfd
  profile p

@@ -45,7 +45,7 @@ exit
     frr = await Bfdd.start(
       lab.net,
       'router',
-      join(lab.folder, 'frr'),
+      join(lab.routerFolder, 'frr'),
       config('ours', '  detect-multiplier 30'),
     )
     ours = await OurBfd.start(lab.net, 'ours')
@@ -157,7 +157,7 @@ exit
     const then = now()
     await frr.kill()
     expect((await ours.next('active', then)).cause).toBe('silence')
-    frr = await Bfdd.start(lab.net, 'router', join(lab.folder, 'frr'), config('ours'))
+    frr = await Bfdd.start(lab.net, 'router', join(lab.routerFolder, 'frr'), config('ours'))
     await ours.waitForStatus('active', { state: 'up', detectionTimeMs: 600 })
   })
 })

@@ -40,8 +40,8 @@ describeBfd('multihop BFD', () => {
  exit
 `
     const blocks = `${peer(four, far.frr[0])}${peer(six, far.frr[1])}`
-    frr = await Bfdd.start(net, 'frr', join(lab.folder, 'frr'), `bfd\n${blocks}exit\n`)
-    bird = await BirdBfd.start(net, 'bird', join(lab.folder, 'bird'), [
+    frr = await Bfdd.start(net, 'frr', join(lab.routerFolder, 'frr'), `bfd\n${blocks}exit\n`)
+    bird = await BirdBfd.start(net, 'bird', join(lab.routerFolder, 'bird'), [
       'multihop { interval 200 ms; multiplier 3; };',
       `neighbor ${four} local ${far.bird[0]} multihop on;`,
       `neighbor ${six} local ${far.bird[1]} multihop on;`,

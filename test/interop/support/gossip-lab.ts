@@ -1,8 +1,5 @@
-import { mkdtemp, rm, writeFile } from 'node:fs/promises'
-import { tmpdir } from 'node:os'
-import { join } from 'node:path'
 import { setTimeout as pause } from 'node:timers/promises'
-import { LabNet, type LabPort } from '@carillon/cli/unstable'
+import { Lab, setUp } from '../../harness/lab.ts'
 import { bin } from '../../lab/support/speaker-lab.ts'
 import { eventually } from '../../support/eventually.ts'
 import { CommandPeer } from './command-peer.ts'
@@ -11,7 +8,7 @@ import { memberlistPeer } from './memberlist-peer.ts'
 import { type Peer, type PeerOptions, withPort } from './peer.ts'
 import { ProgramPeer } from './program-peer.ts'
 import { SerfPeer } from './serf-peer.ts'
-import { transpiled } from './translated.ts'
+import { transpiled } from './transpiled.ts'
 
 /**
  * `carillon` is the command `carillon gossip`, `embedded` is programs/embedder.ts, `go` is a small program
@@ -39,34 +36,21 @@ type StartOptions = Partial<Omit<PeerOptions, 'join'>> & {
 const serfVersions = '2,5,5'
 
 /** Hosts on one bridge, each with room for one peer: host number i (from 1) has `10.79.0.i` and `fd79::i`. */
-export class GossipLab implements AsyncDisposable {
-  readonly net: LabNet
+export class GossipLab extends Lab {
   readonly hosts: readonly string[]
-  readonly ports = new Map<string, LabPort>()
   /** The most recently started peer for each name. */
   readonly peers = new Map<string, Peer>()
-  #folder = ''
 
   private constructor(name: string, hosts: readonly string[]) {
-    this.net = new LabNet(name)
+    super(name)
     this.hosts = hosts
   }
 
   static async build(name: string, hosts: readonly string[]): Promise<GossipLab> {
-    const lab = new GossipLab(name, hosts)
-    try {
-      lab.#folder = await mkdtemp(join(tmpdir(), 'carillon-interop-'))
-      await lab.net.bridge('switch')
-      for (const host of hosts) {
-        await lab.net.host(host)
-        const addresses = [`${lab.address(host)}/24`, `${lab.address(host, 6)}/64`]
-        lab.ports.set(host, await lab.net.join('switch', host, addresses))
-      }
-      return lab
-    } catch (error) {
-      await lab[Symbol.asyncDispose]()
-      throw error
-    }
+    return setUp(new GossipLab(name, hosts), async lab => {
+      for (const host of hosts)
+        await lab.addHost(host, [`${lab.address(host)}/24`, `${lab.address(host, 6)}/64`])
+    })
   }
 
   /** Address of a host. */
@@ -134,13 +118,6 @@ export class GossipLab implements AsyncDisposable {
     return words
   }
 
-  /** Writes a file that is removed with the lab, and returns its path. */
-  async file(name: string, content: string | Uint8Array): Promise<string> {
-    const path = join(this.#folder, name)
-    await writeFile(path, content)
-    return path
-  }
-
   /** Peers whose process is running. */
   get running(): readonly Peer[] {
     return [...this.peers.values()].filter(peer => peer.running)
@@ -191,36 +168,6 @@ export class GossipLab implements AsyncDisposable {
       }
       await pause(50)
     }
-  }
-
-  /** Disables a host's switch port: the host keeps its carrier, but no traffic passes. */
-  async disconnect(host: string): Promise<void> {
-    await this.#portState(host, 0)
-  }
-
-  async reconnect(host: string): Promise<void> {
-    await this.#portState(host, 3)
-  }
-
-  async #portState(host: string, state: number): Promise<void> {
-    const port = this.ports.get(host)
-    if (!port) throw new Error(`no host ${host}`)
-    const words = ['link', 'set', 'dev', port.port, 'state', String(state)]
-    const { code, stderr } = await this.net.exec('switch', 'bridge', words)
-    if (code !== 0) throw new Error(`bridge ${words.join(' ')}: ${stderr}`)
-  }
-
-  /** Drops all inbound UDP on a host, so that it is reachable only over TCP. */
-  async dropUdp(host: string): Promise<void> {
-    const rules =
-      'table inet lab { chain input { type filter hook input priority 0; meta l4proto udp drop; }; }'
-    const { code, stderr } = await this.net.exec(host, 'nft', [rules])
-    if (code !== 0) throw new Error(`nft on ${host}: ${stderr}`)
-  }
-
-  async [Symbol.asyncDispose](): Promise<void> {
-    await this.net[Symbol.asyncDispose]()
-    if (this.#folder !== '') await rm(this.#folder, { recursive: true, force: true })
   }
 }
 

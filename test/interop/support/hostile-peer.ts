@@ -3,7 +3,7 @@ import type { LabNet } from '@carillon/cli/unstable'
 import { eventually } from '../../support/eventually.ts'
 import type { ReceivedMessage, Scripts } from '../programs/hostile-peer.ts'
 import { Daemon } from './routers/daemon.ts'
-import { transpiled } from './translated.ts'
+import { transpiled } from './transpiled.ts'
 
 /** Scripted BGP peers (`programs/hostile-peer.ts`), one on each address of a host. */
 export class HostilePeers implements AsyncDisposable {

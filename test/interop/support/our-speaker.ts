@@ -4,7 +4,7 @@ import type { LabNet } from '@carillon/cli/unstable'
 import { eventually, type WaitOptions } from '../../support/eventually.ts'
 import type { SpeakerArguments, SpeakerCommand } from '../programs/speaker.ts'
 import { Daemon } from './routers/daemon.ts'
-import { transpiled } from './translated.ts'
+import { transpiled } from './transpiled.ts'
 
 /** An event of the speaker. */
 export interface SpeakerEvent {

@@ -31,7 +31,7 @@ interface Started {
 
 let namespaces = 0
 
-/** Starts the test API server, or uses a real API server in the `conformance` project. */
+/** Starts the test API server, or uses the project's real API server. */
 export async function startCluster(options: KubeApiServerOptions = {}): Promise<Cluster> {
   const real = inject('realCluster')
   const { access, limited, server, kubeconfig, stop } = await (real === undefined

@@ -1,4 +1,3 @@
-import { env } from 'node:process'
 import type { TestProject } from 'vitest/node'
 import { kubernetesPrograms, noKubernetesPrograms } from '../../support/kubernetes-programs.ts'
 import type { Access } from './api.ts'
@@ -23,14 +22,13 @@ declare module 'vitest' {
   }
 }
 
-/** Starts one real API server for the `conformance` project, from KUBEBUILDER_ASSETS or from binaries built here. */
+/** Starts one real API server for all files of a project. */
 export default async function setup({ provide }: TestProject): Promise<(() => Promise<void>) | undefined> {
-  const why = env.KUBEBUILDER_ASSETS === undefined ? noKubernetesPrograms() : undefined
-  if (why !== undefined) {
-    provide('noRealCluster', why)
+  if (noKubernetesPrograms !== undefined) {
+    provide('noRealCluster', noKubernetesPrograms)
     return undefined
   }
-  const folder = env.KUBEBUILDER_ASSETS ?? (await kubernetesPrograms())
+  const folder = kubernetesPrograms()
   const { access, limited, kubeconfig, stop } = await startRealCluster(folder, ['10.96.0.0/16'])
   provide('realCluster', { access, limited, kubeconfig: kubeconfig(), folder })
   return stop

@@ -1,5 +1,18 @@
 import { type AddressInfo, connect, createServer, type Server, type Socket } from 'node:net'
 
+/** The proxies' ends of stalled connections. */
+const stalled = new Set<Socket>()
+
+function stall(socket: Socket): void {
+  stalled.add(socket)
+  socket.unpipe().pause()
+  socket.once('close', () => stalled.delete(socket))
+}
+
+/** Whether a proxy has stalled the connection of this client socket. */
+export const isStalled = (client: Socket): boolean =>
+  [...stalled].some(end => end.remotePort === client.localPort && end.localPort === client.remotePort)
+
 /** A TCP proxy to a server whose connections a test can break or stall. */
 export class TcpProxy implements AsyncDisposable {
   readonly #server: Server
@@ -24,6 +37,7 @@ export class TcpProxy implements AsyncDisposable {
       if (proxy.#stalledCount > 0) {
         proxy.#stalledCount--
         proxy.#sockets.add(socket.on('error', () => {}))
+        stall(socket)
         return
       }
       const onward = connect(Number(port), hostname)
@@ -57,7 +71,7 @@ export class TcpProxy implements AsyncDisposable {
   /** Simulates the failure of one of several servers: open connections hang, and so do the next `more` connections. */
   stall(more = 0): void {
     this.#stalledCount = more
-    for (const socket of this.#sockets) socket.unpipe().pause()
+    for (const socket of this.#sockets) stall(socket)
   }
 
   restore(): void {

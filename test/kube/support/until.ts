@@ -1,42 +1,41 @@
 import { subscribe } from 'node:diagnostics_channel'
 import type { ClientRequest } from 'node:http'
 import type { FakeClock } from '@carillon/core/testing'
+import { isStalled } from './tcp-proxy.ts'
 
 /** Limits the fake time of one wait. */
 const maxSteps = 20_000
 /** Real time that one wait may take, even if it has used all its steps. */
-const realTimeoutMs = 20_000
-/** A request without a response after this much real time counts as stalled by the test. */
-const stalledAfterMs = 500
+const realTimeoutMs = 60_000
 
-/** The start time of each HTTP request of this process that awaits its response. */
-const pending = new Map<ClientRequest, number>()
+/** The HTTP requests of this process that await their response. */
+const pending = new Set<ClientRequest>()
 
 subscribe('http.client.request.start', message => {
   const { request } = message as { request: ClientRequest }
-  pending.set(request, performance.now())
+  pending.add(request)
   for (const event of ['response', 'close']) request.once(event, () => pending.delete(request))
 })
 
-const isResponseDue = (): boolean =>
-  [...pending.values()].some(started => performance.now() - started < stalledAfterMs)
+const dueRequest = (): ClientRequest | undefined =>
+  [...pending].find(({ socket }) => !socket || !isStalled(socket))
 
 /**
  * Polls until `wanted` is truthy, yielding to I/O in between. If a clock is given, advances it by `stepMs` each time.
  *
- * The clock pauses while a request is in flight. Otherwise, a delay of a few real milliseconds on a busy machine
- * would be seconds of fake time, enough for a Lease to expire.
+ * The clock pauses while a request is in flight, unless the test has stalled its connection. Otherwise, a delay of a
+ * few real milliseconds on a busy machine would be seconds of fake time, enough for a Lease to expire.
  */
 export async function until(wanted: () => unknown, clock?: FakeClock, stepMs = 1): Promise<void> {
   const deadline = performance.now() + realTimeoutMs
-  let steps = 0
-  while (steps < maxSteps || performance.now() < deadline) {
-    if (await wanted()) return
-    if (steps < maxSteps && !isResponseDue()) {
+  for (let steps = 0; !(await wanted()); await new Promise(resolve => setImmediate(resolve))) {
+    const due = dueRequest()
+    if (steps < maxSteps && !due) {
       clock?.advance(stepMs)
       steps++
-    }
-    await new Promise(resolve => setImmediate(resolve))
+    } else if (performance.now() > deadline)
+      throw new Error(
+        `the condition never became true: ${wanted}${due ? `; ${due.path} has no response` : ''}`,
+      )
   }
-  throw new Error(`the condition never became true: ${wanted}`)
 }

@@ -15,7 +15,7 @@ const server = createServer((_, response) => response.end(options.name)).on('err
 server.listen(8080).unref()
 
 async function speak() {
-  const speaker = await createSpeaker(options)
+  const speaker = await createSpeaker({ profile: 'lan', ...options })
   speaker.setAddresses([{ address, ...perAddress }])
   await speaker.ready
   return speaker

@@ -1,10 +1,8 @@
-import type { ChildProcess } from 'node:child_process'
-import { mkdir, mkdtemp, rename, rm, writeFile } from 'node:fs/promises'
-import { tmpdir } from 'node:os'
+import { mkdir, rm } from 'node:fs/promises'
 import { join } from 'node:path'
 import { execPath } from 'node:process'
-import { LabNet, type LabPort } from '@carillon/cli/unstable'
 import { profiles } from '@carillon/gossip'
+import { Lab, setUp } from '../../harness/lab.ts'
 import { eventually } from '../../support/eventually.ts'
 import { ArpWatch, monotonic } from './arp-watch.ts'
 import { bin } from './speaker-lab.ts'
@@ -16,12 +14,6 @@ const { stalledMs = 0, aloneMs = 0 } = profiles.fast.watch ?? {}
  * profile needs to detect a failed process, plus a margin for a loaded machine.
  */
 export const boundMs = stalledMs + aloneMs + 640
-
-interface Running {
-  readonly process: ChildProcess
-  readonly exit: Promise<number | null>
-  log: string
-}
 
 /** The interface that carries gossip. */
 type Gossip = 'eth0' | 'eth1'
@@ -41,20 +33,16 @@ export interface Start {
  * (`eth1`, `10.78.0.1<i>`). Each host has its own manifest folder. A watcher sends ARP requests continuously,
  * and tests are judged only by the replies that it receives.
  */
-export class AvailabilityLab implements AsyncDisposable {
-  readonly net: LabNet
+export class AvailabilityLab extends Lab {
   readonly hosts: readonly string[]
   readonly #gossip: Gossip
   /** All hosts. The position determines a host's addresses. */
   readonly #places: string[] = []
-  readonly #ports = new Map<string, LabPort[]>()
   readonly #macs = new Map<string, string>()
-  readonly #running = new Map<string, Running>()
-  #folder = ''
   #watch: ArpWatch | undefined
 
   private constructor(name: string, hosts: readonly string[], gossip: Gossip) {
-    this.net = new LabNet(name)
+    super(name)
     this.hosts = hosts
     this.#gossip = gossip
   }
@@ -66,38 +54,28 @@ export class AvailabilityLab implements AsyncDisposable {
     watched: readonly string[],
     gossip: Gossip = 'eth1',
   ): Promise<AvailabilityLab> {
-    const lab = new AvailabilityLab(name, hosts, gossip)
-    try {
-      lab.#folder = await mkdtemp(join(tmpdir(), 'carillon-test-'))
-      await lab.net.bridge('switch')
-      await lab.net.bridge('back')
-      await lab.net.host('client')
-      await lab.net.join('switch', 'client', ['10.77.0.1/24'])
+    return setUp(new AvailabilityLab(name, hosts, gossip), async lab => {
+      await lab.addHost('client', ['10.77.0.1/24'])
       for (const host of hosts) await lab.add(host)
       // The watcher has its own host, because its replies would otherwise update the client's neighbour
       // table.
-      await lab.net.host('watch')
-      await lab.net.join('switch', 'watch', ['10.77.0.2/24'])
+      await lab.addHost('watch', ['10.77.0.2/24'])
       lab.#watch = new ArpWatch(lab.net, 'watch', '10.77.0.2', watched)
-      return lab
-    } catch (error) {
-      await lab[Symbol.asyncDispose]()
-      throw error
-    }
+    })
   }
 
   /** Adds a host that the other hosts do not list as a peer. */
   async add(host: string): Promise<void> {
     this.#places.push(host)
-    await mkdir(this.folder(host))
+    await mkdir(this.folderOf(host))
     await this.net.host(host)
     await this.plug(host, 'eth0')
     if (this.#gossip === 'eth1') await this.plug(host, 'eth1')
   }
 
   /** The manifest folder of a host. */
-  folder(host: string): string {
-    return join(this.#folder, host)
+  folderOf(host: string): string {
+    return join(this.folder, host)
   }
 
   #address(host: string, name: Gossip): string {
@@ -107,68 +85,29 @@ export class AvailabilityLab implements AsyncDisposable {
   /** Adds an interface to a host: `eth1` joins the gossip network, any other name the client network. */
   async plug(host: string, name: string): Promise<void> {
     const addresses = name === 'eth0' || name === 'eth1' ? [`${this.#address(host, name)}/24`] : []
-    const port = await this.net.join(name === 'eth1' ? 'back' : 'switch', host, addresses, name)
-    const others = this.#ports.get(host)?.filter(other => other.interface !== name) ?? []
-    this.#ports.set(host, [...others, port])
-    const [link] = JSON.parse(await this.net.ipIn(host, '-j', 'link', 'show', name)) as [{ address: string }]
-    this.#macs.set(link.address, host)
-  }
-
-  /** Disconnects all interfaces of a host, or reconnects them. */
-  async cut(host: string, cut: boolean): Promise<void> {
-    await Promise.all((this.#ports.get(host) ?? []).map(port => this.net.cut(port, cut)))
+    await this.addLink(host, name, addresses, name === 'eth1' ? 'back' : 'switch')
+    this.#macs.set(await this.mac(host, name), host)
   }
 
   /** Atomically writes a manifest file on each host, or deletes it if `text` is undefined. */
   async write(file: string, text: string | undefined, hosts: readonly string[] = this.hosts): Promise<void> {
-    for (const host of hosts) {
-      const path = join(this.folder(host), file)
-      if (text === undefined) await rm(path, { force: true })
-      else {
-        await writeFile(`${path}.new`, text)
-        await rename(`${path}.new`, path)
-      }
-    }
+    for (const host of hosts)
+      if (text === undefined) await rm(join(this.folderOf(host), file), { force: true })
+      else await this.file(join(host, file), text)
   }
 
   /** Starts `carillon run` on a host. Resolves when the speaker is running or has exited. */
   async start(host: string, { name = host, through = [], join }: Start = {}): Promise<void> {
     const own = this.#address(host, this.#gossip)
     const others = this.hosts.filter(other => other !== host).map(other => this.#address(other, this.#gossip))
-    const words = ['--node', name, '--manifests', this.folder(host), '--gossip-bind', own, '--http', 'off']
+    const words = ['--node', name, '--manifests', this.folderOf(host), '--gossip-bind', own, '--http', 'off']
     const peers = (join ?? others).flatMap(address => ['--gossip-join', address])
-    const [command = '', ...args] = [...through, execPath, bin, 'run', ...words, ...peers]
-    const process = this.net.spawn(host, command, args)
-    const exit = new Promise<number | null>(resolve => process.once('exit', resolve))
-    const running: Running = { process, exit, log: '' }
-    for (const stream of [process.stdout, process.stderr])
-      stream?.on('data', (chunk: Buffer) => {
-        running.log += chunk.toString()
-      })
-    this.#running.set(host, running)
-    const begun = (): true | undefined =>
-      running.log.includes('speaker running') || process.exitCode !== null || undefined
-    await eventually(`${host} to start`, begun)
-  }
-
-  signal(host: string, signal: NodeJS.Signals): void {
-    this.#running.get(host)?.process.kill(signal)
-  }
-
-  /** Stops a host's speaker gracefully and returns its exit code. */
-  async stop(host: string): Promise<number | null> {
-    this.signal(host, 'SIGTERM')
-    return await this.exited(host)
-  }
-
-  /** Whether a host's speaker has exited with an exit code. */
-  ended(host: string): boolean {
-    return this.#running.get(host)?.process.exitCode !== null
-  }
-
-  /** Resolves with the exit code of a host's speaker. */
-  exited(host: string): Promise<number | null> {
-    return this.#running.get(host)?.exit ?? Promise.resolve(null)
+    const speaker = this.launch(host, [...through, execPath, bin, 'run', ...words, ...peers])
+    await eventually(
+      `${host} to start`,
+      () => speaker.log.includes('speaker running') || !speaker.isRunning,
+      Boolean,
+    )
   }
 
   /** Makes a host forward the traffic for an address to another host. */
@@ -273,15 +212,10 @@ export class AvailabilityLab implements AsyncDisposable {
 
   /** The last log lines of each speaker after the ISO time `since`. */
   #logs(since = ''): readonly string[] {
-    return [...this.#running].flatMap(([host, { log, process }]) => {
+    return [...this.processes].flatMap(([host, { log, child }]) => {
       const lines = log.split('\n').filter(line => (/"time":"([^"]+)"/.exec(line)?.[1] ?? line) > since)
       const tail = lines.slice(-8).map(line => `  ${line.slice(0, 400)}`)
-      return [`${host}${process.exitCode === null ? '' : ` (ended with ${process.exitCode})`}:`, ...tail]
+      return [`${host}${child.exitCode === null ? '' : ` (ended with ${child.exitCode})`}:`, ...tail]
     })
-  }
-
-  async [Symbol.asyncDispose](): Promise<void> {
-    await this.net[Symbol.asyncDispose]()
-    if (this.#folder !== '') await rm(this.#folder, { recursive: true, force: true })
   }
 }

@@ -1,10 +1,10 @@
 import { existsSync } from 'node:fs'
-import { mkdtemp, rm, writeFile } from 'node:fs/promises'
-import { tmpdir } from 'node:os'
+import { writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { fileURLToPath } from 'node:url'
 import type { NewObject } from '@carillon/test-apiserver'
 import { stringify } from 'yaml'
+import { setUp } from '../../harness/lab.ts'
 import { clusterProgram } from '../../support/cluster-programs.ts'
 import { eventually } from '../../support/eventually.ts'
 import type { Container } from './container.ts'
@@ -61,24 +61,16 @@ export class ConfinedCluster implements AsyncDisposable {
   readonly containers = new Map<string, Container>()
   readonly #kubelet: Kubelet
 
-  private constructor(lab: SpeakerLab, folder: string, api: string) {
+  private constructor(lab: SpeakerLab, api: string) {
     this.lab = lab
-    this.folder = folder
-    this.#kubelet = new Kubelet(lab.net, folder, api)
+    this.folder = lab.folder
+    this.#kubelet = new Kubelet(lab.net, lab.folder, api)
   }
 
   /** Resolves when every pod is ready. */
   static async build(name: string, options: ConfinedClusterOptions): Promise<ConfinedCluster> {
     const lab = await SpeakerLab.build(name, { manifests: '' })
-    const folder = await mkdtemp(join(tmpdir(), 'carillon-confined-'))
-    const cluster = new ConfinedCluster(lab, folder, options.api)
-    try {
-      await cluster.#start(options)
-      return cluster
-    } catch (error) {
-      await cluster[Symbol.asyncDispose]()
-      throw error
-    }
+    return setUp(new ConfinedCluster(lab, options.api), cluster => cluster.#start(options))
   }
 
   async #start({ controller, speakers, ...options }: ConfinedClusterOptions): Promise<void> {
@@ -104,14 +96,10 @@ export class ConfinedCluster implements AsyncDisposable {
     await writeFile(file, `${objects.map(object => `---\n${stringify(object)}`).join('')}${nodes}`)
     const accounts = ['carillon-controller', 'carillon-speaker', 'prometheus']
     const args = [program, api, folder, file, serviceCidrs.join(), namespace, ...accounts]
-    const child = lab.net.spawn('client', process.execPath, args)
-    let output = ''
-    child.stderr?.on('data', chunk => {
-      output += chunk
-    })
+    const server = lab.launch('client', [process.execPath, ...args])
     const runs = (): true | undefined => existsSync(join(folder, 'kubeconfig')) || undefined
     await eventually('the API server to start', runs).catch(error => {
-      throw new Error(`${error.message}\n${output}`)
+      throw new Error(`${error.message}\n${server.log}`)
     })
   }
 
@@ -119,7 +107,7 @@ export class ConfinedCluster implements AsyncDisposable {
     pod: Placed,
     secrets: Readonly<Record<string, Readonly<Record<string, string>>>> = {},
   ): Promise<void> {
-    const container = this.#kubelet.run(pod, secrets)
+    const container = this.lab.use(this.#kubelet.run(pod, secrets))
     this.containers.set(pod.name, container)
     const ready = async (): Promise<true | undefined> => (await this.#kubelet.ready(pod)) || undefined
     await eventually(`${pod.name} to be ready`, ready).catch(error => {
@@ -140,14 +128,10 @@ export class ConfinedCluster implements AsyncDisposable {
     await writeFile(file, text)
     const config = join(this.folder, 'kubeconfig')
     const all = ['--kubeconfig', config, ...args, ...(text === '' ? [] : ['-f', file])]
-    const { code, stdout, stderr } = await this.lab.client(clusterProgram('kubectl'), ...all)
-    if (code !== 0) throw new Error(stderr)
-    return stdout
+    return this.lab.run('client', clusterProgram('kubectl'), ...all)
   }
 
-  async [Symbol.asyncDispose](): Promise<void> {
-    for (const container of this.containers.values()) await container[Symbol.asyncDispose]()
-    await this.lab[Symbol.asyncDispose]()
-    await rm(this.folder, { recursive: true, force: true })
+  [Symbol.asyncDispose](): Promise<void> {
+    return this.lab[Symbol.asyncDispose]()
   }
 }

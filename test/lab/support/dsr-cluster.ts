@@ -1,5 +1,6 @@
 import { once } from 'node:events'
 import { fileURLToPath } from 'node:url'
+import { setUp } from '../../harness/lab.ts'
 import { eventually } from '../../support/eventually.ts'
 import { inDefault, inSystem, KubeLab } from './kube-lab.ts'
 import { l2, pool, service } from './manifests.ts'
@@ -39,13 +40,18 @@ export async function buildDsrCluster(name: string): Promise<KubeLab> {
       ],
     },
   })
-  const lab = await KubeLab.build(name, nodes, [
-    ...nodes.map(nodeWithPods),
-    ...[pool('lan', '10.77.0.100-10.77.0.120', 'fd77::100-fd77::120'), l2('all')].map(inSystem),
-    inDefault(web),
-    slices(nodes),
-  ])
-  try {
+  const lab = await KubeLab.build(
+    name,
+    nodes,
+    [
+      ...nodes.map(nodeWithPods),
+      ...[pool('lan', '10.77.0.100-10.77.0.120', 'fd77::100-fd77::120'), l2('all')].map(inSystem),
+      inDefault(web),
+      slices(nodes),
+    ],
+    { gossip: 'fast' },
+  )
+  return setUp(lab, async () => {
     await addPods(lab, nodes)
     for (const node of nodes) {
       const server = lab.speakers.net.spawn(`pod-${node}`, process.execPath, [
@@ -55,11 +61,7 @@ export async function buildDsrCluster(name: string): Promise<KubeLab> {
       ])
       if (server.stdout) await once(server.stdout, 'data')
     }
-    return lab
-  } catch (error) {
-    await lab[Symbol.asyncDispose]()
-    throw error
-  }
+  })
 }
 
 /** Waits until new connections reach the Pods of all nodes. */

@@ -1,5 +1,6 @@
 import { once } from 'node:events'
 import { fileURLToPath } from 'node:url'
+import { setUp } from '../../harness/lab.ts'
 import { eventually } from '../../support/eventually.ts'
 import { FlowClient } from './flows.ts'
 import { l2, node, pool, service } from './manifests.ts'
@@ -58,7 +59,7 @@ export class DsrLab implements AsyncDisposable {
     this.client = new FlowClient(speakers.net, 'far')
   }
 
-  static async build(name: string, count: number): Promise<DsrLab> {
+  static async build(name: string, count: number, gossip: 'lan' | 'fast' = 'fast'): Promise<DsrLab> {
     const nodes = Array.from({ length: count }, (_, i) => nodeName(i + 1))
     const preferredNodeSelectors = nodes.slice(0, 2).map((hostname, i) => ({
       weight: 100 - 50 * i,
@@ -69,26 +70,19 @@ export class DsrLab implements AsyncDisposable {
       l2('all', { preferredNodeSelectors }),
       ...nodes.map(one => node(one)),
     ].join('')
-    const speakers = await SpeakerLab.build(name, { nodes, manifests })
-    try {
-      await addClient(speakers)
+    const speakers = await SpeakerLab.build(name, { nodes, manifests, gossip })
+    await setUp(speakers, addClient)
+    return setUp(new DsrLab(speakers), async lab => {
       await Promise.all(nodes.map((_, i) => addPods(speakers, i + 1)))
-      const lab = new DsrLab(speakers)
       await lab.setServices()
       await lab.writePods([])
       await speakers.start(nodes, speakerFlags)
-      return lab
-    } catch (error) {
-      await speakers[Symbol.asyncDispose]()
-      throw error
-    }
+    })
   }
 
   /** Runs a shell command in a host, and resolves to its output. Throws if it fails. */
-  async sh(host: string, line: string): Promise<string> {
-    const { code, stdout, stderr } = await this.speakers.net.exec(host, 'sh', ['-ec', line])
-    if (code !== 0) throw new Error(`"${line}" failed on ${host}: ${stderr}`)
-    return stdout
+  sh(host: string, line: string): Promise<string> {
+    return this.speakers.run(host, 'sh', '-ec', line)
   }
 
   /** @param direct the Service with the annotation */
@@ -165,7 +159,7 @@ export class DsrLab implements AsyncDisposable {
   async countPackets(
     during: () => Promise<unknown>,
   ): Promise<{ readonly sent: number; readonly tunnelled: number }> {
-    const devices = [...this.speakers.ports.values()].map(link => `"${link.port}"`)
+    const devices = ['client', ...this.speakers.nodes].map(host => `"${this.speakers.port(host).port}"`)
     // The destination of the inner IPv4 packet, after the UDP, VXLAN and Ethernet headers, unless it is an ICMP probe.
     const isInner = '@th,368,32 0x0a4d00c8 @th,312,8 != 1'
     await this.sh(
@@ -192,13 +186,8 @@ export class DsrLab implements AsyncDisposable {
 
 const forwarding = { 'net.ipv4.ip_forward': 1, 'net.ipv6.conf.all.forwarding': 1 } as const
 
-async function run({ net }: SpeakerLab, host: string, ...commands: readonly string[]): Promise<void> {
-  const { code, stderr } = await net.exec(host, 'sh', [
-    '-ec',
-    `ip -batch - <<END\n${commands.join('\n')}\nEND`,
-  ])
-  if (code !== 0) throw new Error(`cannot configure ${host}: ${stderr}`)
-}
+const run = (lab: SpeakerLab, host: string, ...commands: readonly string[]): Promise<string> =>
+  lab.run(host, 'sh', '-ec', `ip -batch - <<END\n${commands.join('\n')}\nEND`)
 
 /** Adds a host behind `parent`, which routes for it. */
 async function addBehind(

@@ -1,11 +1,11 @@
-import type { ChildProcess } from 'node:child_process'
 import { existsSync } from 'node:fs'
 import { mkdir, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { fileURLToPath } from 'node:url'
+import { setUp } from '../../harness/lab.ts'
 import { clusterProgram } from '../../support/cluster-programs.ts'
 import { eventually, type WaitOptions } from '../../support/eventually.ts'
-import { SpeakerLab } from './speaker-lab.ts'
+import { SpeakerLab, type SpeakerLabOptions } from './speaker-lab.ts'
 
 const apiServer = fileURLToPath(new URL('../programs/api-server.mjs', import.meta.url))
 
@@ -31,12 +31,6 @@ spec: { containers: [{ name: speaker, image: carillon }] }
 status: { phase: Running, podIP: ${address} }
 `
 
-/** A running process of the lab. */
-interface Started {
-  readonly child: ChildProcess
-  readonly exit: Promise<number | null>
-}
-
 /**
  * A Kubernetes cluster in network namespaces. The test API server and the controllers run on the client host,
  * and a speaker runs on each node. Controllers and speakers are the real program.
@@ -44,8 +38,6 @@ interface Started {
 export class KubeLab implements AsyncDisposable {
   readonly speakers: SpeakerLab
   readonly nodes: readonly string[]
-  readonly #processes = new Map<string, Started>()
-  readonly #logs = new Map<string, string>()
   #macs: ReadonlyMap<string, string> | undefined
 
   private constructor(speakers: SpeakerLab, nodes: readonly string[]) {
@@ -54,45 +46,48 @@ export class KubeLab implements AsyncDisposable {
   }
 
   /** Resolves when the API server holds `objects`; nothing else runs yet. */
-  static async build(name: string, nodes: readonly string[], objects: readonly string[]): Promise<KubeLab> {
-    const lab = new KubeLab(await SpeakerLab.build(name, { nodes, manifests: '' }), nodes)
-    try {
-      const { folder } = lab.speakers
-      await mkdir(join(folder, 'secret'))
-      await writeFile(join(folder, 'secret', 'secretkey'), 'A'.repeat(22))
-      const all = [
-        `---\napiVersion: v1\nkind: Namespace\nmetadata: { name: ${system} }\n`,
-        ...nodes.map(node => pod(`speaker-${node}`, lab.addressOf(node))),
-        ...objects,
-      ]
-      await writeFile(join(folder, 'objects.yaml'), all.join(''))
-      lab.#start('api', 'client', apiServer, '10.77.0.1', folder, join(folder, 'objects.yaml'))
-      const ready = (): true | undefined => existsSync(join(folder, 'kubeconfig')) || undefined
-      await eventually('the API server to start', ready)
-      return lab
-    } catch (error) {
-      await lab[Symbol.asyncDispose]()
-      throw error
-    }
+  static async build(
+    name: string,
+    nodes: readonly string[],
+    objects: readonly string[],
+    options: Pick<SpeakerLabOptions, 'gossip'> = {},
+  ): Promise<KubeLab> {
+    return setUp(
+      new KubeLab(await SpeakerLab.build(name, { nodes, manifests: '', ...options }), nodes),
+      async lab => {
+        const { folder } = lab.speakers
+        await mkdir(join(folder, 'secret'))
+        await writeFile(join(folder, 'secret', 'secretkey'), 'A'.repeat(22))
+        const all = [
+          `---\napiVersion: v1\nkind: Namespace\nmetadata: { name: ${system} }\n`,
+          ...nodes.map(node => pod(`speaker-${node}`, lab.addressOf(node))),
+          ...objects,
+        ]
+        await writeFile(join(folder, 'objects.yaml'), all.join(''))
+        lab.#start('api', 'client', apiServer, '10.77.0.1', folder, join(folder, 'objects.yaml'))
+        const ready = (): true | undefined => existsSync(join(folder, 'kubeconfig')) || undefined
+        await eventually('the API server to start', ready)
+      },
+    )
   }
 
-  /** Whether a process was started and not stopped by the test. `name` is `controller-<number>` or a node name. */
+  /** Whether a process is running. `name` is `controller-<number>` or a node name. */
   runs(name: string): boolean {
-    return this.#processes.has(name)
+    return this.speakers.isRunning(name)
   }
 
   /** Address of a node. */
   addressOf(node: string): string {
-    return `10.77.0.1${this.nodes.indexOf(node) + 1}`
+    return this.speakers.address(node)
   }
 
   /** Names of the nodes on which a speaker runs. */
   get running(): readonly string[] {
-    return this.nodes.filter(node => this.#processes.has(node))
+    return this.nodes.filter(node => this.runs(node))
   }
 
   log(name: string): string {
-    return this.#logs.get(name) ?? ''
+    return this.speakers.log(name)
   }
 
   /** Starts a controller on the client host. Its number, from 0, determines its HTTP port. */
@@ -112,7 +107,7 @@ export class KubeLab implements AsyncDisposable {
   /** Starts the speaker of a node. */
   speaker(node: string, ...args: readonly string[]): void {
     const own = ['--node-name', node, '--pod-name', `speaker-${node}`, '--ml-labels', 'component=speaker']
-    const gossip = ['--ml-bindaddr', this.addressOf(node)]
+    const gossip = ['--ml-bindaddr', this.addressOf(node), ...this.speakers.gossipFlags]
     const secret = ['--ml-secret-key-path', join(this.speakers.folder, 'secret')]
     this.#start(
       node,
@@ -135,11 +130,8 @@ export class KubeLab implements AsyncDisposable {
 
   /** Stops `controller-<number>` or the speaker of a node, and returns its exit code. */
   async end(name: string, signal: NodeJS.Signals = 'SIGTERM'): Promise<number | null> {
-    const started = this.#processes.get(name)
-    if (!started) throw new Error(`${name} does not run`)
-    this.#processes.delete(name)
-    started.child.kill(signal)
-    return started.exit
+    if (!this.runs(name)) throw new Error(`${name} does not run`)
+    return this.speakers.stop(name, signal)
   }
 
   /** Waits for the gossip Secret and mounts it for speakers started later, as the kubelet does. Returns its text. */
@@ -161,8 +153,8 @@ export class KubeLab implements AsyncDisposable {
       'a controller to become the leader',
       async () => {
         const holder = await this.kubectl(...lease, '-o', 'jsonpath={.spec.holderIdentity}').catch(() => '')
-        const names = [...this.#processes.keys()].filter(
-          name => name.startsWith('controller-') && name !== except,
+        const names = [...this.speakers.processes.keys()].filter(
+          name => name.startsWith('controller-') && name !== except && this.runs(name),
         )
         return holder === '' ? undefined : names.find(name => this.log(name).includes(holder))
       },
@@ -182,7 +174,7 @@ export class KubeLab implements AsyncDisposable {
 
   async #signalApi(signal: NodeJS.Signals, answer: string): Promise<void> {
     const offset = this.log('api').length
-    this.#processes.get('api')?.child.kill(signal)
+    this.speakers.signal('api', signal)
     await eventually(`the API server to be ${answer}`, () =>
       this.log('api').includes(`${answer}\n`, offset) ? true : undefined,
     )
@@ -253,7 +245,6 @@ export class KubeLab implements AsyncDisposable {
   }
 
   async [Symbol.asyncDispose](): Promise<void> {
-    for (const name of [...this.#processes.keys()]) await this.end(name, 'SIGKILL')
     await this.speakers[Symbol.asyncDispose]()
   }
 
@@ -262,13 +253,6 @@ export class KubeLab implements AsyncDisposable {
   }
 
   #start(name: string, host: string, ...args: readonly string[]): void {
-    const child = this.speakers.net.spawn(host, process.execPath, args)
-    const keep = (chunk: Buffer): void => {
-      this.#logs.set(name, this.log(name) + chunk.toString())
-    }
-    child.stdout?.on('data', keep)
-    child.stderr?.on('data', keep)
-    const exit = new Promise<number | null>(resolve => child.once('exit', code => resolve(code)))
-    this.#processes.set(name, { child, exit })
+    this.speakers.launch(host, [process.execPath, ...args], { name })
   }
 }

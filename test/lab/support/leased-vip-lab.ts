@@ -19,12 +19,18 @@ export class LeasedVipLab implements AsyncDisposable {
     this.#folder = folder
   }
 
-  static async build(program: (typeof dhcpPrograms)[number]): Promise<LeasedVipLab> {
+  static async build(
+    program: (typeof dhcpPrograms)[number],
+    gossip: 'lan' | 'fast' = 'lan',
+  ): Promise<LeasedVipLab> {
     const folder = await mkdtemp(join(tmpdir(), 'carillon-test-'))
     process.env.STATE_DIRECTORY = folder
-    const lab = await SpeakerLab.build(`dhcp-${program.command.slice(0, 3)}`, { nodes, manifests: '' })
-    await lab.net.host('server')
-    await lab.net.join('switch', 'server', ['10.77.0.2/24'])
+    const lab = await SpeakerLab.build(`dhcp-${program.command.slice(0, 3)}`, {
+      nodes,
+      manifests: '',
+      gossip,
+    })
+    await lab.addHost('server', ['10.77.0.2/24'])
     return new LeasedVipLab(lab, new DhcpServer(lab.net, 'server', program, folder), folder)
   }
 

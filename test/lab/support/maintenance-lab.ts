@@ -2,6 +2,7 @@ import { mkdtempSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { expect, vi } from 'vitest'
+import { setUp } from '../../harness/lab.ts'
 import { waitForRoutes } from '../../interop/support/routers/learnt.ts'
 import type { Router, RouterPath } from '../../interop/support/routers/router.ts'
 import { Routers } from '../../interop/support/routers/routers.ts'
@@ -66,22 +67,16 @@ export class MaintenanceLab implements AsyncDisposable {
 
   /** Starts the routers and the web servers, but no speaker. */
   static async build(name: string): Promise<MaintenanceLab> {
-    const speakers = await SpeakerLab.build(name, { nodes: hosts, manifests })
-    const lab = new MaintenanceLab(speakers, await Routers.in(speakers.net))
-    try {
+    const speakers = await SpeakerLab.build(name, { nodes: hosts, manifests, gossip: 'fast' })
+    return setUp(new MaintenanceLab(speakers, speakers.use(await Routers.in(speakers.net))), async lab => {
       for (const kind of ['frr', 'bird'] as const) await lab.#addRouter(kind)
       await Promise.all(hosts.map(host => serveWeb(speakers.net, host)))
-      return lab
-    } catch (error) {
-      await lab[Symbol.asyncDispose]()
-      throw error
-    }
+    })
   }
 
   async #addRouter(kind: 'frr' | 'bird'): Promise<void> {
     const { net } = this.speakers
-    await net.host(kind)
-    await net.join('switch', kind, [`${routerAddresses[kind]}/24`])
+    await this.speakers.addHost(kind, [`${routerAddresses[kind]}/24`])
     await net.sysctl(kind, { 'net.ipv4.fib_multipath_hash_policy': 1 })
     const neighbors = hosts.map(host => ({
       address: addressOf(host),
@@ -110,7 +105,6 @@ export class MaintenanceLab implements AsyncDisposable {
   }
 
   async [Symbol.asyncDispose](): Promise<void> {
-    await this.#daemons[Symbol.asyncDispose]()
     await this.speakers[Symbol.asyncDispose]()
     vi.unstubAllEnvs()
     rmSync(this.#state, { recursive: true })

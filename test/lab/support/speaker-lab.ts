@@ -1,13 +1,13 @@
-import type { ChildProcess, SpawnOptions } from 'node:child_process'
+import type { SpawnOptions } from 'node:child_process'
 import { once } from 'node:events'
-import { mkdtemp, readFile, rename, rm, writeFile } from 'node:fs/promises'
-import { tmpdir } from 'node:os'
+import { readFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { fileURLToPath } from 'node:url'
-import { LabNet, type LabPort, type Outcome } from '@carillon/cli/unstable'
+import type { Outcome } from '@carillon/cli/unstable'
 import type { SpeakerStatus } from '@carillon/core'
+import { Lab, setUp } from '../../harness/lab.ts'
 import { eventually } from '../../support/eventually.ts'
-import { HttpClient, type HttpResponse } from './asker.ts'
+import { HttpClient, type HttpResponse } from './http-client.ts'
 
 /** The built program. */
 export const bin = fileURLToPath(new URL('../../../packages/cli/bin/carillon.js', import.meta.url))
@@ -21,54 +21,44 @@ export interface NeighbourEntry {
   readonly state?: readonly string[]
 }
 
-interface RunningSpeaker {
-  readonly process: ChildProcess
-  readonly exit: Promise<number | null>
-  log: string
+export interface SpeakerLabOptions {
+  readonly nodes?: readonly string[]
+  readonly manifests: string
+  /**
+   * `fast`, the product's default, is for labs that test failure detection. With `lan`, a paused machine causes no failover.
+   * @default 'lan'
+   */
+  readonly gossip?: 'lan' | 'fast'
 }
 
 /**
  * Nodes on one bridge that run the real program, and a client at `10.77.0.1` and `fd77::1`. Node i (from 1)
  * has `10.77.0.1<i>` and `fd77::1<i>`. All nodes watch the same folder, which holds `cluster.yaml`.
  */
-export class SpeakerLab implements AsyncDisposable {
-  readonly net: LabNet
+export class SpeakerLab extends Lab {
   readonly nodes: readonly string[]
-  readonly ports = new Map<string, LabPort>()
-  readonly #speakers = new Map<string, RunningSpeaker>()
+  /** The flags that select the lab's gossip profile. */
+  readonly gossipFlags: readonly string[]
   readonly #httpClients = new Map<string, HttpClient>()
-  folder = ''
-  /** The program that the lab starts from now on. Upgrade tests change it. */
+  /** The program for speakers that start later. Upgrade tests change it. */
   program = bin
 
-  constructor(name: string, nodes: readonly string[]) {
-    this.net = new LabNet(name)
+  private constructor(
+    name: string,
+    { nodes = ['node-a', 'node-b', 'node-c'], gossip = 'lan' }: SpeakerLabOptions,
+  ) {
+    super(name)
     this.nodes = nodes
+    this.gossipFlags = gossip === 'fast' ? [] : ['--gossip-profile', gossip]
   }
 
-  static async build(
-    name: string,
-    options: { readonly nodes?: readonly string[]; readonly manifests: string },
-  ): Promise<SpeakerLab> {
-    const lab = new SpeakerLab(name, options.nodes ?? ['node-a', 'node-b', 'node-c'])
-    try {
-      lab.folder = await mkdtemp(join(tmpdir(), 'carillon-test-'))
+  static build(name: string, options: SpeakerLabOptions): Promise<SpeakerLab> {
+    return setUp(new SpeakerLab(name, options), async lab => {
       await lab.edit(options.manifests)
-      await lab.net.bridge('switch')
-      await lab.net.host('client')
-      lab.ports.set('client', await lab.net.join('switch', 'client', ['10.77.0.1/24', 'fd77::1/64']))
-      for (const [i, node] of lab.nodes.entries()) {
-        await lab.net.host(node)
-        lab.ports.set(
-          node,
-          await lab.net.join('switch', node, [`${lab.#address(node)}/24`, `fd77::1${i + 1}/64`]),
-        )
-      }
-      return lab
-    } catch (error) {
-      await lab[Symbol.asyncDispose]()
-      throw error
-    }
+      await lab.addHost('client', ['10.77.0.1/24', 'fd77::1/64'])
+      for (const [i, node] of lab.nodes.entries())
+        await lab.addHost(node, [`${lab.address(node)}/24`, `fd77::1${i + 1}/64`])
+    })
   }
 
   /** Starts `carillon run` on a node, or on several that join each other, and waits until each is ready. */
@@ -79,17 +69,9 @@ export class SpeakerLab implements AsyncDisposable {
   ): Promise<void> {
     for (const node of nodes) {
       const others = args.includes('--gossip-join') ? [] : nodes.filter(other => other !== node)
-      const joining = others.flatMap(other => ['--gossip-join', this.#address(other)])
-      const all = [this.program, 'run', '--node', node, '--manifests', this.folder, ...joining, ...args]
-      const child = this.net.spawn(node, process.execPath, all, options)
-      const exit = new Promise<number | null>(resolve => child.once('exit', code => resolve(code)))
-      const speaker: RunningSpeaker = { process: child, exit, log: '' }
-      const keep = (chunk: Buffer): void => {
-        speaker.log += chunk.toString()
-      }
-      child.stdout?.on('data', keep)
-      child.stderr?.on('data', keep)
-      this.#speakers.set(node, speaker)
+      const joining = others.flatMap(other => ['--gossip-join', this.address(other)])
+      const flags = ['--node', node, '--manifests', this.folder, ...this.gossipFlags, ...joining, ...args]
+      this.launch(node, [process.execPath, this.program, 'run', ...flags], options)
     }
     for (const node of nodes) {
       await eventually(`${node} to start`, () => this.status(node)).catch((error: Error) => {
@@ -98,44 +80,13 @@ export class SpeakerLab implements AsyncDisposable {
     }
   }
 
-  #address(node: string): string {
+  address(node: string): string {
     return `10.77.0.1${this.nodes.indexOf(node) + 1}`
-  }
-
-  /** All output of a node's speaker. */
-  log(node: string): string {
-    return this.#speakers.get(node)?.log ?? ''
-  }
-
-  /** Sends a signal to a node's speaker. */
-  async signal(node: string, signal: NodeJS.Signals): Promise<void> {
-    const speaker = this.#speakers.get(node)
-    // "ip netns exec" execs the program, so this PID is the speaker's.
-    if (speaker?.process.pid !== undefined) process.kill(speaker.process.pid, signal)
-  }
-
-  /** Process id of a node's speaker. */
-  pid(node: string): number | undefined {
-    return this.#speakers.get(node)?.process.pid
-  }
-
-  /** Stops a node's speaker gracefully and removes it from the lab's records. */
-  async stop(node: string): Promise<void> {
-    await this.signal(node, 'SIGTERM')
-    await this.exited(node)
-    this.#speakers.delete(node)
-  }
-
-  /** Resolves with the exit code of a node's speaker. */
-  exited(node: string): Promise<number | null> {
-    return this.#speakers.get(node)?.exit ?? Promise.resolve(null)
   }
 
   /** Replaces a manifest file atomically. */
   async edit(text: string, file = 'cluster.yaml'): Promise<void> {
-    const path = join(this.folder, file)
-    await writeFile(`${path}.new`, text)
-    await rename(`${path}.new`, path)
+    await this.file(file, text)
   }
 
   read(file = 'cluster.yaml'): Promise<string> {
@@ -180,6 +131,15 @@ export class SpeakerLab implements AsyncDisposable {
     })
   }
 
+  /** Waits until the speakers of these nodes see each other as alive and out of hold-down, after which no VIP moves. */
+  async waitForCluster(nodes: readonly string[] = this.nodes): Promise<void> {
+    for (const node of nodes)
+      await this.waitForStatus(node, `${nodes.join(', ')} are alive`, ({ members }) => {
+        const alive = members.filter(({ name, liveness }) => nodes.includes(name) && liveness === 'alive')
+        return alive.length === nodes.length && !JSON.stringify(alive).includes('heldDown')
+      })
+  }
+
   /** Waits until all running speakers name the same owner of a Service (null: none), which `accept` accepts. */
   async waitForOwner(service: string, accept: (owner: string | null) => boolean): Promise<string | null> {
     const { owner } = await eventually(`an owner of ${service}`, async () => {
@@ -196,13 +156,6 @@ export class SpeakerLab implements AsyncDisposable {
 
   client(command: string, ...args: readonly string[]): Promise<Outcome> {
     return this.net.exec('client', command, args)
-  }
-
-  /** MAC address of an interface of a host. */
-  async mac(host: string, name = 'eth0'): Promise<string> {
-    const text = await this.net.ipIn(host, '-j', 'link', 'show', name)
-    const [link] = JSON.parse(text) as readonly { readonly address: string }[]
-    return link?.address ?? ''
   }
 
   /** The MAC address in the client's neighbour table for an address, unless resolution failed. */
@@ -252,7 +205,7 @@ export class SpeakerLab implements AsyncDisposable {
   /** The owner of a Service according to all running speakers. Throws if they disagree. */
   async owner(service: string): Promise<string | null> {
     const owners = new Set<string | null>()
-    for (const node of this.#speakers.keys()) {
+    for (const node of this.nodes.filter(node => this.isRunning(node))) {
       const status = await this.status(node)
       const found = status?.services.find(entry => `${entry.namespace}/${entry.name}` === service)
       if (status) owners.add(found?.owner ?? null)
@@ -260,11 +213,6 @@ export class SpeakerLab implements AsyncDisposable {
     if (owners.size > 1)
       throw new Error(`nodes disagree on the owner of ${service}: ${[...owners].join(', ')}`)
     return [...owners][0] ?? null
-  }
-
-  async [Symbol.asyncDispose](): Promise<void> {
-    await this.net[Symbol.asyncDispose]()
-    if (this.folder !== '') await rm(this.folder, { recursive: true, force: true })
   }
 }
 

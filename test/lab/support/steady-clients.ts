@@ -1,4 +1,5 @@
 import type { ChildProcess } from 'node:child_process'
+import { createInterface } from 'node:readline'
 import { fileURLToPath } from 'node:url'
 import type { LabNet } from '@carillon/cli/unstable'
 import { expect } from 'vitest'
@@ -6,12 +7,34 @@ import { eventually } from '../../support/eventually.ts'
 
 const program = fileURLToPath(new URL('../programs/steady-client.mjs', import.meta.url))
 
+/** How long the notification of a route change may take to reach this process. */
+const notificationDelayMs = 500
+
+interface Connection {
+  /** `ok`, or the error code. */
+  readonly result: string
+  readonly from: number
+  readonly until: number
+}
+
 interface Client {
   readonly host: string
-  readonly process: ChildProcess
-  /** `ok` or the error, for each connection. */
-  readonly results: readonly string[]
+  readonly processes: readonly ChildProcess[]
+  readonly results: readonly Connection[]
+  /** The times at which the host's route to the VIP changed. A VIP on layer 2 has no route. */
+  readonly routeChanges: readonly number[]
   readonly lostBefore: number
+}
+
+/**
+ * Whether a connection was reset while its ECMP route changed, which sends its next packet to a host that does not
+ * know the connection. A refused SYN has another code.
+ */
+const isRehashed = ({ result, from, until }: Connection, routeChanges: readonly number[]): boolean =>
+  result === 'ECONNRESET' && routeChanges.some(at => at >= from && at <= until + notificationDelayMs)
+
+function onLine({ stdout }: ChildProcess, listener: (line: string) => void): void {
+  if (stdout) createInterface(stdout).on('line', listener)
 }
 
 /** The number of SYNs that a host has retransmitted. */
@@ -44,19 +67,24 @@ export class SteadyClients implements Disposable {
         ({ code }) => code === 0,
       )
       const lostBefore = await lostSyns(net, host)
-      const results: string[] = []
+      const routeChanges: number[] = []
+      const monitor = net.spawn(host, 'ip', ['monitor', 'route'])
+      onLine(monitor, line => line.split(' ').includes(vip) && routeChanges.push(Date.now()))
+      const results: Connection[] = []
       const child = net.spawn(host, process.execPath, [program, vip, String(port)])
-      child.stdout?.on('data', (chunk: Buffer) => results.push(...chunk.toString().trim().split('\n')))
+      onLine(child, line => results.push(JSON.parse(line)))
       await eventually(`a connection from ${host}`, () => results[0])
-      return { host, process: child, results, lostBefore }
+      return { host, processes: [child, monitor], results, routeChanges, lostBefore }
     })
     return new SteadyClients(net, await Promise.all(clients))
   }
 
-  /** Checks that no connection has failed, and that no SYN was retransmitted. */
+  /** Checks that no connection has failed, except by an ECMP change, and that no SYN was retransmitted. */
   async expectNoLoss(step: string): Promise<void> {
-    for (const { host, lostBefore, results } of this.#clients) {
-      const failed = results.filter(result => result !== 'ok')
+    for (const { host, lostBefore, results, routeChanges } of this.#clients) {
+      const failed = results.filter(
+        connection => connection.result !== 'ok' && !isRehashed(connection, routeChanges),
+      )
       const lost = (await lostSyns(this.#net, host)) - lostBefore
       expect({ failed, lost }, `${host}, ${step}`).toEqual({ failed: [], lost: 0 })
     }
@@ -69,6 +97,6 @@ export class SteadyClients implements Disposable {
   }
 
   [Symbol.dispose](): void {
-    for (const client of this.#clients) client.process.kill()
+    for (const child of this.#clients.flatMap(({ processes }) => processes)) child.kill()
   }
 }

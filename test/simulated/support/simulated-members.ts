@@ -1,4 +1,4 @@
-import type { Members } from '../../support/mishaps.ts'
+import type { Members } from '../../support/chaos-events.ts'
 import type { SimulatedWorkers, Worker } from './simulated-workers.ts'
 
 /** Adapts the simulated workers to the `Members` interface that failure injection uses. */

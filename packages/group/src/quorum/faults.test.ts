@@ -1,10 +1,10 @@
 import { env } from 'node:process'
 import { expect, it } from 'vitest'
-import { QuorumSimulation } from '../testing/quorum-simulation.ts'
+import { QuorumSimulation } from '../test-support/quorum-simulation.ts'
 
-// CARILLON_SEEDS=10000 runs the full series, and CARILLON_FIRST_SEED repeats a failure.
+// CARILLON_SEEDS=10000 runs the full series, and CARILLON_SEED repeats a failure.
 const seeds = Number(env.CARILLON_SEEDS ?? 40)
-const firstSeed = Number(env.CARILLON_FIRST_SEED ?? 1)
+const firstSeed = Number(env.CARILLON_SEED ?? 1)
 
 it(
   `with a quorum, terms never overlap, tokens rise and tasks resume within 3 s (${seeds} seeds)`,

@@ -2,8 +2,8 @@ import type { Clock } from '@carillon/runtime'
 import { beforeEach, expect, it } from 'vitest'
 import { taskKey } from '../claims.ts'
 import type { Group } from '../group.ts'
-import { endless, MemoryGroups } from '../testing/memory-groups.ts'
-import { ranked, TermLog } from '../testing/term-log.ts'
+import { endless, MemoryGroups } from '../test-support/memory-groups.ts'
+import { ranked, TermLog } from '../test-support/term-log.ts'
 
 let cluster: MemoryGroups
 let terms: TermLog

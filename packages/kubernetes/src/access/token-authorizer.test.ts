@@ -1,7 +1,7 @@
 import { FakeClock, RecordingLogger } from '@carillon/runtime/testing'
 import { beforeEach, describe, expect, it } from 'vitest'
 import { Client } from '../client/index.ts'
-import { ScriptedPeer } from '../support/scripted-peer.ts'
+import { ScriptedPeer } from '../test-support/scripted-peer.ts'
 import { type Decision, TokenAuthorizer, type TokenAuthorizerOptions } from './token-authorizer.ts'
 
 let peer: ScriptedPeer

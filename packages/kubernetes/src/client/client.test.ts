@@ -1,7 +1,7 @@
 import { gzipSync } from 'node:zlib'
 import { FakeClock, RecordingMetrics } from '@carillon/runtime/testing'
 import { describe, expect, it } from 'vitest'
-import { ScriptedPeer } from '../support/scripted-peer.ts'
+import { ScriptedPeer } from '../test-support/scripted-peer.ts'
 import { Client } from './client.ts'
 import type { WatchEvent } from './object.ts'
 import { resourceTypes } from './resource-type.ts'

@@ -5,8 +5,8 @@ import { expect, it } from 'vitest'
 import { Client } from '../client/index.ts'
 import type { LeaderElection } from '../lease/index.ts'
 import type { KubernetesSource } from '../source/index.ts'
-import { snapshotOf, type Written, write } from '../support/configuration.ts'
-import { ScriptedPeer } from '../support/scripted-peer.ts'
+import { snapshotOf, type Written, write } from '../test-support/configuration.ts'
+import { ScriptedPeer } from '../test-support/scripted-peer.ts'
 import { Controller } from './controller.ts'
 
 const first = write.pool('first', ['192.0.2.0/28'])

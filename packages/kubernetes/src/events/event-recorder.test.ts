@@ -1,7 +1,7 @@
 import { FakeClock, RecordingMetrics, settle } from '@carillon/runtime/testing'
 import { expect, it } from 'vitest'
 import { Client } from '../client/index.ts'
-import { ScriptedPeer } from '../support/scripted-peer.ts'
+import { ScriptedPeer } from '../test-support/scripted-peer.ts'
 import { defaultEventCorrelator } from './event-correlator.ts'
 import { EventRecorder } from './event-recorder.ts'
 

@@ -1,8 +1,8 @@
 import { FakeClock } from '@carillon/runtime/testing'
 import { afterEach, describe, expect, it } from 'vitest'
-import { certificates } from '../support/certificates.ts'
-import { MockIpam } from '../support/ipam/mock-ipam.ts'
-import { KubeconfigFolder } from '../support/kubeconfig-folder.ts'
+import { certificates } from '../test-support/certificates.ts'
+import { MockIpam } from '../test-support/ipam/mock-ipam.ts'
+import { KubeconfigFolder } from '../test-support/kubeconfig-folder.ts'
 import { connectIpam, type IpamKind } from './connect-ipam.ts'
 
 const open: (AsyncDisposable | Disposable)[] = []

@@ -1,7 +1,7 @@
 import { CarillonError } from '@carillon/runtime'
 import fc from 'fast-check'
 import { expect, it } from 'vitest'
-import { IpamCluster } from '../support/ipam/ipam-cluster.ts'
+import { IpamCluster } from '../test-support/ipam/ipam-cluster.ts'
 import type { Ipam } from './ipam.ts'
 
 const minute = 60_000

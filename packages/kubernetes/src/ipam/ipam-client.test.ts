@@ -1,8 +1,8 @@
 import { FakeClock } from '@carillon/runtime/testing'
 import { expect, it } from 'vitest'
-import { IpamCluster } from '../support/ipam/ipam-cluster.ts'
-import type { Reply } from '../support/ipam/ipam-database.ts'
-import { MockIpam } from '../support/ipam/mock-ipam.ts'
+import { IpamCluster } from '../test-support/ipam/ipam-cluster.ts'
+import type { Reply } from '../test-support/ipam/ipam-database.ts'
+import { MockIpam } from '../test-support/ipam/mock-ipam.ts'
 import { IpamClient } from './ipam-client.ts'
 
 const twelveServices = Object.fromEntries(Array.from({ length: 12 }, (_, i) => [`s${i}`, '']))

@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest'
-import { IpamCluster } from '../support/ipam/ipam-cluster.ts'
-import { MockIpam } from '../support/ipam/mock-ipam.ts'
+import { IpamCluster } from '../test-support/ipam/ipam-cluster.ts'
+import { MockIpam } from '../test-support/ipam/mock-ipam.ts'
 
 const hour = 3_600_000
 const mark = 'carillon.io/cluster=prod'

@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest'
 import type { KubeObject } from '../client/index.ts'
-import { node, service } from '../support/node-balance.ts'
+import { node, service } from '../test-support/node-balance.ts'
 import { HostPorts, hostPortPods } from './host-ports.ts'
 import { NodeBalancer } from './node-balancer.ts'
 

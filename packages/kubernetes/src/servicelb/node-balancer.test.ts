@@ -1,6 +1,6 @@
 import type { Node, Service } from '@carillon/model'
 import { describe, expect, it } from 'vitest'
-import { balance, endpoints, k3s, type NodeSpec, node, service } from '../support/node-balance.ts'
+import { balance, endpoints, k3s, type NodeSpec, node, service } from '../test-support/node-balance.ts'
 import { NodeBalancer } from './node-balancer.ts'
 
 describe('NodeBalancer', () => {

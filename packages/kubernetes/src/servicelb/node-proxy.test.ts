@@ -1,6 +1,6 @@
 import type { Service } from '@carillon/model'
 import { describe, expect, it } from 'vitest'
-import { balance, endpoints, k3s, node, type ServiceOptions, service } from '../support/node-balance.ts'
+import { balance, endpoints, k3s, node, type ServiceOptions, service } from '../test-support/node-balance.ts'
 import { NodeBalancer } from './node-balancer.ts'
 
 describe('a Service in the node-proxy mode of OpenELB', () => {

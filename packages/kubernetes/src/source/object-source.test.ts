@@ -2,7 +2,7 @@ import type { CarillonError } from '@carillon/runtime'
 import { FakeClock, settle } from '@carillon/runtime/testing'
 import { describe, expect, it } from 'vitest'
 import { Client, type KubeObject, type ResourceType } from '../client/index.ts'
-import { ScriptedPeer } from '../support/scripted-peer.ts'
+import { ScriptedPeer } from '../test-support/scripted-peer.ts'
 import { ObjectSource, type ObjectSourceOptions } from './object-source.ts'
 
 interface Widget extends KubeObject {

@@ -2,7 +2,7 @@ import { silentLogger } from '@carillon/runtime'
 import { FakeClock } from '@carillon/runtime/testing'
 import { describe, expect, it } from 'vitest'
 import { Client } from '../client/index.ts'
-import { ScriptedPeer } from '../support/scripted-peer.ts'
+import { ScriptedPeer } from '../test-support/scripted-peer.ts'
 import { PodPeers, type PodPeersOptions } from './pod-peers.ts'
 
 const podsOf = (count: number): readonly object[] =>

@@ -5,7 +5,7 @@ import { EventEmitter } from 'eventemitter3'
 import { expect, it } from 'vitest'
 import { Client } from '../client/index.ts'
 import type { KubernetesSource } from '../source/index.ts'
-import { ScriptedPeer } from '../support/scripted-peer.ts'
+import { ScriptedPeer } from '../test-support/scripted-peer.ts'
 import { SpeakerReporter } from './speaker-reporter.ts'
 
 const announcement = {

@@ -1,7 +1,7 @@
 import { parseConfig, parseResource, type Snapshot } from '@carillon/model'
 import fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
-import { snapshotOf, type Written, write } from '../support/configuration.ts'
+import { snapshotOf, type Written, write } from '../test-support/configuration.ts'
 import type { ConfigKind } from './kinds.ts'
 import { substituted } from './substitution.ts'
 import { type Change, problemLine, type Verdict, validateChange } from './validate-change.ts'

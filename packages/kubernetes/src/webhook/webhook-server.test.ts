@@ -10,8 +10,8 @@ import fc from 'fast-check'
 import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest'
 import type { Certificates, CertificatesEvents, ServingCertificate } from '../certificates/certificates.ts'
 import { Client } from '../client/index.ts'
-import { snapshotOf, type Written, write } from '../support/configuration.ts'
-import { ScriptedPeer } from '../support/scripted-peer.ts'
+import { snapshotOf, type Written, write } from '../test-support/configuration.ts'
+import { ScriptedPeer } from '../test-support/scripted-peer.ts'
 import { WebhookServer, type WebhookServerOptions } from './webhook-server.ts'
 
 const day = 86_400_000

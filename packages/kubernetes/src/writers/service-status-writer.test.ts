@@ -3,7 +3,7 @@ import { FakeClock } from '@carillon/runtime/testing'
 import fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
 import { Client } from '../client/index.ts'
-import { ScriptedPeer } from '../support/scripted-peer.ts'
+import { ScriptedPeer } from '../test-support/scripted-peer.ts'
 import { ServiceStatusWriter } from './service-status-writer.ts'
 
 const service = (name: string, ip?: string): Service =>

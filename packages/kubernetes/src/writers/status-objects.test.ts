@@ -2,7 +2,7 @@ import { getEventListeners } from 'node:events'
 import { FakeClock, RecordingLogger } from '@carillon/runtime/testing'
 import { describe, expect, it, vi } from 'vitest'
 import { Client, resourceTypes } from '../client/index.ts'
-import { ScriptedPeer } from '../support/scripted-peer.ts'
+import { ScriptedPeer } from '../test-support/scripted-peer.ts'
 import { type StatusObject, StatusObjects } from './status-objects.ts'
 
 const withStatus = (word: string): ReadonlyMap<string, StatusObject> =>

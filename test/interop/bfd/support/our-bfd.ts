@@ -6,7 +6,7 @@ import { eventually } from '../../../support/eventually.ts'
 import type { BfdArguments, BfdCommand } from '../../programs/bfd.ts'
 import { Daemon } from '../../support/routers/daemon.ts'
 import type { RouterLab } from '../../support/routers/router-lab.ts'
-import { transpiled } from '../../support/translated.ts'
+import { transpiled } from '../../support/transpiled.ts'
 
 /** An event printed by the BFD process. */
 export interface BfdEvent {

@@ -1,4 +1,4 @@
-import { LabNet, type LabPort } from '@carillon/cli/unstable'
+import { Lab, setUp } from '../../../harness/lab.ts'
 import type { SpeakerArguments } from '../../programs/speaker.ts'
 import { OurSpeaker } from '../our-speaker.ts'
 import type { Router } from './router.ts'
@@ -6,37 +6,25 @@ import type { RouterConfig } from './router-config.ts'
 import { type RouterKind, Routers } from './routers.ts'
 
 /** Hosts on one bridge, with room for a router each: host number i (from 1) has `10.80.0.i` and `fd80::i`. */
-export class RouterLab implements AsyncDisposable {
-  readonly net: LabNet
+export class RouterLab extends Lab {
   readonly hosts: readonly string[]
-  readonly ports = new Map<string, LabPort>()
-  readonly #speakers: OurSpeaker[] = []
   #routers: Routers | undefined
 
   private constructor(name: string, hosts: readonly string[]) {
-    this.net = new LabNet(name)
+    super(name)
     this.hosts = hosts
   }
 
   static async build(name: string, hosts: readonly string[]): Promise<RouterLab> {
-    const lab = new RouterLab(name, hosts)
-    try {
-      lab.#routers = await Routers.in(lab.net)
-      await lab.net.bridge('switch')
-      for (const host of hosts) {
-        await lab.net.host(host)
-        const addresses = [`${lab.address(host)}/24`, `${lab.address(host, 6)}/64`]
-        lab.ports.set(host, await lab.net.join('switch', host, addresses))
-      }
-      return lab
-    } catch (error) {
-      await lab[Symbol.asyncDispose]()
-      throw error
-    }
+    return setUp(new RouterLab(name, hosts), async lab => {
+      lab.#routers = lab.use(await Routers.in(lab.net))
+      for (const host of hosts)
+        await lab.addHost(host, [`${lab.address(host)}/24`, `${lab.address(host, 6)}/64`])
+    })
   }
 
   /** A world-readable folder that is deleted with the lab. */
-  get folder(): string {
+  get routerFolder(): string {
     return this.#routers?.folder ?? ''
   }
 
@@ -79,29 +67,6 @@ export class RouterLab implements AsyncDisposable {
 
   /** Starts Carillon's BGP speaker in a host. */
   async speaker(host: string, options: Partial<SpeakerArguments> = {}): Promise<OurSpeaker> {
-    const speaker = await OurSpeaker.start(this.net, host, options)
-    this.#speakers.push(speaker)
-    return speaker
-  }
-
-  /** Disables a host's switch port: the host keeps its carrier, but no traffic passes. */
-  async disconnect(host: string): Promise<void> {
-    await this.#portState(host, 0)
-  }
-
-  async reconnect(host: string): Promise<void> {
-    await this.#portState(host, 3)
-  }
-
-  async #portState(host: string, state: number): Promise<void> {
-    const args = ['link', 'set', 'dev', this.ports.get(host)?.port ?? '', 'state', String(state)]
-    const { code, stderr } = await this.net.exec('switch', 'bridge', args)
-    if (code !== 0) throw new Error(`bridge ${args.join(' ')}: ${stderr}`)
-  }
-
-  async [Symbol.asyncDispose](): Promise<void> {
-    for (const speaker of this.#speakers) await speaker[Symbol.asyncDispose]()
-    await this.#routers?.[Symbol.asyncDispose]()
-    await this.net[Symbol.asyncDispose]()
+    return this.use(await OurSpeaker.start(this.net, host, options))
   }
 }

@@ -1,9 +1,9 @@
 import { text } from 'node:stream/consumers'
 import { FakeClock } from '@carillon/runtime/testing'
 import { afterEach, beforeEach, expect, it } from 'vitest'
-import { certificates } from '../../support/certificates.ts'
-import { base64, KubeconfigFolder } from '../../support/kubeconfig-folder.ts'
-import { LoopbackServer } from '../../support/loopback-server.ts'
+import { certificates } from '../../test-support/certificates.ts'
+import { base64, KubeconfigFolder } from '../../test-support/kubeconfig-folder.ts'
+import { LoopbackServer } from '../../test-support/loopback-server.ts'
 import { kubeconfig } from './kubeconfig.ts'
 
 const { caOne, serverOne: cert, serverOneKey: key } = certificates

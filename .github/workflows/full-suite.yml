@@ -1,0 +1,51 @@
+# Runs every part of the test suite: nightly, on demand, and before a release.
+name: full suite
+on:
+  schedule: [{ cron: "17 2 * * *" }]
+  workflow_dispatch:
+  workflow_call:
+    inputs:
+      options: { type: string, description: options of "npm run test:part" }
+permissions:
+  contents: read
+jobs:
+  part:
+    strategy:
+      fail-fast: false
+      matrix:
+        part:
+          [
+            simulation,
+            lab,
+            hosts,
+            dataplane,
+            interop,
+            load,
+            apiserver,
+            cluster,
+            integrations,
+            k3s,
+            upgrade,
+            debian,
+            packaging,
+            random,
+          ]
+    runs-on: ubuntu-24.04
+    timeout-minutes: 60
+    container:
+      image: node:20-bookworm
+      options: --privileged
+    steps:
+      # The upgrade tests build the previous release from the history.
+      - uses: actions/checkout@v4
+        with: { fetch-depth: 0 }
+      - run: git config --global --add safe.directory '*'
+      # Debian's Go is too old for etcd, Kubernetes and K3s.
+      - uses: actions/setup-go@v5
+        with:
+          go-version-file: test/support/kubernetes/go.mod
+          cache-dependency-path: test/support/*/go.sum
+      # Installs Kubernetes from conda-forge.
+      - uses: mamba-org/setup-micromamba@v2
+        with: { init-shell: none }
+      - run: npm run test:part -- ${{ matrix.part }} ${{ inputs.options }}

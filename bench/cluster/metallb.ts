@@ -1,0 +1,155 @@
+import { readFileSync } from 'node:fs'
+import { env } from 'node:process'
+import { setTimeout as pause } from 'node:timers/promises'
+import { it } from 'vitest'
+import { type Claim, claimsIn } from '../../test/cluster/support/claims.ts'
+import { KubernetesCluster } from '../../test/cluster/support/cluster.ts'
+import { longestGapWhile } from '../../test/cluster/support/gaps.ts'
+import { metallbSpeaker, rejoinMetallb, switchToMetallb } from '../../test/cluster/support/metallb.ts'
+import { webServers, webService } from '../../test/cluster/support/objects.ts'
+import { Capture } from '../../test/lab/support/capture.ts'
+import { eventually } from '../../test/support/eventually.ts'
+import {
+  addressOwnedBy,
+  busyCores,
+  install,
+  nodesByMac,
+  podsReady,
+  record,
+  runs,
+  speakerProcess,
+  waitForOwner,
+} from './support/measurements.ts'
+
+// For `npm run bench -- metallb`; bench/metallb.ts describes the method.
+const stressSeconds = Number(env.CARILLON_BENCH_SECONDS || 60)
+
+/** One product's speakers in the cluster. */
+interface Speakers {
+  readonly cluster: KubernetesCluster
+  readonly product: string
+  /** Speeds up the rejoin of a node between two runs. */
+  readonly rejoin?: (cluster: KubernetesCluster) => Promise<void>
+}
+
+const urlOf = (address: string): string => `http://${address}/`
+
+/** Waits until each node owns its IP. */
+async function settle({ cluster, rejoin }: Speakers): Promise<void> {
+  await Promise.all(
+    cluster.nodes.map(node =>
+      waitForOwner(cluster, addressOwnedBy(cluster, node), node, node === 'n1' ? undefined : rejoin),
+    ),
+  )
+}
+
+/** Cuts the link of a node, and records the downtime of its IP. */
+async function linkCut(speakers: Speakers, node: string): Promise<void> {
+  const { cluster, product } = speakers
+  const url = urlOf(addressOwnedBy(cluster, node))
+  await settle(speakers)
+  const value = await longestGapWhile(cluster.net, [url], async () => {
+    // The cut comes at a random phase of the probe timers.
+    await pause(1000 + 1000 * Math.random())
+    await cluster.cut(node, true)
+    await pause(1500)
+    await eventually(
+      'the IP to fail over',
+      () => cluster.net.exec('client', 'curl', ['--silent', '--noproxy', '*', '--max-time', '0.5', url]),
+      ({ code }) => code === 0,
+    )
+  })
+  await cluster.cut(node, false)
+  record({ name: 'link cut: downtime', product, value, unit: 'ms' })
+}
+
+/** Drops a tenth of the gossip packets, UDP and TCP, that arrive at each node, until disposed. */
+async function dropGossip(cluster: KubernetesCluster): Promise<AsyncDisposable> {
+  const onAllNodes = async (commands: string): Promise<void> => {
+    for (const node of cluster.nodes) {
+      const { code, stderr } = await cluster.net.exec(node, 'nft', [commands])
+      if (code !== 0) throw new Error(`nft on ${node}: ${stderr}`)
+    }
+  }
+  const drop = 'numgen random mod 10 0 drop'
+  await onAllNodes(`add table inet loss
+add chain inet loss in { type filter hook input priority 0; }
+add rule inet loss in meta l4proto { tcp, udp } th dport 7946 ${drop}
+add rule inet loss in tcp sport 7946 ${drop}`)
+  return { [Symbol.asyncDispose]: () => onAllNodes('delete table inet loss') }
+}
+
+/** Counts the bursts in a series of claims. A new owner repeats its gratuitous ARP, with pauses of up to about a second in MetalLB. */
+const bursts = (claims: readonly Claim[]): number =>
+  claims.filter(({ at }, i) => at - (claims[i - 1]?.at ?? 0) > 3000).length
+
+/** Records how often a node announces the IP of another, healthy node, with busy cores and packet loss. */
+async function falseFailovers(speakers: Speakers): Promise<void> {
+  const { cluster, product } = speakers
+  const owners = new Map(cluster.nodes.map(node => [addressOwnedBy(cluster, node), node]))
+  const addresses = [...owners.keys()]
+  await settle(speakers)
+  await using capture = await Capture.start(cluster.net, 'client', 'arp')
+  await longestGapWhile(cluster.net, addresses.map(urlOf), async () => {
+    await using _loss = await dropGossip(cluster)
+    using _load = busyCores()
+    await pause(1000 * stressSeconds)
+  })
+  await capture.stop()
+  const nodes = await nodesByMac(cluster)
+  const claims = await claimsIn(capture, addresses)
+  const foreign = claims.filter(({ address, mac }) => nodes.get(mac) !== owners.get(address))
+  const total = addresses.reduce(
+    (sum, ip) => sum + bursts(foreign.filter(({ address }) => address === ip)),
+    0,
+  )
+  record({ name: 'false failovers', product, value: (60 * total) / stressSeconds, unit: '/min' })
+}
+
+/** Records the resident memory of each node's speaker. */
+async function memory({ cluster, product }: Speakers): Promise<void> {
+  for (const node of cluster.nodes) {
+    const status = readFileSync(`/proc/${await speakerProcess(cluster, node)}/status`, 'utf8')
+    const value = (Number(/^VmRSS:\s+(\d+)/m.exec(status)?.[1]) * 1024) / 1e6
+    record({ name: 'speaker memory (RSS)', product, value, unit: 'MB' })
+  }
+}
+
+async function measure(speakers: Speakers): Promise<void> {
+  // n1 is never cut: it runs the API server and the only backend.
+  for (let i = 0; i < runs; i++) await linkCut(speakers, i % 2 === 0 ? 'n2' : 'n3')
+  await falseFailovers(speakers)
+  await memory(speakers)
+}
+
+it('measures layer 2 failover and false failovers of Carillon and MetalLB', {
+  timeout: 3600_000,
+}, async () => {
+  // Compile before the cluster competes for the CPU.
+  metallbSpeaker()
+  await using cluster = await KubernetesCluster.start(['iptables', 'iptables', 'iptables'], {
+    monitorGracePeriod: '50s',
+  })
+  const { template } = webServers.spec
+  const onFirstNode = {
+    ...template,
+    spec: { ...template.spec, nodeSelector: { 'kubernetes.io/hostname': 'n1' } },
+  }
+  await cluster.apply({ ...webServers, spec: { ...webServers.spec, template: onFirstNode } })
+  await install(cluster, '10.89.0.130-10.89.0.249')
+  const services = cluster.nodes.map(node =>
+    webService(
+      `web-${node}`,
+      { 'metallb.io/loadBalancerIPs': addressOwnedBy(cluster, node) },
+      { ipFamilyPolicy: 'SingleStack' },
+    ),
+  )
+  await cluster.apply(...services)
+  await podsReady(cluster, 1)
+
+  await measure({ cluster, product: 'Carillon' })
+  await switchToMetallb(cluster, 'default')
+  await measure({ cluster, product: 'MetalLB', rejoin: rejoinMetallb })
+  await switchToMetallb(cluster, 'tuned')
+  await measure({ cluster, product: 'MetalLB tuned', rejoin: rejoinMetallb })
+})

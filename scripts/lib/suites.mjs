@@ -1,0 +1,51 @@
+// The test suites. CONTRIBUTING.md describes them, and vitest.config.ts maps folders to projects.
+
+/**
+ * @typedef {object} Suite
+ * @property {readonly (readonly string[])[]} runs the projects of each vitest run, in order
+ * @property {readonly string[]} [needs] purposes in system-packages.mjs
+ * @property {import('./kubernetes.mjs').Distribution} [kubernetes]
+ * @property {Readonly<Record<string, readonly string[]>>} [scripts] further checks by name: a script and its arguments
+ * @property {boolean} [isRandom] runs with a fresh seed, under the newest supported Node
+ */
+
+/** `npm test`. @type {Suite} */
+export const deterministic = {
+  scripts: {
+    lint: ['node_modules/@biomejs/biome/bin/biome', 'ci', '.'],
+    'import directions': ['scripts/check-imports.mjs'],
+    licences: ['scripts/check-dependencies.mjs'],
+    'generated files': ['scripts/generate.mjs', '--check'],
+  },
+  runs: [['unit', 'simulated', 'repository']],
+}
+
+/** @type {Omit<Suite, 'runs'>} */
+const inCluster = { needs: ['lab', 'cluster'], kubernetes: 'current-etcd' }
+
+/** `npm run test:part`. `.ci/run` includes the first two. @type {Readonly<Record<string, Suite>>} */
+export const parts = {
+  simulation: { runs: [['simulated-long']] },
+  lab: { runs: [['lab'], ['lab-apiserver']], needs: ['lab'], kubernetes: 'prebuilt' },
+  hosts: { runs: [['hosts']], needs: ['lab', 'hosts', 'browser'] },
+  dataplane: { runs: [['dataplane']], needs: ['lab'] },
+  interop: { runs: [['interop']], needs: ['lab', 'interop'] },
+  load: { runs: [['load']], needs: ['lab', 'browser'] },
+  apiserver: { runs: [['apiserver']], kubernetes: 'current-etcd' },
+  cluster: { runs: [['cluster']], ...inCluster },
+  integrations: { runs: [['integrations']], ...inCluster },
+  k3s: { runs: [['k3s']], ...inCluster },
+  upgrade: { runs: [['upgrade']], ...inCluster },
+  debian: { runs: [['debian']], needs: ['lab', 'debian'] },
+  packaging: {
+    scripts: { 'vulnerability audit': ['scripts/check-dependencies.mjs', '--audit'] },
+    runs: [['packaging']],
+    needs: ['lab', 'release', 'packaging'],
+  },
+  random: {
+    scripts: { fuzzer: ['scripts/fuzz.mjs'] },
+    runs: [['unit', 'simulated', 'repository', 'simulated-long'], ['soak']],
+    needs: ['lab', 'soak'],
+    isRandom: true,
+  },
+}

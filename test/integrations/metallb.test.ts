@@ -1,0 +1,78 @@
+// This test compiles MetalLB, which takes minutes with an empty Go cache, so it runs only on request:
+import type { ChildProcess } from 'node:child_process'
+import { join } from 'node:path'
+import { execPath } from 'node:process'
+import { expect, it } from 'vitest'
+import { metallbSpeaker } from '../cluster/support/metallb.ts'
+import { inDefault, inSystem, KubeLab, system } from '../lab/support/kube-lab.ts'
+import { endpoints, l2, node, pool, service } from '../lab/support/manifests.ts'
+import { describeLab } from '../lab/support/needs.ts'
+import { ReadinessServer } from '../lab/support/readiness-server.ts'
+import { bin } from '../lab/support/speaker-lab.ts'
+
+const nodes = ['node-a', 'node-b', 'node-c'] as const
+const [first, second] = nodes
+const vip = '10.77.0.200'
+const served = ['10.77.0.100', '10.77.0.101', '10.77.0.102', '10.77.0.103']
+
+describeLab('control-plane VIP alongside MetalLB speakers', ['go', 'arping'], () => {
+  it('the control-plane VIP and the Service IPs fail over independently, in either start order', async () => {
+    const program = metallbSpeaker()
+    const services = served.map((ip, i) => {
+      const status = `status: { loadBalancer: { ingress: [{ ip: ${ip} }] } }\n`
+      return inDefault(service(`web-${i}`, { addresses: [ip] }) + status + endpoints(`web-${i}`, ...nodes))
+    })
+    const configuration = [inSystem(pool('lan', '10.77.0.100-10.77.0.120')), inSystem(l2('all'))]
+    const objects = [...nodes.map(name => node(name)), ...configuration, ...services]
+    await using lab = await KubeLab.build('beside', nodes, objects, { gossip: 'fast' })
+    const { net, folder } = lab.speakers
+
+    const hosts = nodes.map(name => lab.addressOf(name)).join()
+    const words = ['control-plane', '--systemd', '--address', vip, '--hosts', hosts]
+    const { stdout: settings } = await lab.speakers.carillon('client', ...words)
+    const [, options = ''] = /CARILLON_OPTIONS=([^"]*)"/.exec(settings) ?? []
+    const startPlanes = (): readonly ChildProcess[] =>
+      nodes.map(name =>
+        net.spawn(name, execPath, [bin, 'run', '--node', name, ...options.split(' ')], { stdio: 'ignore' }),
+      )
+    const startSpeaker = (name: string): ChildProcess => {
+      const own = [`--node-name=${name}`, `--pod-name=speaker-${name}`, `--namespace=${system}`]
+      const gossip = [`--ml-bindaddr=${lab.addressOf(name)}`, '--ml-labels=component=speaker']
+      const secret = `--ml-secret-key-path=${join(folder, 'secret')}`
+      const config = `--kubeconfig=${join(folder, 'kubeconfig')}`
+      return net.spawn(name, program, [...own, ...gossip, secret, config], { stdio: 'ignore' })
+    }
+    /** Returns the single host that answers ARP for each Service IP. */
+    const serviceOwners = (accept?: (host: string) => boolean): Promise<readonly string[]> =>
+      Promise.all(served.map(ip => lab.answeredBy(ip, accept)))
+    const isFirst = (host: string): boolean => host === first
+    const isSecond = (host: string): boolean => host === second
+
+    const servers = new Map<string, ReadinessServer>()
+    for (const name of nodes) servers.set(name, await ReadinessServer.start(net, name))
+    await servers.get(first)?.answer(200)
+    const planes = startPlanes()
+    await lab.answeredBy(vip, isFirst)
+    const speakers = new Map(nodes.map(name => [name as string, startSpeaker(name)]))
+    const [lost = ''] = await serviceOwners()
+
+    // A MetalLB speaker fails: the control-plane VIP does not move.
+    speakers.get(lost)?.kill('SIGKILL')
+    const left = await serviceOwners(host => host !== lost)
+    await lab.answeredBy(vip, isFirst)
+
+    // An API server becomes unready: the Service IPs do not move.
+    await servers.get(second)?.answer(200)
+    await servers.get(first)?.answer(500)
+    await lab.answeredBy(vip, isSecond)
+    expect(await serviceOwners()).toEqual(left)
+
+    // Reverse start order: Carillon starts while MetalLB is running.
+    for (const plane of planes) plane.kill()
+    await lab.waitForNoResponder(vip)
+    expect(await serviceOwners()).toEqual(left)
+    startPlanes()
+    await lab.answeredBy(vip, isSecond)
+    expect(await serviceOwners()).toEqual(left)
+  })
+})
