@@ -2,7 +2,6 @@ import { once } from 'node:events'
 import { afterAll, beforeAll, describe, expect, it } from 'vitest'
 import { eventually } from '../support/eventually.ts'
 import { expectSilentDoctor } from './support/doctor.ts'
-import { during } from './support/during.ts'
 import { cluster, service } from './support/manifests.ts'
 import { describeLab } from './support/needs.ts'
 import { bin, SpeakerLab } from './support/speaker-lab.ts'
@@ -35,8 +34,19 @@ describeLab('--accept local', ['arping', 'curl', 'nft'], () => {
   }
   const ownerOf = (name: string): Promise<string | null> =>
     lab.waitForOwner(`default/${name}`, elected => elected !== null)
-  const start = (node: string): Promise<void> =>
-    lab.start([node], ['--accept', 'local', '--gossip-join', '10.77.0.11', '--gossip-join', '10.77.0.12'])
+  const servedBy = (address: string, node: string | null): Promise<string> =>
+    eventually(
+      `${node} to serve ${address}`,
+      () => get(address),
+      server => server === node,
+    )
+  const start = async (node: string): Promise<void> => {
+    await lab.start(
+      [node],
+      ['--accept', 'local', '--gossip-join', '10.77.0.11', '--gossip-join', '10.77.0.12'],
+    )
+    await lab.waitForCluster()
+  }
 
   beforeAll(async () => {
     const web = service('web', { addresses: [vip, second], spec: dual })
@@ -92,14 +102,11 @@ describeLab('--accept local', ['arping', 'curl', 'nft'], () => {
     expect(stdout).toBe('')
   })
 
-  it('loses no request when the owner is stopped, and cleans up the stopped host', async () => {
+  // A request that is in flight during the handover is reset. test/dataplane/maintenance.test.ts counts lost connections.
+  it('hands the VIP over when the owner is stopped, and cleans up the stopped host', async () => {
     const owner = (await ownerOf('web')) ?? ''
-    const answers: string[] = []
-    await during(lab.stop(owner), async () => answers.push(await get(vip)))
-    expect(answers.filter(answer => !nodes.includes(answer))).toEqual([])
-    const next = await ownerOf('web')
-    expect(next).not.toBe(owner)
-    expect(await get(vip)).toBe(next)
+    await lab.stop(owner)
+    await servedBy(vip, await lab.waitForOwner('default/web', next => next !== null && next !== owner))
     expect(await traces(owner)).toBe(clean)
     await start(owner)
   })
@@ -130,7 +137,7 @@ describeLab('--accept local', ['arping', 'curl', 'nft'], () => {
       for (const node of nodes) await lab.net.ipIn(node, 'address', 'add', `${before}/32`, 'dev', 'lo')
       await lab.edit(cluster(nodes, service('wiki', { addresses: [before] })))
       const owner = (await ownerOf('wiki')) ?? ''
-      expect(await get(before)).toBe(owner)
+      await servedBy(before, owner)
       await lab.edit(cluster(nodes))
       await lab.waitForOwner('default/wiki', elected => elected === null)
       await lab.stop(owner)

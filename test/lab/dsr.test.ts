@@ -6,7 +6,6 @@ import { describeLab } from './support/needs.ts'
 describeLab('direct server return (DSR)', ['nft', 'conntrack'], () => {
   it('preserves the client source IP, and keeps TCP and UDP flows when a Pod is added', async () => {
     await using lab = await DsrLab.build('dsr', 3, 'lan')
-    await lab.speakers.waitForCluster()
     await lab.setPods(['2.1'])
     const flows = []
     for (const family of [4, 6] as const)

@@ -78,6 +78,7 @@ export class SpeakerLab extends Lab {
         throw new Error(`${error.message}\n${this.log(node)}`)
       })
     }
+    if (nodes.length > 1) await this.waitForCluster(nodes)
   }
 
   address(node: string): string {
