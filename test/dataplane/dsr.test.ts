@@ -251,6 +251,13 @@ describeLab(
       await settle('the client to be blocked', all => serversOf(all).length === 0)
       await patch({ loadBalancerSourceRanges: ['10.77.0.0/16'] })
       await settle('the client to be allowed', all => serversOf(all).length === nodes.length)
+      await patch({ loadBalancerSourceRanges: ['10.99.0.0/16', '::/0'] })
+      await settle('the IPv4 client to be blocked despite ::/0', all => serversOf(all).length === 0)
+      await patch({ loadBalancerSourceRanges: ['fd99::/64'] })
+      await settle(
+        'the IPv4 client to be allowed without IPv4 ranges',
+        all => serversOf(all).length === nodes.length,
+      )
       await patch({ loadBalancerSourceRanges: null })
     })
 

@@ -9,6 +9,7 @@ import {
 import { describe, expect, it } from 'vitest'
 import { noRules } from './nft-table.ts'
 import * as rules from './rules.ts'
+import { limitsOf } from './source-ranges.ts'
 import { type ServedAddress, targetsOf } from './targets.ts'
 
 const web: Service = {
@@ -157,6 +158,37 @@ describe('loadBalancerSourceRanges', () => {
       expect(limits(range)).toMatchObject({ '192.0.2.1 . tcp . 80': 'drop' })
   })
 
+  const [one4, one6] = [['10.0.0.1-10.0.0.1'], ['fd00::1-fd00::1']]
+  const ranges4 = [
+    [[], 'unlisted'],
+    [['10.0.0.1/32'], one4],
+    [['0.0.0.0/0'], 'all'],
+    [['10.0.0.1/32', ' 0.0.0.0/0'], 'all'],
+    [['10.0.0.0/33'], []],
+  ] as const
+  const ranges6 = [
+    [[], 'unlisted'],
+    [['fd00::1/128'], one6],
+    [['::/0'], 'all'],
+    [['::/0', 'fd00::1/128'], 'all'],
+  ] as const
+
+  it.each([
+    ['allow', 'all'],
+    ['deny', []],
+  ] as const)('apply to each family on its own, and %s an unlisted family', (unlisted, clients) => {
+    for (const [texts4, clients4] of ranges4)
+      for (const [texts6, clients6] of ranges6) {
+        const loadBalancerSourceRanges = [...texts4, ...texts6]
+        const found = limitsOf(snapshotOf({ loadBalancerSourceRanges }), both, unlisted)
+        const otherwise = loadBalancerSourceRanges.length === 0 ? 'all' : clients
+        expect(
+          both.map(({ address }) => found.find(limit => limit.address === address)?.clients ?? 'all'),
+          String(loadBalancerSourceRanges),
+        ).toEqual([clients4, clients6].map(expected => (expected === 'unlisted' ? otherwise : expected)))
+      }
+  })
+
   it('are merged if they overlap', () => {
     expect(limits('10.1.0.0/16', '10.0.0.0/8', '10.0.0.0/8', '9.0.0.0/8')).toMatchObject({
       '192.0.2.1 . tcp . 80': 'ip saddr != { 9.0.0.0-9.255.255.255, 10.0.0.0-10.255.255.255 } drop',
@@ -166,9 +198,9 @@ describe('loadBalancerSourceRanges', () => {
   it('need no rules if they are empty or allow all clients', () => {
     expect(limitingRules(snapshotOf({}), both)).toBe(noRules)
     expect(limitingRules(snapshotOf({ loadBalancerSourceRanges: [] }), both)).toBe(noRules)
-    expect(limitingRules(snapshotOf({ loadBalancerSourceRanges: ['10.0.0.0/8', '0.0.0.0/0'] }), both)).toBe(
-      noRules,
-    )
+    expect(
+      limitingRules(snapshotOf({ loadBalancerSourceRanges: ['10.0.0.0/8', '0.0.0.0/0', '::/0'] }), both),
+    ).toBe(noRules)
   })
 
   it('also apply to forwarded connections', () => {

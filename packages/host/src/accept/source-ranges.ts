@@ -12,7 +12,7 @@ export interface SourceRangeLimit {
   readonly clients: readonly string[]
 }
 
-/** Whether a range is `0.0.0.0/0` or `::/0`. Either allows all clients of both families. */
+/** Whether a range is `0.0.0.0/0` or `::/0`. */
 const allowsAll = ({ family, first, last }: AddressRange): boolean =>
   last - first === (1n << (family === 4 ? 32n : 128n)) - 1n
 
@@ -27,29 +27,39 @@ function mergeRanges(ranges: readonly AddressRange[]): readonly AddressRange[] {
   return joined
 }
 
+/**
+ * What applies to an IP family if all ranges of a Service are of the other family. Hosts `deny` its clients, because the
+ * ranges are an allowlist. Kubernetes nodes `allow` them, as kube-proxy does.
+ */
+export type UnlistedFamily = 'allow' | 'deny'
+
 /** The allowed client ranges of a family. Undefined if all clients are allowed. */
-function clientsOf(texts: readonly string[], family: Family): readonly string[] | undefined {
-  if (texts.length === 0) return undefined
-  const ranges = texts.flatMap(text => parseSourceRange(text) ?? [])
+function clientsOf(
+  texts: readonly string[],
+  family: Family,
+  unlisted: UnlistedFamily,
+): readonly string[] | undefined {
+  // An invalid range matches no client, but still restricts its family.
+  const listed = texts.filter(text => (parseSourceRange(text)?.family ?? familyOf(text)) === family)
+  if ((unlisted === 'allow' ? listed : texts).length === 0) return undefined
+  const ranges = listed.flatMap(text => parseSourceRange(text) ?? [])
   if (ranges.some(allowsAll)) return undefined
-  return mergeRanges(ranges.filter(candidate => candidate.family === family)).map(range =>
+  return mergeRanges(ranges).map(range =>
     [range.first, range.last].map(end => formatAddress(numberToAddress(end, family))).join('-'),
   )
 }
 
-/**
- * The `loadBalancerSourceRanges` of the Services, per address. Ranges are an allowlist, so a Service with
- * ranges of only one family is closed to the other family.
- */
+/** The `loadBalancerSourceRanges` of the Services, per address. */
 export function limitsOf(
   snapshot: Snapshot,
   addresses: readonly ServedAddress[],
+  unlisted: UnlistedFamily = 'deny',
 ): readonly SourceRangeLimit[] {
   const services = servicesByKey(snapshot)
   return addresses.flatMap(({ address, services: keys }) =>
     keys.flatMap(key => {
       const service = services.get(key)
-      const clients = clientsOf(service?.spec.loadBalancerSourceRanges ?? [], familyOf(address))
+      const clients = clientsOf(service?.spec.loadBalancerSourceRanges ?? [], familyOf(address), unlisted)
       if (!service || !clients) return []
       return {
         address,

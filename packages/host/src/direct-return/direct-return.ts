@@ -249,7 +249,8 @@ export class DirectReturn implements Disposable {
   }
 
   #servicesOf(plan: Pick<Plan, 'services'>, mesh: Mesh | undefined, all: boolean): readonly DsrService[] {
-    const { node, snapshot, which } = this.#options
+    const { node, snapshot, which, isFailed } = this.#options
+    const isInKubernetes = isFailed === undefined
     let claimed: ReadonlySet<string> | undefined
     const isClaimed = (address: string): boolean => {
       claimed ??= vipsOf([...this.#peers.claimedPorts, ...this.#routing.claims.all().keys()])
@@ -263,6 +264,7 @@ export class DirectReturn implements Disposable {
       isClaimed,
       peers: [...(mesh?.peers.keys() ?? [])],
       underlay: mesh ? familyOf(mesh.address) : 4,
+      unlistedFamily: isInKubernetes ? 'allow' : 'deny',
     })
     this.#services = new Map(services.map(service => [service.key, service]))
     return services

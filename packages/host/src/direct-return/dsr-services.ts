@@ -2,7 +2,7 @@ import type { EndpointSlice, Plan, Service, ServicePlan, Snapshot } from '@caril
 import { directReturnOf } from '@carillon/model/unstable'
 import type { Family } from '@carillon/runtime'
 import { hashOf, sameList } from '@carillon/runtime/unstable'
-import { limitsOf } from '../accept/source-ranges.ts'
+import { limitsOf, type UnlistedFamily } from '../accept/source-ranges.ts'
 import { servicesByKey, slicesByService, type Target, targetsOf } from '../accept/targets.ts'
 import { portKeyOf } from './buckets/own-claims.ts'
 
@@ -39,6 +39,7 @@ export interface DsrServicesInput {
   readonly peers: readonly string[]
   /** The IP family of the tunnels. */
   readonly underlay: Family
+  readonly unlistedFamily: UnlistedFamily
 }
 
 /** The cases in which DSR cannot behave like kube-proxy. */
@@ -75,7 +76,7 @@ function portsOf(
   slices: readonly EndpointSlice[],
   planned: ServicePlan,
   announcers: DsrService['announcers'],
-  { node, snapshot, which, underlay }: DsrServicesInput,
+  { node, snapshot, which, underlay, unlistedFamily }: DsrServicesInput,
 ): Pick<DsrService, 'ports' | 'exception'> {
   const own = { ...snapshot, services: [service], endpointSlices: slices }
   const isLocal = service.spec.externalTrafficPolicy === 'Local'
@@ -86,7 +87,7 @@ function portsOf(
     return protocol === 'udp' && underlay === 6 ? exceptions.udpOverIpv6 : undefined
   }
   const served = planned.addresses.map(address => ({ address, services: [planned.key] }))
-  const limits = limitsOf(own, served)
+  const limits = limitsOf(own, served, unlistedFamily)
   // With the policy Local, only the Pods on the owner's node serve the address.
   const targets = served.flatMap(one => targetsOf(own, [one], announcers.get(one.address) ?? ''))
   const ports = targets
