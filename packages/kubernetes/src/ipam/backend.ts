@@ -1,7 +1,7 @@
 import type { Clock } from '@carillon/runtime'
 import { CachedValue } from '../client/cached-value.ts'
 import { type Fields, fieldsOf, isFields } from '../fields.ts'
-import type { IpamRequestOptions } from './ipam.ts'
+import type { IpamRecord, IpamRequestOptions } from './ipam.ts'
 
 /** An IP address record as the IPAM stores it. */
 export interface StoredRecord {
@@ -15,6 +15,8 @@ export interface StoredRecord {
   readonly isAssigned: boolean
   /** Has the description with which Carillon creates records, with or without a mark. */
   readonly hasOwnDescription?: boolean
+  /** See `IpamRecord.bare`. */
+  readonly bare?: IpamRecord['bare']
   /** In NetBox's global table although the block is in a VRF. The record does not occupy the IP; `update` moves it. */
   readonly isMisplaced?: boolean
   /** The record as the API returned it. */

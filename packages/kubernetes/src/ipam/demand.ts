@@ -34,6 +34,8 @@ interface Usage {
   /** IPs that Services have been assigned from any pool, or have in their status or `externalIPs`. */
   readonly users: Users
   readonly hostAddresses: ReadonlySet<string>
+  /** The `creationTimestamp` of each Service. */
+  readonly createdAt: Map<string, string | undefined>
   /** The IPs that each Service waits for, in any pool. */
   readonly waiting: Map<string, AwaitedAddress[]>
 }
@@ -59,6 +61,7 @@ export class Demand {
     const usage: Usage = {
       users: new Map(),
       hostAddresses: new Set(hostAddresses),
+      createdAt: new Map(),
       waiting: new Map(),
     }
     const demands = new Map(
@@ -66,7 +69,8 @@ export class Demand {
     )
     if (demands.size === 0) return demands
     for (const service of services) {
-      const { spec, status } = service
+      const { metadata, spec, status } = service
+      usage.createdAt.set(serviceKey(service), metadata.creationTimestamp)
       for (const ip of [...status.loadBalancer.ingress.map(({ ip }) => ip), ...(spec.externalIPs ?? [])]) {
         const address = canonicalAddress(ip)
         if (address !== undefined) append(usage.users, address, serviceKey(service))
@@ -104,6 +108,12 @@ export class Demand {
 
   contains(address: string): boolean {
     return rangesHave(this.pool.ranges, address)
+  }
+
+  /** Whether a record can have been created for the Service: the Service has the IP, and is not known to be newer than the record. */
+  explains(address: string, service: string, recordCreatedAt: number): boolean {
+    const isNewer = Date.parse(this.#usage.createdAt.get(service) ?? '') > recordCreatedAt
+    return this.assigned.get(address)?.includes(service) === true && !isNewer
   }
 
   /** Whether the Service still uses the IP, or waits for an IP and could be assigned this IP. */

@@ -4,6 +4,8 @@ import type { IpamSettings } from '@carillon/model'
 export interface IpamRequestOptions extends IpamSettings {
   /** Aborted when the controller loses the leadership or the pool changes. No write may start afterwards. */
   readonly signal?: AbortSignal
+  /** For `keep`: a `bare` record of this IP and name was created for the Service, so it gets the ownership mark. */
+  readonly adoptsBare?: boolean
 }
 
 /** An IPAM record whose name has the form of a Service of this cluster. */
@@ -16,6 +18,11 @@ export interface IpamRecord {
    * - `unmarked`: may belong to another user of the IPAM.
    */
   readonly ownership: 'marked' | 'legacy' | 'unmarked'
+  /**
+   * Present if the record has only the fields that Carillon 420cbd9d wrote. A user can create such a record too.
+   * `createdAt` is in milliseconds since the epoch, or NaN if unknown.
+   */
+  readonly bare?: { readonly createdAt: number }
 }
 
 /**
@@ -32,7 +39,7 @@ export interface Ipam extends AsyncDisposable {
     blocks: readonly string[],
     options?: IpamRequestOptions,
   ): Promise<ReadonlyMap<string, string>>
-  /** Like `list`, but includes records without an ownership mark, which `keep` can adopt. @default the result of `list` */
+  /** Like `list`, but includes records without an ownership mark, which `keep` can use. @default the result of `list` */
   listWithOwnership?(
     cluster: string,
     blocks: readonly string[],
@@ -41,8 +48,8 @@ export interface Ipam extends AsyncDisposable {
   /** Allocates a free IP of these blocks to the name. Rejects with `IPAM_REFUSED` if all blocks are full. */
   take(name: string, blocks: readonly string[], options?: IpamRequestOptions): Promise<string>
   /**
-   * Records an IP for the name: creates the record, renames a record of this cluster, or adopts an unmarked record that
-   * has this name. Rejects with `IPAM_REFUSED` if the IP has any other record. Idempotent.
+   * Records an IP for the name: creates the record, renames a record of this cluster, or adopts a legacy record that
+   * has this name. An unmarked record with this name stays unchanged. Rejects with `IPAM_REFUSED` if the IP has any other record. Idempotent.
    */
   keep(name: string, address: string, block: string, options?: IpamRequestOptions): Promise<void>
   /** Deletes the cluster's record of the IP, if the record has this name. Idempotent. */

@@ -38,6 +38,11 @@ const vrfNameOf = ({ vrf }: Fields): string => textOf(fieldsOf(vrf).name) || 'Gl
 const isInVrf = (object: Fields, vrf: string | undefined): boolean =>
   vrf === undefined || vrf === vrfNameOf(object) || vrf === fieldsOf(object.vrf).rd
 
+/** Whether a record is active, and has nothing but a DNS name. Custom fields are ignored, because they can have defaults. */
+const isBare = ({ status, description, comments, role, tenant, nat_inside, tags }: Fields): boolean =>
+  (fieldsOf(status).value ?? 'active') === 'active' &&
+  ![description, comments, role, tenant, nat_inside, Array.isArray(tags) && tags.length].some(Boolean)
+
 /** The records in the parent's VRF, and host addresses that may have been left in the global table by mistake. */
 function recordsIn(parent: Parent | undefined, objects: readonly Fields[]): readonly StoredRecord[] {
   return objects.flatMap(fields => {
@@ -52,6 +57,7 @@ function recordsIn(parent: Parent | undefined, objects: readonly Fields[]): read
       note: textOf(fields.comments),
       isAssigned: (fields.assigned_object_id ?? null) !== null,
       isMisplaced,
+      ...(isBare(fields) && { bare: { createdAt: Date.parse(textOf(fields.created)) } }),
       fields,
     }
   })

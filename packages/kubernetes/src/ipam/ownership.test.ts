@@ -95,12 +95,38 @@ describe.each(['netbox', 'phpipam'] as const)('ownership in %s', kind => {
     expect(mock.records).toHaveLength(1)
   })
 
+  describe.each([
+    ['is reserved', { status: 'reserved' }],
+    ['has a description', { description: 'ticket 7' }],
+    ['has a comment', { note: 'ticket 7' }],
+    ['has only a name, and predates the Service', { created: '2026-06-01T11:59:00Z' }],
+  ])("an administrator's record that %s", (_, fields) => {
+    it.each(['before', 'after'])('is used but never changed, if made %s the first list', async when => {
+      const { mock, cluster } = setUp(kind)
+      if (when === 'after') await cluster.put({}, 1000)
+      const before = { ...mock.add('10.0.0.77', 'web.default.prod', fields) }
+      expect(await cluster.put({ web: requests('10.0.0.77') }, hour)).toEqual({ web: '10.0.0.77' })
+      await cluster.put({ web: '10.0.0.77' })
+      cluster.replaceLeader()
+      expect(await cluster.put({ web: '10.0.0.77' }, hour)).toEqual({ web: '10.0.0.77' })
+      await cluster.put({}, hour)
+      expect(await cluster.put({ web: requests('10.0.0.77') })).toEqual({ web: '10.0.0.77' })
+      await cluster.put({}, hour)
+      expect([mock.records, cluster.conflicts]).toEqual([[before], []])
+      expect(mock.requests.filter(request => !request.startsWith('GET'))).toEqual([])
+    })
+  })
+
   describe('migration of unmarked records', () => {
-    const unmarked = { description: kind === 'phpipam' ? 'Carillon' : '' }
+    const unmarked = {
+      description: kind === 'phpipam' ? 'Carillon' : '',
+      status: 'active',
+      created: '2026-06-01T12:00:00.4Z',
+    }
 
     it('adopts the records that match a Service by IP and name, and reports the others once', async () => {
       const { mock, cluster } = setUp(kind)
-      mock.add('10.0.0.1', 'web.default.prod', { ...unmarked, note: 'ticket 12' })
+      mock.add('10.0.0.1', 'web.default.prod', unmarked)
       mock.add('10.0.0.2', 'tls.default.prod', unmarked)
       const others = [
         { ...mock.add('10.0.0.3', 'gone.default.prod', unmarked) },
@@ -108,19 +134,12 @@ describe.each(['netbox', 'phpipam'] as const)('ownership in %s', kind => {
       ]
       const services = { web: '10.0.0.1', tcp: '10.0.0.2', tls: '10.0.0.2' }
       expect(await cluster.put(services, hour)).toEqual(services)
-      expect(mock.records.map(({ note }) => note)).toEqual([`ticket 12\n\n${mark}`, mark, '', ''])
+      expect(mock.records.map(({ note }) => note)).toEqual([mark, mark, '', ''])
       expect(cluster.conflicts).toEqual([])
       expect(cluster.logged('adopted').map(({ ip }) => ip)).toEqual(['10.0.0.1', '10.0.0.2'])
       expect(cluster.logged('no ownership mark').map(({ ip }) => ip)).toEqual(['10.0.0.3', '10.0.0.4'])
       await cluster.put({}, hour)
       expect(mock.records).toEqual(others)
-    })
-
-    it('adopts the record of an IP that a Service of the same name requests', async () => {
-      const { mock, cluster } = setUp(kind)
-      mock.add('10.0.0.77', 'web.default.prod', unmarked)
-      expect(await cluster.put({ web: requests('10.0.0.77') })).toEqual({ web: '10.0.0.77' })
-      expect(mock.records).toMatchObject([{ note: mark }])
     })
 
     it('does not adopt a matching record that is assigned to an interface', async () => {
@@ -136,19 +155,19 @@ describe.each(['netbox', 'phpipam'] as const)('ownership in %s', kind => {
 it('moves an unmarked NetBox record from the global table into the VRF of its prefix', async () => {
   const { mock, cluster } = setUp('netbox', 'dmz')
   mock.isTicketRequired = true
-  mock.add('10.0.0.1', 'web.default.prod', { prefixLength: 32, description: 'shop front' })
+  mock.add('10.0.0.1', 'web.default.prod', { prefixLength: 32 })
   const fields = { description: 'Kubernetes', custom_fields: { ticket: 'T-1' } }
   cluster.pools = [{ annotations: { 'carillon.io/ipam-fields': JSON.stringify(fields) } }]
   expect(await cluster.put({ web: '10.0.0.1', api: '' })).toEqual({ web: '10.0.0.1', api: '10.0.0.2' })
   expect(mock.records).toMatchObject([
-    { id: 1, vrf: 'dmz', prefixLength: 24, note: mark, description: 'shop front', ticket: 'T-1' },
+    { id: 1, vrf: 'dmz', prefixLength: 24, note: mark, description: 'Kubernetes', ticket: 'T-1' },
     { name: 'api.default.prod', description: 'Kubernetes' },
   ])
 })
 
 it('returns an unmarked phpIPAM record with the description "Carillon" to its waiting Service', async () => {
   const { mock, cluster } = setUp('phpipam')
-  mock.add('10.0.0.77', 'web.default.prod', { description: 'Carillon' })
+  mock.add('10.0.0.77', 'web.default.prod', { description: 'Carillon', note: 'ticket 12' })
   expect(await cluster.put({ web: '' })).toEqual({ web: '10.0.0.77' })
-  expect(mock.records).toMatchObject([{ note: mark }])
+  expect(mock.records).toMatchObject([{ note: `ticket 12\n\n${mark}` }])
 })

@@ -193,12 +193,14 @@ export class PoolReconciler implements Disposable {
 
   async #list(): Promise<void> {
     const { cluster, clock, log } = this.#options
-    const listed = (await this.#read()).flatMap(({ address, name, ownership }): [string, KnownRecord][] => {
-      const service = serviceOf(name, cluster)
-      return service !== undefined && this.records.demand.contains(address)
-        ? [[address, { service, ownership }]]
-        : []
-    })
+    const listed = (await this.#read()).flatMap(
+      ({ address, name, ownership, bare }): [string, KnownRecord][] => {
+        const service = serviceOf(name, cluster)
+        return service !== undefined && this.records.demand.contains(address)
+          ? [[address, { service, ownership, bare }]]
+          : []
+      },
+    )
     if (this.#failures.has(listKey))
       log.info({ pool: this.records.demand.pool.name }, 'the IPAM is reachable again')
     this.records.replace(listed, clock.now())
@@ -248,10 +250,21 @@ export class PoolReconciler implements Disposable {
   async #record(address: string, service: string): Promise<void> {
     const { ipam, cluster, clock } = this.#options
     const block = this.records.demand.blockWith(address) ?? `${address}-${address}`
-    const { ownership = 'marked' } = this.records.all.get(address) ?? {}
-    await ipam.keep(nameOf(service, cluster), address, block, this.#requestOptions)
-    this.records.set(address, { service, ownership: 'marked' }, clock.now())
-    if (ownership !== 'marked') this.#logRecord('info', { address, service }, 'adopted an IPAM record')
+    const { ownership = 'marked', bare, isBorrowed: wasBorrowed } = this.records.all.get(address) ?? {}
+    const adoptsBare =
+      !wasBorrowed && bare !== undefined && this.records.demand.explains(address, service, bare.createdAt)
+    await ipam.keep(nameOf(service, cluster), address, block, { ...this.#requestOptions, adoptsBare })
+    const isBorrowed = ownership === 'unmarked' && !adoptsBare
+    this.records.set(
+      address,
+      { service, ownership: isBorrowed ? ownership : 'marked', isBorrowed },
+      clock.now(),
+    )
+    if (ownership === 'marked') return
+    const message = isBorrowed
+      ? 'using an IPAM record without owning it: it will outlast the Service'
+      : 'adopted an IPAM record'
+    this.#logRecord('info', { address, service }, message)
   }
 
   async #release(address: string, service: string): Promise<void> {

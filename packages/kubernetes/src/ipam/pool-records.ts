@@ -8,6 +8,9 @@ export interface KnownRecord {
   /** `namespace/name` */
   readonly service: string
   readonly ownership: IpamRecord['ownership']
+  readonly bare?: IpamRecord['bare']
+  /** A user's reservation, which the Service uses and the cluster does not own. */
+  readonly isBorrowed?: boolean
   /**
    * Since when no Service has needed the record. A user of the IPAM may take over an idle record at any time, so the
    * record is verified before its IP is assigned again.
@@ -60,15 +63,15 @@ export class PoolRecords {
     for (const [address, record] of this.#records) this.set(address, record, now)
   }
 
-  /** Replaces all records with the IPAM's list. Idle times continue. */
+  /** Replaces all records with the IPAM's list. Idle times continue, and borrowed records stay borrowed. */
   replace(listed: Iterable<readonly [address: string, record: KnownRecord]>, now: number): void {
     const before = this.#records
     this.#records = new Map()
     for (const [address, record] of listed) {
       if (this.#records.get(address)?.ownership === 'marked') continue
-      const { service, idleSince } = before.get(address) ?? {}
-      const isStillIdle = service === record.service && idleSince !== undefined
-      this.set(address, isStillIdle ? { ...record, idleSince } : record, now)
+      const known = before.get(address)
+      const { idleSince, isBorrowed = false } = known?.service === record.service ? known : {}
+      this.set(address, { ...record, isBorrowed, ...(idleSince !== undefined && { idleSince }) }, now)
     }
   }
 
@@ -86,7 +89,7 @@ export class PoolRecords {
     const demand = this.#demand
     const users = demand.assigned.get(address) ?? demand.requested.get(address)
     if (users) return record && users.includes(record.service) ? record.service : users[0]
-    // From here on no live Service has the IP, so an unmarked record is not adopted.
+    // From here on no live Service has the IP, so an unmarked record is not used.
     if (record?.ownership === 'unmarked') return undefined
     const reserved = demand.pool.reserved?.get(address)
     if (!record) return reserved
@@ -137,9 +140,11 @@ export class PoolRecords {
   }
 
   #isCurrent(address: string, record: KnownRecord): boolean {
-    const { service, ownership, idleSince } = record
+    const { service, ownership, idleSince, isBorrowed = false } = record
     return (
-      ownership === 'marked' && idleSince === undefined && this.wantedService(address, record) === service
+      (ownership === 'marked' || isBorrowed) &&
+      idleSince === undefined &&
+      this.wantedService(address, record) === service
     )
   }
 }

@@ -20,8 +20,8 @@ function ownershipOf(record: StoredRecord, cluster: string): IpamRecord['ownersh
 const isMarked = (record: StoredRecord, name: string): boolean =>
   ownershipOf(record, clusterOf(name)) === 'marked'
 
-/** Whether the record may be given this name: the cluster owns the record, or can adopt it. */
-const mayWrite = (record: StoredRecord, name: string): boolean =>
+/** Whether the record can stand for this name: the cluster owns the record, or it has the name already. */
+const mayUse = (record: StoredRecord, name: string): boolean =>
   record.name === name ? ownershipOf(record, clusterOf(name)) !== undefined : isMarked(record, name)
 
 function describe({ address, name, isAssigned }: StoredRecord): string {
@@ -33,7 +33,8 @@ function describe({ address, name, isAssigned }: StoredRecord): string {
  * The ownership rules for an IPAM that Carillon shares with people and other programs.
  *
  * - Each record that Carillon creates has the mark of its cluster.
- * - Only marked records are renamed or deleted. An unmarked record is adopted if `keep` names its IP and its name.
+ * - Only marked records are renamed or deleted. A record without a mark gets one only if an older Carillon created it.
+ * - Any other unmarked record with a Service's name is a user's reservation. The Service may use the IP, and the record stays unchanged.
  * - A record that is assigned to an interface, or was renamed to a name outside the cluster, is foreign despite its mark.
  * - Each decision reads the record again, because a user may have edited it since it was listed.
  */
@@ -64,10 +65,15 @@ export class SharedIpam implements Ipam {
     for (const block of blocks) {
       const range = [rangeOfBlock(block)]
       for (const record of await this.#backend.list(cluster, { ...options, block })) {
-        const { address, name, isMisplaced } = record
+        const { address, name, isMisplaced, bare } = record
         const ownership = ownershipOf(record, cluster)
         if (ownership && rangesHave(range, address))
-          records.push({ address, name, ownership: isMisplaced ? 'unmarked' : ownership })
+          records.push({
+            address,
+            name,
+            ownership: isMisplaced ? 'unmarked' : ownership,
+            ...(bare && { bare }),
+          })
       }
     }
     return records
@@ -93,9 +99,13 @@ export class SharedIpam implements Ipam {
     const scope: Scope = { ...options, block }
     const records = await this.#backend.find(address, scope)
     const placed = records.filter(({ isMisplaced }) => !isMisplaced)
-    const foreign = placed.find(record => !mayWrite(record, name))
+    const foreign = placed.find(record => !mayUse(record, name))
     if (foreign) throw refused(describe(foreign))
-    const record = placed[0] ?? records.find(candidate => mayWrite(candidate, name))
+    const isOwn = (candidate: StoredRecord): boolean =>
+      isMarked(candidate, name) ||
+      Boolean(candidate.hasOwnDescription || (candidate.bare && options?.adoptsBare))
+    const record = placed[0] ?? records.find(candidate => mayUse(candidate, name) && isOwn(candidate))
+    if (record && !isOwn(record)) return
     if (!record) await this.#backend.create(address, this.#contentFor(name, options), scope)
     else if (record.name !== name || record.isMisplaced || !isMarked(record, name))
       await this.#backend.update(record, this.#contentFor(name, options, record), scope)

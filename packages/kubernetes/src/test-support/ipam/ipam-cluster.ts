@@ -22,6 +22,9 @@ export interface TestService {
   readonly spec?: object
 }
 
+/** The creation time of all Services. */
+const creationTimestamp = '2026-06-01T12:00:00Z'
+
 /** The Services with these names share an IP, on these ports. */
 const sharedPorts: Readonly<Record<string, number>> = { tcp: 53, tls: 853 }
 
@@ -70,7 +73,12 @@ export class IpamCluster {
       const sharing = { 'metallb.io/allow-shared-ip': port === undefined ? undefined : 'dns' }
       return {
         ...write.service(name, ...(ip === '' ? [] : [ip])),
-        metadata: { name, namespace: 'default', annotations: defined({ ...sharing, ...annotations }) },
+        metadata: {
+          name,
+          namespace: 'default',
+          creationTimestamp,
+          annotations: defined({ ...sharing, ...annotations }),
+        },
         spec: { type: 'LoadBalancer', clusterIPs: ['10.96.0.1'], ports: [{ port: port ?? 80 }], ...spec },
       }
     })

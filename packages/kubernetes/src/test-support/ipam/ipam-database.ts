@@ -28,6 +28,9 @@ export interface MockRecord {
   /** `comments` in NetBox, `note` in phpIPAM. */
   note: string
   isAssigned: boolean
+  /** NetBox's `status` and `created`. Responses omit them unless a test sets them. */
+  status?: string
+  created?: string
   /** The value of the custom field `ticket`. */
   ticket?: string | undefined
 }

@@ -42,6 +42,8 @@ function showRecord({ vrfs, tenants }: IpamDatabase, record: MockRecord): Fields
     tenant: related(tenants, record.tenant),
     assigned_object_id: record.isAssigned ? 1 : null,
     dns_name: record.name,
+    ...(record.status && { status: { value: record.status } }),
+    ...(record.created && { created: record.created }),
     description: record.description,
     comments: record.note,
     custom_fields: { ticket: record.ticket ?? null },
