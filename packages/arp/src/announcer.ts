@@ -317,9 +317,13 @@ export class Layer2Announcer implements ClosableAnnouncer {
   prepare(): Promise<void> {
     this.#preparing ??= this.#neighbours.resolve().finally(() => {
       this.#preparing = undefined
-      for (const responder of this.#responders.values()) this.#sender.trigger(responder.entries.values())
+      this.reannounce()
     })
     return this.#preparing
+  }
+
+  reannounce(): void {
+    for (const responder of this.#responders.values()) this.#sender.trigger(responder.entries.values())
   }
 
   resolve(query: AddressQuery): Promise<readonly AddressAnswer[] | undefined> {

@@ -230,8 +230,8 @@ export interface Announcer extends AnnouncerRole, AsyncDisposable {
   prepare?(): Promise<void>
   /**
    * Called after a network partition or a pause, and when a peer joins: a peer may have announced this node's
-   * addresses meanwhile. An announcer that stores the owner in an external system, such as DNS or a hosting
-   * provider's API, must write all addresses of the last `announce` again. Never throws.
+   * addresses meanwhile. The announcer must repeat all addresses of the last `announce` to whatever stores their
+   * owner, such as ARP caches, DNS or a hosting provider's API. Never throws.
    */
   reannounce?(): void
   /**

@@ -71,7 +71,7 @@ interface ProbeGateOptions {
  *   do not verify an address, because the segment may be cut off; a client request must have arrived too.
  *
  * `#held` is independent of these states. It marks addresses that the node served before the gate was
- * enabled: they are not announced again, and they win against another probing host.
+ * enabled: their announcements are postponed, and they win against another probing host.
  *
  * A node that receives nothing gets no reply to its probes either. Announcements are therefore dropped until
  * a `ReceptionCheck` succeeds. If the check is inconclusive, a single announcement is sent: on a quiet segment,
@@ -135,8 +135,11 @@ export class ProbeGate {
    */
   allow(entry: InterfaceAddress, request?: Uint8Array): boolean {
     if (!this.#isEnabled || this.#verified.has(entry)) return true
-    // Clients already map a held address to this node, so it needs no announcement.
-    if (!request && this.#held.has(entry)) return false
+    // Clients map a held address either to this node, or to a peer that took over and must not be disturbed yet.
+    if (!request && this.#held.has(entry)) {
+      this.#unannounced.add(entry)
+      return false
+    }
     let state = this.#probing.get(entry)
     if (!state) {
       state = {

@@ -50,6 +50,7 @@ export interface AnnouncerProcedures {
   askFirst(isNeeded: boolean): void
   prepareShutdown(): void
   prepare(): Promise<void>
+  reannounce(): void
   resolve(query: AddressQuery): Promise<readonly AddressAnswer[] | undefined>
   close(): Promise<void>
 }

@@ -48,7 +48,7 @@ export const runsInThread = (
 
 /** Forces a compile error when `Announcer` gains a method that is neither forwarded nor listed here. */
 type ForwardedAnnouncer = Required<
-  Omit<ClosableAnnouncer, 'retire' | 'configure' | 'advertises' | 'sessions' | 'reannounce'>
+  Omit<ClosableAnnouncer, 'retire' | 'configure' | 'advertises' | 'sessions'>
 >
 
 /**
@@ -211,6 +211,10 @@ export class RemoteAnnouncer implements ForwardedAnnouncer {
 
   async prepare(): Promise<void> {
     await this.#channel?.ask('prepare').catch(() => {})
+  }
+
+  reannounce(): void {
+    this.#channel?.tell('reannounce')
   }
 
   async resolve(query: AddressQuery): Promise<readonly AddressAnswer[] | undefined> {

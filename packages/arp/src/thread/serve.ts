@@ -113,6 +113,8 @@ export function serve(port: MessagePort, host: NetworkWorkerHost): void {
       announcer?.prepareShutdown()
     },
     prepare: async () => announcer?.prepare(),
+    // Pending withdrawals come first, so that those addresses are not announced.
+    reannounce: () => void queue.settled().then(() => announcer?.reannounce()),
     resolve: async query => announcer?.resolve(query),
     close: async () => {
       unwatchMembers()

@@ -32,7 +32,7 @@ export type RejoinInput = RejoinEvent | { readonly type: 'timer'; readonly timer
  * - `prepare`: have the announcers resolve their neighbours.
  * - `refresh`: bring the source up to date.
  * - `probeSource`: check whether the API server is reachable.
- * - `reannounce`: announce this node's addresses again, to correct the clients' ARP caches.
- * - `reclaim`: call `Announcer.reannounce`, to correct external systems only.
+ * - `reannounce`: as `prepare` and `reclaim` together, and notify the hooks.
+ * - `reclaim`: call `Announcer.reannounce`, to correct ARP caches and external systems.
  */
 export type RejoinOutput = 'policyChanged' | 'prepare' | 'refresh' | 'probeSource' | 'reannounce' | 'reclaim'

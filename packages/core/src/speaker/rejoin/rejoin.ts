@@ -23,7 +23,7 @@ interface RejoinContext extends Omit<RejoinSettings, 'takeoverMs'> {
   readonly changed: () => void
   /** Announces this node's addresses again, because clients may have cached a peer's MAC address for them. */
   readonly reannounce: () => void
-  /** Writes this node's addresses to external systems again; see `Announcer.reannounce`. */
+  /** Repeats this node's addresses to ARP caches and external systems; see `Announcer.reannounce`. */
   readonly reclaim: () => void
   /** Notifies listeners that a peer may have published itself as the owner of this node's addresses. */
   readonly notifyReannounced: () => void
