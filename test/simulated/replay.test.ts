@@ -69,3 +69,40 @@ clusterTest(
     expect(cluster.hasConverged()).toBe(true)
   },
 )
+
+for (const [profile, count] of [
+  ['fast', 2],
+  ['fast', 3],
+  ['fast', 8],
+  ['fastest', 3],
+] as const)
+  for (const type of ['ack', 'ping'] as const)
+    clusterTest(
+      `${profile}: a failed member of ${count} is declared dead within 10 s despite copies of its ${type === 'ack' ? 'heartbeat' : type}`,
+      { profile, seeds: [1, 2] },
+      async cluster => {
+        const peers = await cluster.form(count - 1, { keyring: keyring() })
+        const captured: CapturedPacket[] = []
+        const bind = { address: '10.0.1.1', port: 7946 }
+        const host = cluster.network.host('tapped', bind.address)
+        const victim = await cluster.add('victim', {
+          keyring: keyring(),
+          bind,
+          network: tapped(host, captured),
+        })
+        await cluster.run(10_000 + 5000 * cluster.random())
+        const { bytes } =
+          captured.findLast(packet => {
+            const [message] = decodePacket(packet.bytes, { keys: keyring() }).messages
+            return message?.type === type && (type === 'ping' || message.seqNo === 0)
+          }) ?? expect.unreachable('no such packet was sent')
+        await cluster.kill(victim)
+        const replayer = await host.datagrams(bind)
+        for (let ms = 0; ms < 12_000; ms += 10) {
+          for (const { address } of peers) replayer.send({ address, port: 7946 }, bytes)
+          await cluster.run(10)
+          if (ms >= 10_000) expect(cluster.hasConverged(peers)).toBe(true)
+        }
+        expect(cluster.deaths().toSorted()).toEqual(peers.map(({ name }) => `${name}: victim`))
+      },
+    )

@@ -45,8 +45,9 @@ interface FastFailureDetectorOptions {
  * Any packet from the member ends the escalation, so a few lost packets cause no suspicion. Silence is not
  * held against a member while this process was stalled or this node appears to be cut off from the network.
  *
- * While all watched members are healthy, `HeartbeatExchange` offloads the work and no timer runs. The timestamps in
- * this class are stale during an offload until `syncOffload` is called.
+ * While all watched members are healthy, `HeartbeatExchange` offloads the work. The only timer is then for a ping every
+ * few seconds, which exposes replayed heartbeats. The timestamps in this class are stale
+ * during an offload until `syncOffload` is called.
  */
 export class FastFailureDetector {
   readonly #swim: Swim
@@ -105,7 +106,10 @@ export class FastFailureDetector {
       },
     })
     this.#deadMembers = new DeadMemberNotifier({ swim, prober, list: this.#list })
-    const onLifeSign = (target: WatchedMember, sign: LifeSign): void => this.#onLifeSign(target, sign)
+    const onLifeSign = (target: WatchedMember, sign: LifeSign): void => {
+      target.onProof(this.#now())
+      this.#onLifeSign(target, sign)
+    }
     this.#pings = new WatchPings({ swim, prober, settings, onLifeSign })
   }
 
@@ -143,8 +147,7 @@ export class FastFailureDetector {
   }
 
   /**
-   * Whether this node receives the member's heartbeats. If so, the member is alive, even if a firewall drops
-   * packets sent to it.
+   * Whether this node receives the member's heartbeats, and the member has recently answered a ping.
    */
   isHeard(name: string): boolean {
     this.syncOffload()
@@ -168,7 +171,8 @@ export class FastFailureDetector {
     this.syncOffload()
     const target = this.#list.get(name)
     if (heartbeat) target?.onHeartbeat(heartbeat)
-    if (target) this.#onLifeSign(target, unsolicited ? 'unsolicited' : 'ack', heartbeat && this.#list.quietMs)
+    if (target?.isTrusted(this.#now()))
+      this.#onLifeSign(target, unsolicited ? 'unsolicited' : 'ack', heartbeat && this.#list.quietMs)
     else this.#onPacket(this.#now())
   }
 
@@ -269,7 +273,8 @@ export class FastFailureDetector {
     const isStable = this.#selfStatus.state === 'confirmed' && !this.#selfStatus.isVerifying && !this.#cutOff
     this.#heartbeats.update(now, isStable)
     this.#wakeBy(this.#heartbeats.dueAt)
-    for (const { target, dueAt } of checks) if (!this.#heartbeats.isOffloaded(target)) this.#wakeBy(dueAt)
+    for (const { target, dueAt } of checks)
+      this.#wakeBy(this.#heartbeats.isOffloaded(target) ? target.challengeDueAt : dueAt)
   }
 
   /**
@@ -345,7 +350,7 @@ export class FastFailureDetector {
     const pingDueAt = (): number => (alarmed ? target.pingedAt + repeatMs : target.pingDueAt(this.#settings))
     if (now >= pingDueAt()) {
       if (unanswered) this.#pings.pingOverStream(target, record)
-      target.pingedAt = now
+      target.onPing(now)
       this.#pings.ping(
         target,
         record,

@@ -114,7 +114,8 @@ export class HeartbeatExchange {
       const { name, heartbeat: packet } = target
       const at = swim.members.get(name)
       const silence = target.silence(now)
-      const isHealthy = countsHeartbeats && at?.liveness === 'alive' && silence < alarmMs
+      const isHealthy =
+        countsHeartbeats && at?.liveness === 'alive' && silence < alarmMs && target.isTrusted(now)
       return isHealthy && packet ? [{ target, at, packet, heardMs: silence + list.quietMs }] : []
     })
     const receivers = this.#receivers()

@@ -1,3 +1,4 @@
+import { msUntilAligned } from '@carillon/runtime/unstable'
 import type { WatchSettings } from '../profile.ts'
 import { sameBytes } from '../swim/node-address.ts'
 import { copyOf } from '../wire/copy.ts'
@@ -9,6 +10,13 @@ export const startupMs = 1000
 const streamOnlyMs = 1000
 /** Consecutive TCP-only responses after which UDP is considered blocked. Fewer may be caused by packet loss. */
 const streamAcksNeeded = 3
+
+/**
+ * Any host can replay a member's packets, so only the ack of a new ping proves that the member runs. A watcher demands
+ * that proof once per `proofIntervalMs`, and ignores the member's other packets while the proof is `proofTimeoutMs` overdue.
+ */
+const proofIntervalMs = 5000
+const proofTimeoutMs = 1500
 
 /**
  * Evidence that a member is alive: a datagram with more than acks and nacks (`unsolicited`), a UDP `ack`, or
@@ -39,6 +47,9 @@ export class WatchedMember {
   /** Silence before this time is ignored, because UDP is blocked but the member responds over TCP. */
   #streamOnlyUntil = 0
   #streamAcks = 0
+  #proofDueAt = 0
+  /** Send time of the first ping since `#proofDueAt`. */
+  #challengedAt = Number.POSITIVE_INFINITY
   /** The last raw heartbeat packet. `#isRepeated` is whether the packet before it was identical. */
   #heartbeat: Uint8Array | undefined
   #isRepeated = false
@@ -49,6 +60,28 @@ export class WatchedMember {
     this.#lastSignAt = now
     this.#heardAt = now
     this.#ignoredUntil = ignoredUntil
+    this.onProof(now)
+  }
+
+  /** Records an ack for a ping of this node. The due times are aligned, so that all challenges share one wake-up. */
+  onProof(now: number): void {
+    this.#proofDueAt = now + msUntilAligned(proofIntervalMs, now)
+    this.#challengedAt = Number.POSITIVE_INFINITY
+  }
+
+  onPing(now: number): void {
+    this.pingedAt = now
+    if (now >= this.#proofDueAt) this.#challengedAt = Math.min(this.#challengedAt, now)
+  }
+
+  /** Time of the next ping that heartbeats cannot postpone. */
+  get challengeDueAt(): number {
+    return Math.max(this.#proofDueAt, this.pingedAt + proofTimeoutMs / 3)
+  }
+
+  /** Whether packets from the member's address count as signs of life. */
+  isTrusted(now: number): boolean {
+    return now - this.#challengedAt < proofTimeoutMs
   }
 
   get silentSince(): number {
@@ -69,7 +102,8 @@ export class WatchedMember {
    * the next heartbeat is overdue. An ack does not, because it may have been delayed.
    */
   pingDueAt({ intervalMs, alarmMs }: WatchSettings): number {
-    return Math.max(this.pingedAt + intervalMs, this.#unsolicitedAt + alarmMs, this.#heardAt)
+    const overdueAt = Math.max(this.pingedAt + intervalMs, this.#unsolicitedAt + alarmMs, this.#heardAt)
+    return Math.min(overdueAt, this.challengeDueAt)
   }
 
   /**
@@ -118,6 +152,7 @@ export class WatchedMember {
   /** Shortens the silence by `ms` during which this process could not receive. */
   discount(ms: number, now: number): void {
     this.#heardAt = Math.min(Math.max(now, this.#heardAt), this.#heardAt + ms)
+    this.#challengedAt += ms
   }
 
   /** Ignores all silence up to `until`. TCP pings that failed before then are repeated. */
