@@ -12,8 +12,9 @@ import { MessageCounters } from './message-counters.ts'
 import { DuplicateNameHandler } from './names/duplicate-name-handler.ts'
 import { Notifier } from './notifier.ts'
 import { type Settings, settingsOf } from './profile.ts'
+import { IsolationDetector } from './swim/isolation-detector.ts'
 import { endpointOf, type NodeAddress } from './swim/node-address.ts'
-import { checkOwnLiveness } from './swim/own-liveness.ts'
+import { checkOwnLiveness, type LivenessCheck } from './swim/own-liveness.ts'
 import { Prober } from './swim/prober.ts'
 import { PushPull } from './swim/push-pull.ts'
 import { SelfStatus } from './swim/self-status.ts'
@@ -50,6 +51,8 @@ export interface Components {
   readonly selfStatus: SelfStatus
   /** Present only if the settings include `watch`. */
   readonly failureDetector: FastFailureDetector | undefined
+  /** Present only without `failureDetector`, which detects an isolation itself. */
+  readonly isolationDetector: IsolationDetector | undefined
 }
 
 /** Creates the components of a member and wires them together, without starting them. */
@@ -86,14 +89,19 @@ export function assemble(
     delegate,
     emit: event => {
       if (event.type === 'conflict') counters.dropped('nameConflict', endpointOf(event.member))
+      if (event.type === 'join' && event.member.name !== name) isolationDetector?.onContact()
       notifier.memberChanged(event)
     },
   })
 
-  const prober = new Prober(swim, {
-    conflict: at => duplicateName.ackPayload(at),
-    discovery: () => joiner.discoveryPayload(),
-  })
+  const prober = new Prober(
+    swim,
+    {
+      conflict: at => duplicateName.ackPayload(at),
+      discovery: () => joiner.discoveryPayload(),
+    },
+    () => isolationDetector?.onContact(),
+  )
   const { prepareState } = options
   const pushPull = new PushPull({
     swim,
@@ -111,6 +119,8 @@ export function assemble(
   })
   const failoverMs = (): number => failoverTimes(settings, swim.members.size).processMs
   const pauseMs = watch ? watch.intervalMs + watch.pauseMs : toleratedMs
+  const check = (): Promise<LivenessCheck> =>
+    checkOwnLiveness(swim, pushPull, slowClock, () => selfStatus.declaredDead())
   const selfStatus: SelfStatus = new SelfStatus({
     clock,
     stallAwareClock: swim.options.clock,
@@ -119,10 +129,7 @@ export function assemble(
     toleratedMs: () => Math.max(pauseMs, Math.min(lag.stretch(pauseMs), failoverMs())),
     failoverMs: () => lag.stretch(failoverMs()),
     hasPeers: () => swim.members.size > 1 && !swim.isLastMember,
-    check: () => checkOwnLiveness(swim, pushPull, slowClock, () => selfStatus.declaredDead()),
-    // Only the fast failure detector can notice the end of an isolation, so without it this node is never
-    // isolated.
-    unansweredState: watch ? 'isolated' : 'confirmed',
+    check,
     changed: (now, before) => {
       notifier.stateChanged(now)
       if (before === 'isolated' && now === 'confirmed') void pushPull.catchUp()
@@ -130,6 +137,7 @@ export function assemble(
   })
   const failureDetector =
     watch && new FastFailureDetector({ swim, prober, selfStatus, clock, lag, settings: watch })
+  const isolationDetector = watch ? undefined : new IsolationDetector({ swim, prober, selfStatus, check })
   swim.setListener({
     suspected: message => failureDetector?.suspected(message),
     changed: member => {
@@ -206,6 +214,7 @@ export function assemble(
     duplicateName,
     selfStatus,
     failureDetector,
+    isolationDetector,
   }
 }
 

@@ -241,6 +241,7 @@ export class LocalMember implements GossipMember {
     components.duplicateName.stop()
     components.prober.stop()
     components.failureDetector?.stop()
+    components.isolationDetector?.stop()
     components.selfStatus.stop()
     components.pushPull.stop()
     components.receiver.close()

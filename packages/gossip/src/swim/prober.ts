@@ -47,6 +47,7 @@ interface Probe {
 export class Prober {
   readonly #swim: Swim
   readonly #payloads: AckPayloads
+  readonly #onResponse: () => void
   readonly #ackHandlers = new Map<number, AckHandler>()
   readonly #pendingAcks = new Map<number, PendingAck>()
   /** Time of the last ping from each member. */
@@ -58,7 +59,13 @@ export class Prober {
   #overdue = false
   #cancel: (() => void) | undefined
 
-  constructor(swim: Swim, payloads: AckPayloads = { conflict: () => NO_BYTES, discovery: () => NO_BYTES }) {
+  /** @param onResponse called for each ack or nack that answers a probe of this node */
+  constructor(
+    swim: Swim,
+    payloads: AckPayloads = { conflict: () => NO_BYTES, discovery: () => NO_BYTES },
+    onResponse: () => void = () => {},
+  ) {
+    this.#onResponse = onResponse
     this.#swim = swim
     this.#payloads = payloads
     this.#monitors = new NonMemberMonitors(swim.options.clock)
@@ -159,16 +166,21 @@ export class Prober {
     let answered = false
     const acked = (): void => {
       answered = true
+      this.#onResponse()
       cancelIndirect()
       this.#swim.awareness.add(-1)
       this.#end()
+    }
+    const nacked = (): void => {
+      probe.nacks++
+      this.#onResponse()
     }
     const expired = (): void => {
       if (probe.streamAcked) this.#swim.awareness.add(-1)
       else this.#suspect(probe)
       this.#end()
     }
-    const seqNo = this.#setAckHandler(lifetime, acked, () => probe.nacks++, expired)
+    const seqNo = this.#setAckHandler(lifetime, acked, nacked, expired)
     const ping = this.ping(target.name, seqNo)
     const cancelIndirect = this.#clock.after(Math.min(settings.probeTimeoutMs, lifetime), () => {
       if (!answered) this.#probeIndirectly(probe, ping)

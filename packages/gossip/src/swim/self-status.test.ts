@@ -7,7 +7,7 @@ import { SelfStatus } from './self-status.ts'
 const takeoverMs = 1000
 
 /** A node that sends a heartbeat every 100 ms, and the history of its state. */
-function member({ peers = true, unanswered = 'isolated' as 'isolated' | 'confirmed' } = {}) {
+function member({ peers = true } = {}) {
   const clock = new FakeClock()
   const standings: string[] = []
   const answers: ((answer: LivenessCheck) => void)[] = []
@@ -18,7 +18,6 @@ function member({ peers = true, unanswered = 'isolated' as 'isolated' | 'confirm
     failoverMs: () => takeoverMs,
     hasPeers: () => peers,
     check: () => new Promise(resolve => answers.push(resolve)),
-    unansweredState: unanswered,
     changed: now => standings.push(now),
   })
   const beat = (): void => {
@@ -103,15 +102,15 @@ it('reports mayBeReplaced after a long pause, even before the pause is detected'
   expect(status.mayBeReplaced).toBe(true)
 })
 
-it.each(['isolated', 'confirmed'] as const)('becomes %s if no check is answered', async unanswered => {
-  const { clock, status, answer } = member({ unanswered })
+it('becomes isolated if no check is answered', async () => {
+  const { clock, status, answer } = member()
   clock.freeze(3000)
   for (let i = 0; i < 4; i++) {
     expect(status.state).toBe('paused')
     await answer('unanswered')
     clock.advance(50)
   }
-  expect(status.state).toBe(unanswered)
+  expect(status.state).toBe('isolated')
 })
 
 it('ignores the result of a check from before a long pause', async () => {

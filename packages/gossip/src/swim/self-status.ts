@@ -3,7 +3,7 @@ import type { LivenessCheck } from './own-liveness.ts'
 
 /** Delay between liveness checks, in milliseconds. */
 const retryMs = 50
-/** Number of unanswered checks after which this node enters `unansweredState`. */
+/** Number of unanswered checks after which this node is isolated. */
 const maxUnanswered = 4
 
 interface SelfStatusOptions {
@@ -17,8 +17,6 @@ interface SelfStatusOptions {
   /** Whether the member table has any peer. */
   readonly hasPeers: () => boolean
   readonly check: () => Promise<LivenessCheck>
-  /** The state to enter if no peer responds. */
-  readonly unansweredState: 'isolated' | 'confirmed'
   readonly changed: (state: MembershipState, before: MembershipState) => void
 }
 
@@ -30,7 +28,7 @@ interface SelfStatusOptions {
  * - `paused` is entered when the pause plus the time spent verifying reaches `failoverMs`, or when a peer
  *   turns out to have declared this node dead. Its VIPs may have failed over. A successful check returns to
  *   `confirmed`.
- * - `isolated` is set by the failure detector, or after `maxUnanswered` unanswered checks. It ends the checks
+ * - `isolated` is set by a detector, or after `maxUnanswered` unanswered checks. It ends the checks
  *   that a pause has started. A packet from a peer triggers a new check, whose success returns to `confirmed`.
  *
  * A check that was started before the latest long pause never confirms this node, because its result is
@@ -194,7 +192,7 @@ export class SelfStatus {
   }
 
   #onUnanswered(): void {
-    if (this.#state !== 'isolated') this.setState(this.#options.unansweredState)
+    if (this.#state !== 'isolated') this.setState('isolated')
     // If only UDP gets through, push/pull never succeeds, and hearing a peer has to suffice.
     else if (this.#peerHeard) this.setState('confirmed')
   }

@@ -31,7 +31,7 @@ export function announcePolicyOf(
 ): AnnouncePolicy {
   const isListening = name === 'listening'
   const isIsolated = isListening || (name !== 'starting' && !isConnected(peers))
-  const mustBeSilent = peers.membership === 'isolated' && whenIsolated === 'silent'
+  const mustBeSilent = !isConnected(peers) && whenIsolated === 'silent'
   return {
     // A reason has no effect until there are peers: only their state shows whether it still applies.
     lowestPriority:
