@@ -62,7 +62,19 @@ describeLab('holdAddress', ['curl', 'arping'], () => {
   )
 })
 
-describeLab('createSpeaker', ['curl'], () => {
+describeLab('createSpeaker', ['curl', 'arping'], () => {
+  it('stays a member, and the only owner, while its main thread is blocked', async () => {
+    await using lab = await build('embed-blocked')
+    await lab.start(['node-a'], ['--address', vip])
+    const embedded = await embed(lab, 'node-b', 'speak', vip, { peers: ['10.77.0.11'] })
+    await waitForServer(lab, vip, 'node-b')
+    embedded.process.kill('SIGUSR2')
+    // The lan profile declares a silent peer dead within 7 s.
+    await pause(8000)
+    expect((await lab.status('node-a'))?.members.map(({ liveness }) => liveness)).toEqual(['alive', 'alive'])
+    expect(await lab.arping(vip)).toEqual([await lab.mac('node-b')])
+  })
+
   it('shares a cluster with carillon run --address, and fails over to it', async () => {
     await using lab = await build('embed-run')
     await lab.start(['node-a'], ['--address', vip])

@@ -60,6 +60,12 @@ export async function join<Schema extends GroupSchema = GroupSchema>(
   const { clock = systemClock, random = Math.random, keyring = new Keyring() } = options
   const bind = { address: options.bind?.address ?? '0.0.0.0', port: options.bind?.port ?? defaultPort }
   const keyFile = path === undefined ? undefined : await KeyFile.open({ path, keyring, clock, log })
+  // An injected network is a test's, which no other host reaches.
+  if (!keyring.primary && !options.network)
+    log.warn(
+      { advice: 'use the same key on all members, with the option keyFile' },
+      'gossip has no key and is not encrypted: any host that reaches its port can join this group',
+    )
   const localMetadata = new LocalMetadata({ data, isReady, pinsLegacyHash: placement === 'sha256' })
   let gossip: Gossip | undefined
   let memberList: MemberList | undefined

@@ -76,6 +76,8 @@ export interface Membership {
   send?(member: string, message: Uint8Array): Promise<boolean>
   /** Whether messages between members are encrypted and authenticated with a key. Undefined if that does not apply. */
   readonly isEncrypted?: boolean | undefined
+  /** Why a key that this node accepts is weak, and how to correct that. */
+  readonly keyWarning?: string | undefined
   /** The join addresses (`address:port`) that have not responded yet. */
   unanswered?(): readonly string[]
   /**

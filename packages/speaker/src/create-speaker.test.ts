@@ -313,3 +313,11 @@ describe('start and options', () => {
     expect(() => speaker.setAddresses([])).toThrow('option source')
   })
 })
+
+it('warns that gossip without a key is not encrypted, and names the option', async () => {
+  await create('a', { keyFile: undefined })
+  expect(log.lines[0]).toMatchObject({
+    level: 'warn',
+    fields: { advice: expect.stringContaining('keyFile') },
+  })
+})

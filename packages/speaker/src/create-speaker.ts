@@ -122,6 +122,7 @@ export async function createSpeaker(options: CreateSpeakerOptions = {}): Promise
       profile,
       join: peers,
       nameOption: 'the option name',
+      keyOption: 'the option keyFile',
     },
     ...definedFields({ keyFile, label, advertise: advertise && definedFields(advertise) }),
     discover: async () => discovered,

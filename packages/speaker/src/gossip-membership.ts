@@ -12,6 +12,7 @@ import {
   CarillonError,
   type Clock,
   type Endpoint,
+  formatEndpoint,
   type Logger,
   type Member,
   type Membership,
@@ -229,7 +230,8 @@ export class GossipMembership implements Membership, ClusterChannel, AsyncDispos
       this.#joinRetries = joinRetriesMs.map(ms =>
         this.#clock.after(ms, () => this.hasPeers || this.join(found)),
       )
-    this.#isSeeking = join.length + found.length > 0 && !this.hasPeers
+    const own = [gossip.local.address, formatEndpoint(gossip.local)]
+    this.#isSeeking = [...join, ...found].some(target => !own.includes(target)) && !this.hasPeers
     if (this.#isSeeking) await this.#waitForPeer()
     await gossip.nameSettled()
     if (gossip.namesake !== undefined) await this.failed
@@ -346,6 +348,10 @@ export class GossipMembership implements Membership, ClusterChannel, AsyncDispos
   /** Undefined before the start, when the key may not have been read yet. */
   get isEncrypted(): boolean | undefined {
     return this.#gossip && this.#keyring.primary !== undefined
+  }
+
+  get keyWarning(): string | undefined {
+    return this.#keyFile?.warning
   }
 
   refusalOf(address: string): string | undefined {

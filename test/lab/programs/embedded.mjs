@@ -1,6 +1,6 @@
 // Uses the library as a program does. `embedded.mjs hold ADDRESS OPTIONS` calls holdAddress, and `embedded.mjs speak ADDRESS OPTIONS` calls
 // createSpeaker. OPTIONS is JSON; `bgp` holds the options of bgp(), and `healthFile` names a file that must exist. It serves its name on
-// port 8080, prints `ready` or the error, and closes when its standard input ends.
+// port 8080, prints `ready` or the error, and closes when its standard input ends. SIGUSR2 blocks its main thread for good.
 import { once } from 'node:events'
 import { existsSync } from 'node:fs'
 import { createServer } from 'node:http'
@@ -13,6 +13,8 @@ const perAddress = { healthCheck: healthFile && (() => existsSync(healthFile)), 
 // A second program on the host leaves the port to the first.
 const server = createServer((_, response) => response.end(options.name)).on('error', () => {})
 server.listen(8080).unref()
+
+process.on('SIGUSR2', () => Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0))
 
 async function speak() {
   const speaker = await createSpeaker({ profile: 'lan', ...options })

@@ -1,6 +1,6 @@
 import { hostname } from 'node:os'
 import { Gossip, KeyFile, Keyring, type MemberInfo } from '@carillon/gossip'
-import { CarillonError } from '@carillon/runtime'
+import { CarillonError, type Logger } from '@carillon/runtime'
 import { definedFields } from '@carillon/runtime/unstable'
 import { systemNetwork } from '@carillon/sockets'
 import type { GossipOptions } from '../command-line/flags/gossip.ts'
@@ -15,14 +15,15 @@ export async function gossip(options: GossipOptions, terminal: Printer): Promise
   const { name = hostname(), bind, advertise, join = [], label, profile, delegateVersions } = options
   const stopped = stopSignal()
   const keyring = new Keyring()
-  const keys = await keysOf(options, keyring)
+  const log = await makeLogger('warn', 'json')
+  const keys = await keysOf(options, keyring, log)
   const member = await Gossip.create({
     name,
     network: systemNetwork(),
     bind: parseEndpoint('--bind', bind, 7946),
     join: checkJoinTargets('--join', join),
     profile,
-    log: await makeLogger('warn', 'json'),
+    log,
     ...(advertise === undefined ? {} : { advertise: parseAdvertised('--advertise', advertise) }),
     keyring,
     ...definedFields({ label, delegateVersions }),
@@ -45,12 +46,14 @@ export async function gossip(options: GossipOptions, terminal: Printer): Promise
 async function keysOf(
   { keyFile, gossipKeyFile }: GossipOptions,
   keyring: Keyring,
+  log: Logger,
 ): Promise<KeyFile | undefined> {
   if (keyFile !== undefined && gossipKeyFile !== undefined)
     throw new CarillonError(
       'USAGE',
       '--key-file and --gossip-key-file use different formats and cannot be combined',
     )
-  if (gossipKeyFile !== undefined) return KeyFile.open({ path: gossipKeyFile, keyring, format: 'metallb' })
-  return keyFile === undefined ? undefined : KeyFile.open({ path: keyFile, keyring })
+  if (gossipKeyFile !== undefined)
+    return KeyFile.open({ path: gossipKeyFile, keyring, log, format: 'metallb' })
+  return keyFile === undefined ? undefined : KeyFile.open({ path: keyFile, keyring, log })
 }

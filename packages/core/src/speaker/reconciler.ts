@@ -150,12 +150,16 @@ export class Reconciler implements Disposable {
     return this.#planner.successions(this.#options.node)
   }
 
-  /** Returns warnings about election features that are inactive because some speaker lacks them. */
+  /** Returns warnings about a weak gossip key, and about election features that are inactive because some speaker lacks them. */
   problems(): readonly Problem[] {
     const { node, membership } = this.#options
     const subnets = subnetProblems(node, membership?.members() ?? [], this.#context.peers)
     const flags = [this.#spreadFlag, this.#stickyFlag, this.#vrrpFlag]
-    return [...flags.flatMap(flag => flag?.problems() ?? []), ...subnets]
+    const message = membership?.keyWarning
+    const key: Problem[] = message
+      ? [{ severity: 'warning', kind: 'Speaker', name: node, field: 'gossipKey', message }]
+      : []
+    return [...key, ...flags.flatMap(flag => flag?.problems() ?? []), ...subnets]
   }
 
   /** Resolves when the election configs of all peers are known, or after a second. `replan` must call `update`. */

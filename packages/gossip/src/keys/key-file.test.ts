@@ -80,6 +80,25 @@ describe('a key file', () => {
   })
 })
 
+describe('weak keys', () => {
+  it.each([
+    ['1111\n', 'shorter than 16 characters'],
+    ['# put the key here\n', 'has only comments'],
+  ])('%j causes one warning, and gossip stays encrypted', async (text, warning) => {
+    const { log, keyring, pass } = await lab(Buffer.from(text), { format: 'metallb' })
+    await pass(700_000)
+    expect(keyring.keys).toEqual([deriveMetalLBKey(Buffer.from(text))])
+    expect(log.lines).toMatchObject([{ level: 'warn', message: expect.stringContaining(warning) }])
+  })
+
+  it('keeps the keys if only a comment remains in the file', async () => {
+    const { disk, keyring, pass } = await lab(lines(one), { format: 'metallb' })
+    disk.content = Buffer.from('# put the key here\n')
+    await pass(700_000)
+    expect(keyring.keys).toEqual([deriveMetalLBKey(lines(one))])
+  })
+})
+
 describe('key rotation', () => {
   it('works in two steps: add the new key as the second line, then keep only the new key', async () => {
     const { disk, pass, keys } = await lab(lines(one))

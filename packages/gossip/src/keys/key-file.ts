@@ -2,8 +2,8 @@ import { readFileSync } from 'node:fs'
 import { CarillonError, type Clock, type Logger, silentLogger, systemClock } from '@carillon/runtime'
 import { msUntilAligned, whyUnreadable } from '@carillon/runtime/unstable'
 import { sameBytes } from '../swim/node-address.ts'
-import { parseKeys, parseSecrets } from './key-text.ts'
-import type { Keyring } from './keyring.ts'
+import { type FileKeys, fileKeysOf, minSecretLength } from './file-keys.ts'
+import { type Keyring, setFallbackKey } from './keyring.ts'
 
 /** Options of `KeyFile.open`. */
 export interface KeyFileOptions {
@@ -13,7 +13,8 @@ export interface KeyFileOptions {
   readonly keyring: Keyring
   /**
    * `keys`: one base64 or raw key per line, primary first. A file with a single raw key may contain any
-   * bytes. `metallb`: one secret per line, from which keys are derived as a MetalLB speaker does.
+   * bytes. `metallb`: one secret per line, from which keys are derived as a MetalLB speaker does. Both formats ignore a BOM,
+   * blank lines, and lines that start with `#`.
    * @default 'keys'
    */
   readonly format?: 'keys' | 'metallb'
@@ -43,6 +44,8 @@ export interface KeyFileOptions {
 interface Entry {
   readonly key: Uint8Array
   readonly since: number
+  /** The key has been a `FileKeys.verbatimKey`. */
+  readonly isVerbatim: boolean
   /** Time at which the key was removed from the file. */
   removedAt: number | undefined
 }
@@ -50,14 +53,21 @@ interface Entry {
 /** Reads synchronously: the file is small and local, and an asynchronous read would wake the thread pool several times. */
 const fromFile = async (path: string): Promise<Uint8Array> => readFileSync(path)
 
-/** Keeps a keyring in sync with a file, so that the keys of a running cluster can be rotated. */
+/**
+ * Keeps a keyring in sync with a file, so that the keys of a running cluster can be rotated.
+ *
+ * MetalLB and older Carillon speakers derive their key from the file's first bytes, even from a comment. To let such a
+ * cluster upgrade, that key is treated like a key that was just removed: it decrypts for `keepMs`. If a peer uses it in that
+ * time, it becomes the primary key until the file is corrected. `warning` is set for as long as it is in the keyring.
+ */
 export class KeyFile implements AsyncDisposable {
   readonly #options: KeyFileOptions
   readonly #clock: Clock
   readonly #log: Logger
   #entries: Entry[] = []
   #content: Uint8Array = new Uint8Array(0)
-  #fileKeys: readonly Uint8Array[] = []
+  #file: FileKeys = { keys: [], verbatimKey: undefined, isShort: false }
+  #lastWarning: string | undefined
   #lastError = ''
   #cancel: (() => void) | undefined
   #closed = false
@@ -71,13 +81,30 @@ export class KeyFile implements AsyncDisposable {
   /** Reads the file into the keyring and starts polling it. Rejects with `KEY_FILE_UNREADABLE` or `BAD_KEY`. */
   static async open(options: KeyFileOptions): Promise<KeyFile> {
     const file = new KeyFile(options)
-    file.#content = await file.#read()
-    file.#fileKeys = file.#parse(file.#content)
-    if (file.#fileKeys.length === 0)
+    file.#load(await file.#read())
+    if (file.#content.length === 0)
       file.#log.warn({ path: options.path }, 'the secret is empty: gossip is not encrypted')
     file.#apply()
     file.#schedule()
     return file
+  }
+
+  /** Why a key of this file is weak, and how to correct that. Undefined if no key is. */
+  get warning(): string | undefined {
+    const { path } = this.#options
+    const { keys, verbatimKey, isShort } = this.#file
+    const replace = 'replace it with the output of "openssl rand -base64 32"'
+    if (verbatimKey && keys.length === 0)
+      return `${path} has only comments or blank lines, so that text is the gossip key: ${replace}`
+    if (this.#entries.some(({ isVerbatim }) => isVerbatim)) {
+      const advice = verbatimKey
+        ? 'once all nodes are upgraded, leave only the keys in the file'
+        : 'the file is corrected, so that key will expire'
+      return `gossip accepts a key that older versions derive from a comment, blank line, CRLF or BOM in ${path}: ${advice}`
+    }
+    return isShort
+      ? `the gossip key in ${path} is shorter than ${minSecretLength} characters and can be guessed: ${replace}`
+      : undefined
   }
 
   /** Reads the file now. An unreadable or invalid file changes nothing, and is logged once. */
@@ -86,15 +113,8 @@ export class KeyFile implements AsyncDisposable {
       const content = await this.#read()
       if (this.#closed) return
       if (!sameBytes(content, this.#content)) {
-        const keys = this.#parse(content)
-        if (keys.length === 0 && this.#fileKeys.length > 0)
-          throw new CarillonError(
-            'BAD_KEY',
-            `${this.#options.path} is now empty; refusing to disable encryption`,
-          )
-        this.#content = content
-        this.#fileKeys = keys
-        this.#log.info({ path: this.#options.path, keys: keys.length }, 'the key file has changed')
+        this.#load(content)
+        this.#log.info({ path: this.#options.path, keys: this.#file.keys.length }, 'the key file has changed')
       }
       this.#lastError = ''
     } catch (error) {
@@ -141,10 +161,31 @@ export class KeyFile implements AsyncDisposable {
     }
   }
 
-  #parse(content: Uint8Array): readonly Uint8Array[] {
-    if (this.#options.format === 'metallb') return parseSecrets(content)
+  #load(content: Uint8Array): void {
+    const { path, keyring } = this.#options
+    const file = this.#parse(content)
+    if (file.keys.length === 0 && this.#entries.length > 0)
+      throw new CarillonError('BAD_KEY', `${path} is now empty; refusing to disable encryption`)
+    this.#content = content
+    this.#file = file
+    const { keys, verbatimKey } = file
+    for (const key of verbatimKey ? [...keys, verbatimKey] : keys) {
+      const known = this.#entries.find(entry => sameBytes(entry.key, key))
+      if (known) known.removedAt = undefined
+      else
+        this.#entries.push({
+          key,
+          since: this.#clock.now(),
+          removedAt: undefined,
+          isVerbatim: key === verbatimKey,
+        })
+    }
+    setFallbackKey(keyring, verbatimKey)
+  }
+
+  #parse(content: Uint8Array): FileKeys {
     try {
-      return parseKeys(content)
+      return fileKeysOf(content, this.#options.format ?? 'keys')
     } catch (error) {
       if (!(error instanceof CarillonError)) throw error
       throw new CarillonError(error.code, `${this.#options.path}: ${error.message}`, error.details)
@@ -155,13 +196,10 @@ export class KeyFile implements AsyncDisposable {
   #apply(): void {
     const { keyring, settleMs = 120_000, keepMs = 600_000 } = this.#options
     const now = this.#clock.now()
-    for (const key of this.#fileKeys) {
-      const known = this.#entries.find(entry => sameBytes(entry.key, key))
-      if (known) known.removedAt = undefined
-      else this.#entries.push({ key, since: now, removedAt: undefined })
-      keyring.add(key)
-    }
-    const [primary] = this.#fileKeys
+    const { keys, verbatimKey } = this.#file
+    for (const { key } of this.#entries) keyring.add(key)
+    const isVerbatimInUse = verbatimKey && keyring.primary && sameBytes(keyring.primary, verbatimKey)
+    const primary = isVerbatimInUse ? verbatimKey : keys[0]
     const entry = primary && this.#entries.find(candidate => sameBytes(candidate.key, primary))
     const isNewPrimary = entry && keyring.primary && !sameBytes(keyring.primary, entry.key)
     if (isNewPrimary && now - entry.since >= settleMs) {
@@ -169,13 +207,20 @@ export class KeyFile implements AsyncDisposable {
       this.#log.info({ path: this.#options.path }, 'switched to the new primary gossip key')
     }
     this.#entries = this.#entries.filter(candidate => {
-      if (this.#fileKeys.some(key => sameBytes(key, candidate.key))) return true
+      if (keys.some(key => sameBytes(key, candidate.key))) return true
       // The active primary key is kept. Its `keepMs` starts when another key replaces it.
-      if (keyring.primary && sameBytes(keyring.primary, candidate.key)) return true
+      if (keyring.primary && sameBytes(keyring.primary, candidate.key)) {
+        candidate.removedAt = undefined
+        return true
+      }
       candidate.removedAt ??= now
       if (now - candidate.removedAt < keepMs) return true
       keyring.remove(candidate.key)
       return false
     })
+    const { warning } = this
+    if (warning !== undefined && warning !== this.#lastWarning)
+      this.#log.warn({ path: this.#options.path }, warning)
+    this.#lastWarning = warning
   }
 }

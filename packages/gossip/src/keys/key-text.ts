@@ -44,28 +44,66 @@ function decodeBase64(content: Uint8Array): Uint8Array | undefined {
   return Uint8Array.from(decoded)
 }
 
+const commentLine = /^[ \t]*#.*/gm
+
+/** Removes the BOM of a text file, turns CRLF into LF, and empties its comment lines. Undefined for binary content. */
+function textOf(content: Uint8Array): string | undefined {
+  const bytes = Buffer.from(content)
+  const utf16 = { fffe: 'utf-16le', feff: 'utf-16be' }[bytes.toString('hex', 0, 2)]
+  // A binary key can start like a BOM, but UTF-16 has a zero byte in each ASCII character.
+  const narrow =
+    utf16 && content.length > derivedLength && bytes.includes(0)
+      ? Buffer.from(new TextDecoder(utf16).decode(bytes))
+      : bytes
+  if (narrow.some(byte => byte < 0x20 && !'\t\r\n'.includes(String.fromCharCode(byte)))) return undefined
+  return narrow
+    .toString('latin1')
+    .replace(/^\xef\xbb\xbf/, '')
+    .replaceAll('\r\n', '\n')
+    .replace(commentLine, '')
+}
+
+/** The lines of a file that hold keys, each with its LF: no BOM, comments or blank lines. Binary content is unchanged. */
+export function keyLinesOf(content: Uint8Array): Uint8Array {
+  const text = textOf(content)
+  return text === undefined ? content : Buffer.from(text.replace(/^[ \t]*(\n|$)/gm, ''), 'latin1')
+}
+
 /**
- * Parses a key file with one key per line, primary first, each in a format of `parseKeyFile`. Ignores empty
- * lines. Throws `BAD_KEY` with the line number, never with the line's content.
+ * Parses a key file with one key per line, primary first, each in a format of `parseKeyFile`. Ignores a BOM, blank
+ * lines, and lines that start with `#`. Throws `BAD_KEY` with the line number, never with the line's content.
  */
 export function parseKeys(content: Uint8Array): readonly Uint8Array[] {
+  const lines = keyLinesOf(content)
+  const keys = attempt(() => parseKeysVerbatim(lines))
+  if (keys) return keys
+  // A raw key may look like a comment. Otherwise the file is invalid, and the blank lines keep the error's line number right.
+  if (keyLengths.includes(content.length) || lines === content) return parseKeysVerbatim(content)
+  return parseKeyLines(textOf(content) ?? '')
+}
+
+/** Like `parseKeys`, but a comment or a BOM counts as part of the keys. */
+export function parseKeysVerbatim(content: Uint8Array): readonly Uint8Array[] {
+  return attempt(() => [parseKeyFile(content)]) ?? parseKeyLines(Buffer.from(content).toString('latin1'))
+}
+
+function parseKeyLines(text: string): readonly Uint8Array[] {
+  if (text.trim() === '') throw new CarillonError('BAD_KEY', 'the key file holds no key')
+  return text.split('\n').flatMap((line, index) => {
+    try {
+      return line.trim() === '' ? [] : [parseKeyFile(Buffer.from(line.trim(), 'latin1'))]
+    } catch (error) {
+      throw new CarillonError('BAD_KEY', `line ${index + 1} of the key file: ${(error as Error).message}`)
+    }
+  })
+}
+
+/** The keys that `parse` returns, or undefined if it throws. */
+export function attempt(parse: () => readonly Uint8Array[]): readonly Uint8Array[] | undefined {
   try {
-    return [parseKeyFile(content)]
-  } catch (error) {
-    const lines = Buffer.from(content).toString('latin1').split(/\r?\n/)
-    const keys = lines.flatMap((line, index) => {
-      if (line.trim() === '') return []
-      try {
-        return [parseKeyFile(Buffer.from(line.trim(), 'latin1'))]
-      } catch (lineError) {
-        throw new CarillonError(
-          'BAD_KEY',
-          `line ${index + 1} of the key file: ${(lineError as Error).message}`,
-        )
-      }
-    })
-    if (keys.length === 0) throw error
-    return keys
+    return parse()
+  } catch {
+    return undefined
   }
 }
 

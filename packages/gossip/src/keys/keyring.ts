@@ -15,6 +15,13 @@ export function onKeysChanged(keyring: Keyring, listener: () => void): () => voi
   }
 }
 
+const fallbackKeys = new WeakMap<Keyring, Uint8Array | undefined>()
+
+/** Sets the key that becomes the primary as soon as a peer encrypts with it. */
+export function setFallbackKey(keyring: Keyring, key: Uint8Array | undefined): void {
+  fallbackKeys.set(keyring, key)
+}
+
 /**
  * A list of AES keys. The first key, the primary, encrypts, and all keys decrypt. An empty keyring disables
  * encryption. Every change replaces the `keys` array, so readers never see a partial update.
@@ -63,6 +70,12 @@ export class Keyring {
         'the primary key cannot be removed; make another key the primary first',
       )
     this.#replace(this.#keys.filter(existing => !sameBytes(existing, key)))
+  }
+
+  /** Called by gossip when a key other than the primary has decrypted a message. */
+  onSecondaryKey(key: Uint8Array): void {
+    const fallback = fallbackKeys.get(this)
+    if (fallback && sameBytes(fallback, key) && this.has(key)) this.use(key)
   }
 
   #replace(keys: readonly Uint8Array[]): void {

@@ -63,6 +63,7 @@ export interface MainThreadProcedures {
   changed(changes: ChangeBatch): void
   measured(stats: GossipStats, unanswered: readonly string[]): void
   ping(): void
+  secondaryKeyUsed(key: Uint8Array): void
   report(telemetry: Telemetry): void
   localState(join: boolean): Uint8Array
   resolve(host: string): Promise<readonly string[]>

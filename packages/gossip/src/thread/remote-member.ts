@@ -62,10 +62,10 @@ export function runsInThread({
   thread = true,
   network,
   clock = systemClock,
-  random,
+  random = Math.random,
   log,
 }: AdaptedOptions): boolean {
-  if (!thread || network.threadModule === undefined || clock !== systemClock || random !== undefined)
+  if (!thread || network.threadModule === undefined || clock !== systemClock || random !== Math.random)
     return false
   if (workerModule === undefined) warnWithoutThread(log)
   return workerModule !== undefined
@@ -124,6 +124,7 @@ export class RemoteMember implements GossipMember {
         this.#unanswered = unanswered
       },
       ping: () => {},
+      secondaryKeyUsed: key => this.#options.keyring?.onSecondaryKey(key),
       report: telemetry => writeTelemetry(telemetry, log, metrics),
       localState: join => delegate.localState?.(join) ?? new Uint8Array(0),
       resolve: async host => (await resolve?.(host)) ?? [],

@@ -40,7 +40,15 @@ const eventNames = [
 
 /** Runs one member for the `RemoteMember` at the other end of `port`. */
 export function serve(port: MessagePort, host: NetworkWorkerHost): void {
-  const keyring: { keys: readonly Uint8Array[] } = { keys: [] }
+  /** Each key is reported once, until `useKeys` replaces it by a new copy. */
+  const reportedKeys = new WeakSet<Uint8Array>()
+  const keyring = {
+    keys: [] as readonly Uint8Array[],
+    onSecondaryKey(key: Uint8Array): void {
+      if (!reportedKeys.has(key)) mainThread.tell('secondaryKeyUsed', key)
+      reportedKeys.add(key)
+    },
+  }
   let member: LocalMember | undefined
   let stopMeasuring = (): void => {}
   const measuring = new Debounce(systemClock, measure)

@@ -5,6 +5,7 @@ import {
   encodeStream,
   type Ping,
   type PushPull,
+  type SecretKeys,
   type StreamMessage,
   StreamReader,
   streamLimits,
@@ -21,6 +22,12 @@ interface DialerOptions {
   readonly log: Logger
 }
 
+interface DialOptions<T> {
+  readonly sent?: T
+  readonly connected?: (() => void) | undefined
+  readonly wire?: WireOptions
+}
+
 /**
  * Sends one message over a new TCP connection and reads the response. Network errors count as no response.
  * Rejects only with `MESSAGE_TOO_LARGE`, for a message above the peers' size limit.
@@ -32,22 +39,35 @@ export class Dialer {
     this.#options = options
   }
 
-  pushPull(to: NodeAddress, request: PushPull, timeoutMs: number): Promise<PushPull | undefined> {
-    return this.#dial(to, request, timeoutMs, response =>
-      response.type === 'pushPull' ? response : undefined,
-    )
+  /** A peer that lacks this node's primary key encrypts its refusal with its own. If this node has that key, it uses it for a second attempt. */
+  async pushPull(to: NodeAddress, request: PushPull, timeoutMs: number): Promise<PushPull | undefined> {
+    const { wire } = this.#options
+    const exchange = (keys: SecretKeys): Promise<StreamMessage | undefined> =>
+      this.#dial(to, request, timeoutMs, response => response, { wire: { ...wire, keys } })
+    let peerKey: Uint8Array | undefined
+    let response = await exchange({
+      keys: wire.keys?.keys ?? [],
+      onSecondaryKey: key => {
+        peerKey = key
+        wire.keys?.onSecondaryKey?.(key)
+      },
+    })
+    if (response?.type === 'err' && peerKey) response = await exchange({ keys: [peerKey] })
+    return response?.type === 'pushPull' ? response : undefined
   }
 
   /** Resolves to false if no ack arrives in time. Calls `connected` as soon as the connection is established. */
   async ping(to: NodeAddress, ping: Ping, timeoutMs: number, connected?: () => void): Promise<boolean> {
     const accept = (response: StreamMessage): true | undefined =>
       response.type === 'ack' && response.seqNo === ping.seqNo ? true : undefined
-    return (await this.#dial(to, ping, timeoutMs, accept, undefined, connected)) === true
+    return (await this.#dial(to, ping, timeoutMs, accept, { connected })) === true
   }
 
   /** Sends a user message; false when it was not read in time. */
   async sendUserMessage(to: NodeAddress, payload: Uint8Array, timeoutMs: number): Promise<boolean> {
-    return (await this.#dial(to, { type: 'user', payload }, timeoutMs, () => undefined, true)) === true
+    return (
+      (await this.#dial(to, { type: 'user', payload }, timeoutMs, () => undefined, { sent: true })) === true
+    )
   }
 
   /**
@@ -59,10 +79,9 @@ export class Dialer {
     message: StreamMessage,
     baseTimeoutMs: number,
     accept: (response: StreamMessage) => T | undefined,
-    sent?: T,
-    connected: () => void = () => {},
+    { sent, connected, wire = this.#options.wire }: DialOptions<T>,
   ): Promise<T | undefined> {
-    const { network, wire, clock, stretch, counters, log } = this.#options
+    const { network, clock, stretch, counters, log } = this.#options
     const timeoutMs = stretch?.(baseTimeoutMs) ?? baseTimeoutMs
     const peer = endpointOf(to)
     let stream: Stream
@@ -73,7 +92,7 @@ export class Dialer {
     } catch {
       return undefined
     }
-    connected()
+    connected?.()
     return await new Promise(resolve => {
       const reader = new StreamReader('dialer', wire, streamLimits)
       const end = (result: T | undefined): void => {

@@ -82,12 +82,13 @@ export function sealedLength(length: number, version: 0 | 1): number {
 }
 
 /** Tries each key to decrypt. On failure, returns `badEncryption`, `noKeyFits` or `empty`. */
-export function open({ keys }: SecretKeys, sealed: Uint8Array, aad: Uint8Array): Uint8Array | DropCause {
+export function open(secrets: SecretKeys, sealed: Uint8Array, aad: Uint8Array): Uint8Array | DropCause {
   const version = sealed[0]
   if ((version !== 0 && version !== 1) || sealed.length < encryptionOverhead[version]) return 'badEncryption'
-  for (const key of keys) {
+  for (const key of secrets.keys) {
     const plain = openWith(key, sealed, aad)
     if (plain === undefined) continue
+    if (key !== secrets.keys[0]) secrets.onSecondaryKey?.(key)
     const error = version === 0 ? paddingError(plain) : undefined
     if (error !== undefined) return error
     const length = version === 0 ? plain.length - (plain[plain.length - 1] as number) : plain.length

@@ -1,6 +1,8 @@
 /** AES keys of 16, 24 or 32 bytes. The first key encrypts, and all keys are tried for decryption. No keys means no encryption. */
 export interface SecretKeys {
   readonly keys: readonly Uint8Array[]
+  /** Called when a key other than the first has decrypted a message. */
+  onSecondaryKey?(key: Uint8Array): void
 }
 
 /** Label, encryption and compression, the same for packets and streams. */
