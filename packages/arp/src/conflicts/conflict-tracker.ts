@@ -184,7 +184,7 @@ export class ConflictTracker {
     const quietMs = (): number => this.#clock.now() - conflict.lastSeen
     const probeMs = CONFLICT_OVER_MS / 2
     const dueMs = quietMs() < probeMs ? probeMs : CONFLICT_OVER_MS
-    conflict.cancel = this.#clock.after(dueMs - quietMs(), () => {
+    conflict.cancel = this.#clock.after(Math.ceil(dueMs - quietMs()), () => {
       if (quietMs() >= CONFLICT_OVER_MS) {
         this.#ongoing.delete(owned)
         this.#listener.ended(owned)
