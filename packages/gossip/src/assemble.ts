@@ -90,6 +90,7 @@ export function assemble(
     emit: event => {
       if (event.type === 'conflict') counters.dropped('nameConflict', endpointOf(event.member))
       if (event.type === 'join' && event.member.name !== name) isolationDetector?.onContact()
+      if (event.type === 'dead') isolationDetector?.onPeerDead()
       notifier.memberChanged(event)
     },
   })

@@ -55,7 +55,14 @@ describe.each(Object.keys(profiles) as ProfileName[])(
       expect([cluster.holders, releases]).toEqual([['a'], 0])
     })
 
-    it('a node that lists only itself as a peer is not isolated', async () => {
+    it('the standby of a pair acquires nothing in a partition', async () => {
+    await using cluster = await form(['a', 'b'])
+    cluster.network.partition(['a'])
+    await cluster.run(longMs)
+    expect([cluster.holders, cluster.acquired.includes('b')]).toEqual([[], false])
+  })
+
+  it('a node that lists only itself as a peer is not isolated', async () => {
       await using cluster = await form(['a'])
       expect(cluster.holders).toEqual(['a'])
     })

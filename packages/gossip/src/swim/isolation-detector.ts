@@ -23,6 +23,8 @@ interface IsolationDetectorOptions {
  * peer answers further pings or a liveness check over TCP, this node is isolated. The check takes a second, and peers need at least
  * `suspicionMult + 1` intervals to declare this node dead. A silent node therefore releases its VIPs just before they can
  * fail over, and a shorter outage has no effect.
+ *
+ * With a single peer, the silence may just as well be that peer's. This node is then isolated once it declares the peer dead.
  */
 export class IsolationDetector {
   readonly #options: IsolationDetectorOptions
@@ -38,6 +40,12 @@ export class IsolationDetector {
     const { selfStatus } = this.#options
     if (selfStatus.state === 'isolated') selfStatus.onPeerHeard()
     this.#restartTimer()
+  }
+
+  /** Called when a peer is declared dead, before this node can take over its VIPs. */
+  onPeerDead(): void {
+    const { swim, selfStatus } = this.#options
+    if (swim.livePeers().length === 0) selfStatus.setState('isolated')
   }
 
   stop(): void {
@@ -58,7 +66,7 @@ export class IsolationDetector {
     const hadContact = timer !== this.#cancel
     if (this.#isStopped || hadContact) return
     if (isConnected || swim.isLastMember) return this.onContact()
-    selfStatus.setState('isolated')
+    if (swim.livePeers().length !== 1) selfStatus.setState('isolated')
     this.#restartTimer()
   }
 
