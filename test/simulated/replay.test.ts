@@ -106,3 +106,16 @@ for (const [profile, count] of [
         expect(cluster.deaths().toSorted()).toEqual(peers.map(({ name }) => `${name}: victim`))
       },
     )
+
+clusterTest(
+  'a node that cannot send does not take the packets of its peers for replays',
+  { profile: 'fast' },
+  async cluster => {
+    const [, ...peers] = await cluster.form(3)
+    const mute = cluster.node('node-0')
+    await cluster.run(2000)
+    for (const { host } of peers) cluster.network.path(mute.host, host, { cut: true })
+    await cluster.run(25_000)
+    expect(cluster.deaths([mute])).toEqual([])
+  },
+)

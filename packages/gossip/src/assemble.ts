@@ -146,7 +146,10 @@ export function assemble(
       options.recordChanged?.(member)
     },
     refuted: again => {
-      if (watch && !again) swim.own.announce()
+      if (failureDetector && !again) {
+        failureDetector.onRefuted()
+        swim.own.announce()
+      }
       notifier.refuted()
     },
     declaredDead: () => selfStatus.declaredDead(),

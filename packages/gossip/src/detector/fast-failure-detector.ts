@@ -66,6 +66,8 @@ export class FastFailureDetector {
   #wokeAt = 0
   /** All watched members went silent at once, which suggests that this node has lost its connectivity. */
   #cutOff = false
+  /** This node was suspected, and has had no ack since. Its own packets may be lost, so a missing ack is no sign of a replay. */
+  #mayBeMute = false
   /** The last wake-up was late, and its checks were deferred until the queued packets have been read. */
   #wasLate = false
   /** Time of the next wake-up. Negative infinity while stopped, which makes `#wakeBy` a no-op. */
@@ -107,6 +109,7 @@ export class FastFailureDetector {
     })
     this.#deadMembers = new DeadMemberNotifier({ swim, prober, list: this.#list })
     const onLifeSign = (target: WatchedMember, sign: LifeSign): void => {
+      this.#mayBeMute = false
       target.onProof(this.#now())
       this.#onLifeSign(target, sign)
     }
@@ -171,9 +174,14 @@ export class FastFailureDetector {
     this.syncOffload()
     const target = this.#list.get(name)
     if (heartbeat) target?.onHeartbeat(heartbeat)
-    if (target?.isTrusted(this.#now()))
+    if (target && (this.#mayBeMute || target.isTrusted(this.#now())))
       this.#onLifeSign(target, unsolicited ? 'unsolicited' : 'ack', heartbeat && this.#list.quietMs)
     else this.#onPacket(this.#now())
+  }
+
+  /** Called when this node refutes a message about its current incarnation, which cannot be a replay. */
+  onRefuted(): void {
+    this.#mayBeMute = true
   }
 
   /** Called when a peer requests an indirect ping to `name`, which means that the peer gets no response from that member. */
