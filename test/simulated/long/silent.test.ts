@@ -23,13 +23,13 @@ describe.each(Object.keys(profiles) as ProfileName[])(
       expect([cluster.holders, cluster.clientCache]).toEqual([['a'], ['a', 'a']])
     })
 
-    it.each(['sends', 'receives'])('an owner that %s nothing releases its VIPs', async direction => {
+    it.each(['sends', 'receives'])('an owner that %s nothing releases its VIPs for good', async direction => {
       await using cluster = await form()
       for (const peer of ['b', 'c'])
         if (direction === 'sends') cluster.network.path('a', peer, { cut: true })
         else cluster.network.path(peer, 'a', { cut: true })
       await cluster.run(longMs)
-      expect(cluster.holders).toEqual(['b'])
+      expect([cluster.holders, cluster.acquired.includes('a')]).toEqual([['b'], false])
     })
 
     it('a node that restarts while isolated acquires nothing until it reaches a peer', async () => {
@@ -56,13 +56,13 @@ describe.each(Object.keys(profiles) as ProfileName[])(
     })
 
     it('the standby of a pair acquires nothing in a partition', async () => {
-    await using cluster = await form(['a', 'b'])
-    cluster.network.partition(['a'])
-    await cluster.run(longMs)
-    expect([cluster.holders, cluster.acquired.includes('b')]).toEqual([[], false])
-  })
+      await using cluster = await form(['a', 'b'])
+      cluster.network.partition(['a'])
+      await cluster.run(longMs)
+      expect([cluster.holders, cluster.acquired.includes('b')]).toEqual([[], false])
+    })
 
-  it('a node that lists only itself as a peer is not isolated', async () => {
+    it('a node that lists only itself as a peer is not isolated', async () => {
       await using cluster = await form(['a'])
       expect(cluster.holders).toEqual(['a'])
     })

@@ -16,7 +16,7 @@ export class EmbeddedSpeakers implements AsyncDisposable {
   readonly speakers = new Map<string, VipSpeaker>()
   /** For each of `vips`, the node that sent the latest gratuitous ARP or unsolicited NA. */
   readonly clientCache: (string | undefined)[] = []
-  /** The node of each `acquired` event. */
+  /** The node of each `acquired` event for a VIP that the node did not hold. */
   readonly acquired: string[] = []
   readonly #names: readonly string[]
   readonly #options: CreateSpeakerOptions
@@ -75,7 +75,7 @@ export class EmbeddedSpeakers implements AsyncDisposable {
       peers: this.#names.map(peer => this.#addressOf(peer)),
       ...this.#options,
     })
-    speaker.on('acquired', () => this.acquired.push(name))
+    speaker.on('acquired', ({ again }) => again || this.acquired.push(name))
     speaker.setAddresses(vips.map(address => ({ address, preferredNodes: this.#names })))
     this.speakers.set(name, speaker)
   }

@@ -179,6 +179,10 @@ export class FastFailureDetector {
     else this.#onPacket(this.#now())
   }
 
+  get mayBeMute(): boolean {
+    return this.#mayBeMute
+  }
+
   /** Called when this node refutes a message about its current incarnation, which cannot be a replay. */
   onRefuted(): void {
     this.#mayBeMute = true

@@ -17,6 +17,8 @@ interface SelfStatusOptions {
   /** Whether the member table has any peer. */
   readonly hasPeers: () => boolean
   readonly check: () => Promise<LivenessCheck>
+  /** Whether peers have suspected this node, and answered none of its pings since. */
+  readonly mayBeMute?: () => boolean
   readonly changed: (state: MembershipState, before: MembershipState) => void
 }
 
@@ -194,6 +196,6 @@ export class SelfStatus {
   #onUnanswered(): void {
     if (this.#state !== 'isolated') this.setState('isolated')
     // If only UDP gets through, push/pull never succeeds, and hearing a peer has to suffice.
-    else if (this.#peerHeard) this.setState('confirmed')
+    else if (this.#peerHeard && !this.#options.mayBeMute?.()) this.setState('confirmed')
   }
 }
