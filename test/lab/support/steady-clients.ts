@@ -86,7 +86,8 @@ export class SteadyClients implements Disposable {
         connection => connection.result !== 'ok' && !isRehashed(connection, routeChanges),
       )
       const lost = (await lostSyns(this.#net, host)) - lostBefore
-      expect({ failed, lost }, `${host}, ${step}`).toEqual({ failed: [], lost: 0 })
+      const delayed = results.filter(({ from, until }) => until - from >= 1000)
+      expect({ failed, lost }, `${host}, ${step}: ${JSON.stringify({ delayed, routeChanges })}`).toEqual({ failed: [], lost: 0 })
     }
   }
 
