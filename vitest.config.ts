@@ -65,6 +65,7 @@ export default defineConfig({
       project('cluster', cluster, 'test/cluster'),
       project('integrations', cluster, 'test/integrations'),
       project('k3s', cluster, 'test/k3s'),
+      project('k3s-ha', cluster, 'test/k3s-ha'),
       project(
         'upgrade',
         { ...cluster, globalSetup: [buildImages, 'test/support/previous-release.ts'] },

@@ -25,6 +25,7 @@ jobs:
             cluster,
             integrations,
             k3s,
+            k3s-ha,
             upgrade,
             debian,
             packaging,

@@ -35,6 +35,7 @@ export const parts = {
   cluster: { runs: [['cluster']], ...inCluster },
   integrations: { runs: [['integrations']], ...inCluster },
   k3s: { runs: [['k3s']], ...inCluster },
+  'k3s-ha': { runs: [['k3s-ha']], ...inCluster },
   upgrade: { runs: [['upgrade']], ...inCluster },
   debian: { runs: [['debian']], needs: ['lab', 'debian'] },
   packaging: {

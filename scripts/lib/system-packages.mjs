@@ -78,7 +78,7 @@ export const programs = [
     for: ['hosts', 'debian'],
     why: 'is the DHCP client of a lab host',
   },
-  { command: 'nginx', debian: 'nginx-light', for: ['hosts', 'bench'], why: 'is the target of health checks' },
+  { command: 'nginx', debian: 'nginx-light', for: ['hosts'], why: 'is the target of health checks' },
   {
     command: 'go',
     debian: 'golang-go',
