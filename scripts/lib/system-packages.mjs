@@ -172,6 +172,7 @@ export const programs = [
     for: ['cluster', 'lab'],
     why: 'is called by kube-proxy, and lists flows in lab tests',
   },
+  { command: 'ipset', debian: 'ipset', for: ['cluster'], why: 'is called by kube-router' },
   { command: 'curl', debian: 'curl', for: ['cluster', 'lab'], why: 'is a client of Services' },
   {
     command: 'qemu-aarch64-static',

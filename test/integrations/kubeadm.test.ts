@@ -17,9 +17,9 @@ describeLab('control-plane VIP with kubeadm', ['kubernetes', 'containerd', '/usr
   let hosts: KubeadmHosts
 
   const owner = (): Promise<string> => hosts.ownerOf(address)
-  const isReady = (name: string): Promise<unknown> =>
-    eventually(`the API server on ${name} to be ready`, async () => {
-      const words = ['--silent', '--insecure', '--max-time', '1', 'https://127.0.0.1:6443/readyz']
+  const isReady = (name: string, server = '127.0.0.1'): Promise<unknown> =>
+    eventually(`${name} to reach a ready API server at ${server}`, async () => {
+      const words = ['--silent', '--insecure', '--max-time', '1', `https://${server}:6443/readyz`]
       return (await hosts.net.exec(name, 'curl', words)).stdout === 'ok' || undefined
     })
   /** Injects a failure on the VIP's owner, and checks that another host takes over. */
@@ -73,7 +73,7 @@ describeLab('control-plane VIP with kubeadm', ['kubernetes', 'containerd', '/usr
       const nodes = await hosts.kubectl(first, 'get', 'nodes', '--no-headers')
       return nodes.match(/ Ready /g)?.length === hosts.names.length || undefined
     })
-    await owner()
+    await isReady('client', address)
   }, 600_000)
 
   it('the VIP fails over when the API server or etcd fails, or the host is isolated', async () => {
@@ -97,7 +97,7 @@ describeLab('control-plane VIP with kubeadm', ['kubernetes', 'containerd', '/usr
     )
   }, 300_000)
 
-  it('the VIP has an owner after each step of a rolling kubeadm upgrade', async () => {
+  it('the VIP serves the client after each step of a rolling kubeadm upgrade', async () => {
     const map = ['configmap', 'kubeadm-config', '--namespace=kube-system']
     const { data } = JSON.parse(await hosts.kubectl('p1', 'get', ...map, '-o', 'json')) as {
       readonly data: { readonly ClusterConfiguration: string }
@@ -109,7 +109,7 @@ describeLab('control-plane VIP with kubeadm', ['kubernetes', 'containerd', '/usr
     for (const name of planes) {
       await hosts.kubeadm(name, 'upgrade', 'node')
       await isReady(name)
-      expect(planes).toContain(await owner())
+      await isReady('client', address)
     }
   }, 600_000)
 

@@ -2,7 +2,7 @@
 import type { ChildProcess } from 'node:child_process'
 import { join } from 'node:path'
 import { execPath } from 'node:process'
-import { expect, it } from 'vitest'
+import { beforeAll, expect, it } from 'vitest'
 import { metallbSpeaker } from '../cluster/support/metallb.ts'
 import { inDefault, inSystem, KubeLab, system } from '../lab/support/kube-lab.ts'
 import { endpoints, l2, node, pool, service } from '../lab/support/manifests.ts'
@@ -16,8 +16,13 @@ const vip = '10.77.0.200'
 const served = ['10.77.0.100', '10.77.0.101', '10.77.0.102', '10.77.0.103']
 
 describeLab('control-plane VIP alongside MetalLB speakers', ['go', 'arping'], () => {
+  let program = ''
+  // The first compile takes minutes.
+  beforeAll(() => {
+    program = metallbSpeaker()
+  })
+
   it('the control-plane VIP and the Service IPs fail over independently, in either start order', async () => {
-    const program = metallbSpeaker()
     const services = served.map((ip, i) => {
       const status = `status: { loadBalancer: { ingress: [{ ip: ${ip} }] } }\n`
       return inDefault(service(`web-${i}`, { addresses: [ip] }) + status + endpoints(`web-${i}`, ...nodes))

@@ -164,12 +164,6 @@ export class KubeadmHosts implements AsyncDisposable {
     return this.run(name, join(this.#programs, 'kubeadm'), all, 240)
   }
 
-  /** Starts kube-proxy on a host that has joined the cluster, with the settings from the guide. */
-  startProxy(name: string): void {
-    const settings = ['HTTP2_READ_IDLE_TIMEOUT_SECONDS=2', 'HTTP2_PING_TIMEOUT_SECONDS=1']
-    this.#nodes.get(name)?.startProxy(this.#programs, adminConfig, settings)
-  }
-
   /** Runs kubectl as the cluster's administrator on a host. */
   kubectl(name: string, ...args: readonly string[]): Promise<string> {
     return this.run(name, join(this.#programs, 'kubectl'), [`--kubeconfig=${adminConfig}`, ...args])

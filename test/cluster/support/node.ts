@@ -97,7 +97,7 @@ export class KubernetesNode {
     ])
   }
 
-  startProxy(programs: string, kubeconfig: string, environment: readonly string[] = []): void {
+  startProxy(programs: string, kubeconfig: string): void {
     const { name, clusterCidr, proxyMode } = this.#options
     const settings = this.#write('kube-proxy.json', {
       apiVersion: 'kubeproxy.config.k8s.io/v1alpha1',
@@ -108,8 +108,7 @@ export class KubernetesNode {
       hostnameOverride: name,
       conntrack: { maxPerCore: 0, min: 0 },
     })
-    const words = [...environment, join(programs, 'kube-proxy'), `--config=${settings}`]
-    this.#machine.start(this.#file('kube-proxy.log'), 'env', words)
+    this.#machine.start(this.#file('kube-proxy.log'), join(programs, 'kube-proxy'), [`--config=${settings}`])
     if (proxyMode === 'ipvs')
       this.#machine.start(this.#file('kube-ipvs0.log'), process.execPath, [
         ipvsAddresses,

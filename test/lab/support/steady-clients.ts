@@ -87,7 +87,10 @@ export class SteadyClients implements Disposable {
       )
       const lost = (await lostSyns(this.#net, host)) - lostBefore
       const delayed = results.filter(({ from, until }) => until - from >= 1000)
-      expect({ failed, lost }, `${host}, ${step}: ${JSON.stringify({ delayed, routeChanges })}`).toEqual({ failed: [], lost: 0 })
+      expect({ failed, lost }, `${host}, ${step}: ${JSON.stringify({ delayed, routeChanges })}`).toEqual({
+        failed: [],
+        lost: 0,
+      })
     }
   }
 
