@@ -956,23 +956,28 @@ describe('over any sequence of edits', () => {
     )
   })
 
-  it('puts the owner first in the failover order, and never gives an address two owners', () => {
-    fc.assert(
-      fc.property(fc.array(anyEdit, { maxLength: 12 }), edits => {
-        const world = edits.reduce((so, edit) => edit(so), initial)
-        const planned = plan(world)
-        const nodes = new Map<string, string>()
-        for (const service of planned.services.values()) {
-          expect(service.owner).toBe(service.succession()[0])
-          for (const { address, node } of service.announcements.filter(isLayer2)) {
-            expect(nodes.get(address) ?? node).toBe(node)
-            expect(world.nodeAddresses?.has(address) ?? false).toBe(false)
-            nodes.set(address, node)
+  // With the second seed, the first of a Service's several addresses belongs to a node.
+  it.each([{}, { seed: 157_716 }])(
+    'puts the owner first in the failover order, and never gives an address two owners (%j)',
+    parameters => {
+      fc.assert(
+        fc.property(fc.array(anyEdit, { maxLength: 12 }), edits => {
+          const world = edits.reduce((so, edit) => edit(so), initial)
+          const planned = plan(world)
+          const nodes = new Map<string, string>()
+          for (const service of planned.services.values()) {
+            expect(service.owner).toBe(service.succession()[0])
+            for (const { address, node } of service.announcements.filter(isLayer2)) {
+              expect(nodes.get(address) ?? node).toBe(node)
+              expect(world.nodeAddresses?.has(address) ?? false).toBe(false)
+              nodes.set(address, node)
+            }
           }
-        }
-      }),
-    )
-  })
+        }),
+        parameters,
+      )
+    },
+  )
 
   it('lists silent nodes in a brief description only for unannounced Services', () => {
     fc.assert(

@@ -130,7 +130,7 @@ export class ServicePlan {
   /** The placement of `owner`. */
   get placement(): Placement {
     const { placements } = this
-    return placements.find(({ owner }) => owner !== undefined) ?? placements[0]
+    return placements.find(({ owner }) => owner === this.owner) ?? placements[0]
   }
 
   /** The protocols whose advertisements select the pool of the Service, in alphabetical order. */
