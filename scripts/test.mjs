@@ -43,10 +43,10 @@ await main(async () => {
  */
 async function runSuite({ scripts = {}, runs, isRandom }, patterns, env, results) {
   await Promise.all(Object.entries(scripts).map(([name, args]) => stage(name, () => check(name, args))))
-  const node = isRandom ? await newestNode() : process.execPath
   const seed = process.env.CARILLON_SEED ?? (isRandom ? String(randomInt(1_000_000)) : undefined)
   if (seed !== undefined) console.log(`CARILLON_SEED=${seed}`)
   for (const projects of runs) {
+    const node = isRandom && projects.includes('unit') ? await newestNode() : process.execPath
     const args = [...projects.flatMap(project => ['--project', project]), ...patterns]
     results.add(await stage(projects.join(', '), () => vitest(node, args, { ...env, CARILLON_SEED: seed })))
   }

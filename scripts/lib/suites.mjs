@@ -6,7 +6,7 @@
  * @property {readonly string[]} [needs] purposes in system-packages.mjs
  * @property {import('./kubernetes.mjs').Distribution} [kubernetes]
  * @property {Readonly<Record<string, readonly string[]>>} [scripts] further checks by name: a script and its arguments
- * @property {boolean} [isRandom] runs with a fresh seed, under the newest supported Node
+ * @property {boolean} [isRandom] runs with a fresh seed, and the unit tests under the newest supported Node
  */
 
 /** `npm test`. @type {Suite} */
@@ -45,7 +45,7 @@ export const parts = {
   },
   random: {
     scripts: { fuzzer: ['scripts/fuzz.mjs'] },
-    runs: [['unit', 'simulated', 'repository', 'simulated-long'], ['soak']],
+    runs: [['unit'], ['simulated', 'repository', 'simulated-long'], ['soak']],
     needs: ['lab', 'soak'],
     isRandom: true,
   },

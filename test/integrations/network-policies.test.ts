@@ -54,6 +54,8 @@ describeLab('direct server return with NetworkPolicies', programs, () => {
     })
 
   beforeAll(async () => {
+    // The first compile takes longer than a test may.
+    kubeRouter()
     cluster = await KubernetesCluster.start(['iptables', 'nftables', 'iptables'])
     await cluster.kubectl('apply', '-k', overlay)
     const objects = [

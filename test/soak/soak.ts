@@ -101,7 +101,9 @@ export class Soak {
     await this.#agreed(text, this.#sample().slice(0, 3))
     this.#checkMemory()
     this.#note(round, struck, over)
-    this.#print(`${this.#second()}: ${text}: right after ${struck} ms, and ${over} ms after its end`)
+    this.#print(
+      `${this.#second()}: ${text}: converged ${struck} ms after the fault, and ${over} ms after its end`,
+    )
   }
 
   /** Waits until ARP replies and BGP routes match the desired state, and returns the elapsed milliseconds. */

@@ -127,7 +127,7 @@ const fast: Settings = { ...lan, rejoinIntervalMs: 2000, handoffQueueDepth: 8192
 
 /**
  * Presets. `lan`, `wan` and `local` are memberlist's. `fast` is `lan` plus a failure detector that detects a
- * failure in 0.15 s, at 14 small packets per second and member in a cluster of any size. `fastest` takes 0.02
+ * failure in 0.15 s, at 13 small packets per second and member in a cluster of any size. `fastest` takes 0.02
  * s and 110 packets.
  */
 export const profiles: {
