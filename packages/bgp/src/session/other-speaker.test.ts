@@ -101,6 +101,22 @@ describe('a router that has a session with another speaker on this host', () => 
     await lab.close()
   })
 
+  it('is not yielded to our own attempt that the kernel completes just after its timeout', async () => {
+    const lab = new SessionLab()
+    await lab.friendly(router)
+    const { connect } = lab.host
+    lab.host.connect = async (to, options) => {
+      lab.host.connect = connect
+      const stream = await connect.call(lab.host, to, options)
+      await new Promise<void>(resolve => lab.clock.after(1100, resolve))
+      return stream
+    }
+    await lab.start({ connectTimeMs: 1000 })
+    await lab.settle(3000)
+    expect(lab.state()).toBe('Established')
+    await lab.close()
+  })
+
   it('is not yielded when one of our own connections closes', async () => {
     const lab = new SessionLab()
     const ends = await lab.friendly(router)

@@ -7,6 +7,7 @@ import {
   type Endpoint,
   type ErrorDetails,
   type Network,
+  type Stream,
 } from '@carillon/runtime'
 import type { PeerSettings } from '../speaker/peer.ts'
 import type { OwnConnections } from './own-connections.ts'
@@ -38,6 +39,7 @@ interface OtherSpeakerContext {
  */
 export class OtherSpeaker {
   readonly #context: OtherSpeakerContext
+  readonly #attempts = new Set<Promise<Stream>>()
   #seen: { readonly at: number; readonly from: string; readonly refused?: boolean } | undefined
   #stopWatching: (() => void) | undefined
 
@@ -45,11 +47,31 @@ export class OtherSpeaker {
     this.#context = context
   }
 
-  /** Rejects with `SESSION_TAKEN` while another speaker has the session with the peer at `address`. */
-  async checkNotTaken(peer: PeerSettings, address: string): Promise<void> {
+  /** Calls `dial`, or rejects with `SESSION_TAKEN` while another speaker has the session with the peer at `address`. */
+  async dialUnlessTaken(peer: PeerSettings, address: string, dial: () => Promise<Stream>): Promise<Stream> {
+    await this.#checkNotTaken(peer, address)
+    const attempt = dial()
+    this.#attempts.add(attempt)
+    try {
+      const stream = await attempt
+      this.#context.own.add(stream)
+      return stream
+    } finally {
+      this.#attempts.delete(attempt)
+    }
+  }
+
+  async #checkNotTaken(peer: PeerSettings, address: string): Promise<void> {
     const { clock, network, own } = this.#context
     const { port, sourceAddress: from, interface: link, vrf } = peer
-    const found = await findOtherSession(network, { to: { address, port }, from, device: link ?? vrf }, own)
+    const target = { to: { address, port }, from, device: link ?? vrf }
+    const attempts = [...this.#attempts]
+    let found = await findOtherSession(network, target, own)
+    if (found && attempts.length > 0) {
+      // It may be ours: the kernel lists a connection before the attempt that made it resolves.
+      await Promise.allSettled(attempts)
+      found = await findOtherSession(network, target, own)
+    }
     if (found) this.#seen = { at: clock.now(), from: found.local.address }
     const seen = this.#seen
     if (!seen) return

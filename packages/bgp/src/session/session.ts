@@ -300,13 +300,12 @@ export class Session {
     }
   }
 
-  async #dial(timeoutMs: number): Promise<Stream> {
-    const { network, own } = this.#context
+  #dial(timeoutMs: number): Promise<Stream> {
+    const { network } = this.#context
     const address = this.#address as string
-    await this.#otherSpeaker.checkNotTaken(this.peer, address)
-    const stream = await dialPeer(network, this.peer, address, timeoutMs)
-    own.add(stream)
-    return stream
+    return this.#otherSpeaker.dialUnlessTaken(this.peer, address, () =>
+      dialPeer(network, this.peer, address, timeoutMs),
+    )
   }
 
   #onOutput(channel: Channel, output: ChannelOutput): void {
