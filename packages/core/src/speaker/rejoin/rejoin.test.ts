@@ -10,6 +10,7 @@ class Members extends MemoryMembership {
   states: Readonly<Record<string, Member['liveness']>> = { a: 'alive', b: 'alive' }
 
   inHoldDown: readonly string[] = []
+  unconfirmed: readonly string[] = []
 
   publish(): void {}
 
@@ -26,7 +27,8 @@ class Members extends MemoryMembership {
   override members(): readonly Member[] {
     return Object.entries(this.states).map(([name, liveness]) => {
       const held = this.inHoldDown.includes(name) && { held: true as const }
-      const meta = encodeNodeMetadata({ knows: '', unable: {}, without: {}, ...held })
+      const last = this.unconfirmed.includes(name) && { last: true as const }
+      const meta = encodeNodeMetadata({ knows: '', unable: {}, without: {}, ...held, ...last })
       return { name, address: '', liveness, meta }
     })
   }
@@ -123,6 +125,19 @@ it.each([
   membership.mark('b', 'alive')
   await clock.advanceAsync(1000)
   expect(calls).toEqual({ reannounced: times, notified: times })
+})
+
+it('a member may claim addresses again once a joining peer is confirmed', async () => {
+  const { clock, membership, rejoin, refreshes } = setup()
+  rejoin.join()
+  refreshes[0]?.()
+  await clock.advanceAsync(20_000)
+  membership.unconfirmed = ['c']
+  membership.become('a', 'b', 'c')
+  expect(rejoin.policy.isConverged).toBe(false)
+  membership.unconfirmed = []
+  membership.events.emit('meta:changed')
+  expect(rejoin.policy.isConverged).toBe(true)
 })
 
 it('re-announces when a dead peer comes back in hold-down, because it may have announced while isolated', async () => {

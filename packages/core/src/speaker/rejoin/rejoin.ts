@@ -113,9 +113,9 @@ export class Rejoin implements Disposable {
     this.#machine.handle({ type: 'observed', peers: this.#summarizePeers() })
   }
 
-  /** The peers' metadata cannot cause a transition in the state `member`. */
+  /** In the state `member`, the peers' metadata matters only while sticky claims wait for a peer to be confirmed. */
   readonly #metaChanged = (): void => {
-    if (this.#machine.state.name !== 'member') this.#observe()
+    if (this.#machine.state.name !== 'member' || !this.#policy.isConverged) this.#observe()
   }
 
   /** Detects peers that join or come back. A peer that left gracefully is not dead: it withdrew its addresses. */
