@@ -12,6 +12,8 @@ const planes = ['p1', 'p2', 'p3'] as const
 const worker = 'w1'
 /** An API server needs 2 s to detect that its etcd member hangs, and etcd needs another 2 s to elect a new leader. */
 const watchMs = 4000
+/** An owner with a slow API server keeps the VIP for up to 8 s more; see docs/control-plane.md. */
+const failoverMs = watchMs + 8000
 
 describeLab('control-plane VIP with kubeadm', ['kubernetes', 'containerd', '/usr/lib/cni/bridge'], () => {
   let hosts: KubeadmHosts
@@ -30,8 +32,8 @@ describeLab('control-plane VIP with kubeadm', ['kubernetes', 'containerd', '/usr
   ): Promise<void> => {
     const at = await owner()
     await fault(at)
-    await pause(watchMs)
-    expect(await owner(), what).not.toBe(at)
+    await eventually(`${what}: the VIP to fail over`, owner, now => now !== at, { withinMs: failoverMs })
+    await isReady('client', address)
     await recover?.(at)
     await isReady(at)
   }
