@@ -142,7 +142,9 @@ it('reports a plugin failure with the first line of its output, or with the inst
   expect(await run('console.log("{}")')).toBe(
     `${by(node)}it returned neither a token nor a certificate with its key`,
   )
-  const absent = { command: 'no-such-plugin', installHint: 'install it from example.com\n' }
+  // An unreadable folder in the user's PATH would turn the error into EACCES.
+  const env = [{ name: 'PATH', value: '/usr/bin' }]
+  const absent = { command: 'no-such-plugin', env, installHint: 'install it from example.com\n' }
   expect(await refusal(load(absent))).toBe(
     `${by('no-such-plugin')}there is no such program: install it from example.com`,
   )
