@@ -73,3 +73,14 @@ test('reinstalls only the routes of an interface that has changed', async () => 
   await table[Symbol.asyncDispose]()
   expect(watchers.size).toBe(0)
 })
+
+test('restores a route after a change of its interface', async () => {
+  const { native, asked } = kernel()
+  const watchers = new Set<(link: number) => void>()
+  await using table = await openRouteTable(native, 100, watchers)
+  await table.set([route('0.0.0.0/0', 2)])
+  for (const touched of watchers) touched(2)
+  asked.length = 0
+  await table.renew?.()
+  expect(asked.filter(kind => kind === kinds.newRoute)).toHaveLength(1)
+})

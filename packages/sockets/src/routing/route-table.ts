@@ -37,6 +37,7 @@ class KernelRouteTable implements RouteTable {
   readonly #linkWatchers: LinkWatchers
   /** The next hops of the installed routes, by prefix. An empty list means that the kernel's state is unknown. */
   readonly #present = new Map<string, readonly HostRouteHop[]>()
+  #desired: readonly HostRoute[] = []
   #queue: Promise<void> = Promise.resolve()
 
   constructor(native: Native, table: number, linkWatchers: LinkWatchers) {
@@ -112,9 +113,8 @@ class KernelRouteTable implements RouteTable {
       if (!this.#linkWatchers.has(this.#linkTouched)) return 0
       let added = await this.#addRules()
       // Errors are ignored here and reported by the next `set`.
-      for (const [prefix, nextHops] of this.#present)
-        if (nextHops.length > 0 && !(await errorOf(this.#send(addRoute(this.#table, { prefix, nextHops })))))
-          added++
+      for (const route of this.#desired)
+        if (!(await errorOf(this.#send(addRoute(this.#table, route))))) added++
       return added
     })
     this.#queue = renewed.then(
@@ -140,6 +140,7 @@ class KernelRouteTable implements RouteTable {
   }
 
   async #set(routes: readonly HostRoute[]): Promise<void> {
+    this.#desired = routes
     const wanted = new Set(routes.map(({ prefix }) => prefix))
     let failed: unknown
     let foreign: ReadonlySet<string> | undefined
