@@ -1,30 +1,8 @@
 import type { AnnouncerFactory, ClosableAnnouncer } from '@carillon/model'
 import { Layer2Announcer } from './announcer.ts'
-import { ArpResponder } from './arp-responder.ts'
-import { unusable } from './eligibility.ts'
-import { arpFilter } from './filter/filter.ts'
 import { checkOptionNames, type Layer2Options, parseOptions } from './options.ts'
-import type { Protocol } from './protocol.ts'
-import { arpProbe, arpRequest } from './resolution/host-frames.ts'
-import { readArpReply } from './resolution/replies.ts'
-import { RemoteAnnouncer, runsInThread } from './thread/remote-announcer.ts'
-import { etherTypes } from './wire/ethernet.ts'
-
-/** The ARP-specific parts of the announcer. */
-export const protocol: Protocol = {
-  name: 'arp',
-  family: 4,
-  etherType: etherTypes.arp,
-  groups: false,
-  unusable: (link, settings) => unusable(link, settings) ?? (link.broadcast ? undefined : 'cannot broadcast'),
-  filter: arpFilter,
-  neighbourRequest: arpRequest,
-  probe: arpProbe,
-  readReply: readArpReply,
-  // Not needed: neighbours learn the host's address from its ARP requests.
-  ownAnnouncements: () => [],
-  responder: context => new ArpResponder(context),
-}
+import { arpProtocol } from './protocols.ts'
+import { RemoteAnnouncer } from './thread/remote-announcer.ts'
 
 /**
  * Announces IPv4 addresses on the local segment: answers ARP requests, and sends gratuitous ARP after a
@@ -46,8 +24,9 @@ export function arp(options: Layer2Options = {}): AnnouncerFactory<ClosableAnnou
   const settings = parseOptions(options)
   return context => {
     warn(context.log)
-    return runsInThread(options, context)
-      ? new RemoteAnnouncer(protocol, options, context)
-      : new Layer2Announcer(protocol, settings, context)
+    return (
+      RemoteAnnouncer.create(arpProtocol, options, context) ??
+      new Layer2Announcer(arpProtocol, settings, context)
+    )
   }
 }

@@ -48,7 +48,7 @@ export interface Layer2Options {
   readonly probe?: boolean
   /**
    * Whether to run in the network worker thread, so that a busy main thread cannot delay replies. Takes
-   * effect only with the network of `carillon/sockets`, the system clock and `Math.random`.
+   * effect only with the network of `carillon/sockets`, the system clock and `Math.random`; or in a `MemoryProcess`.
    * @default true
    */
   readonly thread?: boolean

@@ -72,7 +72,7 @@ export interface GossipOptions {
   readonly delegateVersions?: readonly [min: number, max: number, current: number]
   /**
    * Allows the member to run in a worker thread, where a busy main thread cannot delay it. Takes effect only
-   * with the network of `carillon/sockets`, and without a custom `clock` or `random`.
+   * with the network of `carillon/sockets`, and without a custom `clock` or `random`; or in a `MemoryProcess`.
    * @default true
    */
   readonly thread?: boolean

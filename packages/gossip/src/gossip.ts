@@ -9,7 +9,7 @@ import { GuardedEmitter } from './guarded-emitter.ts'
 import { LocalMember } from './local-member.ts'
 import { type Settings, settingsOf } from './profile.ts'
 import type { MemberInfo } from './swim/member-info.ts'
-import { RemoteMember, runsInThread } from './thread/remote-member.ts'
+import { RemoteMember } from './thread/remote-member.ts'
 
 const maxMetaBytes = 512
 
@@ -48,7 +48,7 @@ export class Gossip extends GuardedEmitter<GossipEvents> implements Membership, 
   static async create(given: GossipOptions): Promise<Gossip> {
     const options = adaptOptions(given)
     checkMeta(options.meta)
-    const open = runsInThread(options) ? await RemoteMember.open(options) : await LocalMember.open(options)
+    const open = (await RemoteMember.open(options)) ?? (await LocalMember.open(options))
     return new Gossip(options, open)
   }
 

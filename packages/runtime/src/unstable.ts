@@ -12,6 +12,14 @@ export { checkKnownOptions, checkMisspelledOptions } from './known-options.ts'
 export { toLogger } from './logger.ts'
 export { globalAddress, hostOnlyInterfaces, isHostOnly, mainAddress } from './main-address.ts'
 export { moduleFile } from './module-file.ts'
+export {
+  type ArpSettings,
+  type ArpSettingsFile,
+  type Loopback,
+  type LoopbackChange,
+  type MarkedAddress,
+  platformOf,
+} from './platform.ts'
 export { toMetrics } from './registry-metrics.ts'
 export { areInOneSubnet } from './subnet.ts'
 export { AliveMembers } from './thread/alive-members.ts'
@@ -21,12 +29,14 @@ export {
   type Procedures,
   type SerializedError,
   serializeError,
+  type ThreadPort,
 } from './thread/channel.ts'
 export { openWorkerChannel, startNetworkWorker, threadModule } from './thread/network-worker.ts'
 export { managePriority, raisePriority } from './thread/realtime-priority.ts'
 export { RunQueueDelay } from './thread/run-queue-delay.ts'
 export { forwardingTelemetry, minLogLevel, type Telemetry, writeTelemetry } from './thread/telemetry.ts'
-export type { NetworkWorkerHost } from './thread/worker-module.ts'
+export { type ThreadConnector, threadConnector } from './thread/thread-connector.ts'
+export type { NetworkThreadHost, NetworkWorkerHost } from './thread/worker-module.ts'
 export { assertNoFieldsLeft } from './util/assert-no-fields-left.ts'
 export { type BackOffOptions, backOffMs } from './util/back-off.ts'
 export { byName, type NamespacedName } from './util/by-name.ts'

@@ -1,4 +1,5 @@
 import { type CarillonError, formatAddress, parseAddress } from '@carillon/runtime'
+import type { LoopbackChange, MarkedAddress } from '@carillon/runtime/unstable'
 import { check, type ErrorContext, failure } from './failure.ts'
 import { littleEndian } from './linux.ts'
 import { native } from './native.ts'
@@ -26,23 +27,7 @@ const maxDumps = 5
 const IFA_LOCAL = 2
 const IFA_RT_PRIORITY = 9
 
-/** An address that was added with a metric. */
-export interface MarkedAddress {
-  readonly address: string
-  readonly metric: number
-}
-
-/** A change of the addresses of the loopback interface. */
-export interface LoopbackChange {
-  readonly add: boolean
-  readonly address: string
-  /** Marks a new address with this metric, so that `loopbackAddresses` lists it. */
-  readonly metric?: number
-  /** The kernel removes the address after this time. @default never */
-  readonly lifetimeSeconds?: number
-  /** Updates an existing address instead of failing with `EEXIST`. */
-  readonly replace?: boolean
-}
+export type { LoopbackChange, MarkedAddress }
 
 /** Parses RTM_NEWADDR; undefined for an address without a metric or on another link. Throws `SHORT_READ`, `BAD_LENGTH`. */
 export function readMarkedAddress({ body }: NetlinkMessage, link: number): MarkedAddress | undefined {

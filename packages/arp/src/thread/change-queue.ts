@@ -17,10 +17,7 @@ export class ChangeQueue {
   #scheduled = false
   readonly #settled: (() => void)[] = []
 
-  constructor(
-    apply: (change: AnnouncerChange) => void,
-    defer: (run: () => void) => void = run => void setImmediate(run),
-  ) {
+  constructor(apply: (change: AnnouncerChange) => void, defer: (run: () => void) => void) {
     this.#apply = apply
     this.#defer = defer
   }

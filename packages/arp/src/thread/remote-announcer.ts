@@ -9,12 +9,13 @@ import type {
   ClosableAnnouncer,
   StandbyAddress,
 } from '@carillon/model'
-import { type CarillonError, type Family, systemClock } from '@carillon/runtime'
+import type { CarillonError, Family } from '@carillon/runtime'
 import {
   type Channel,
   deserializeError,
   minLogLevel,
-  openWorkerChannel,
+  type ThreadConnector,
+  threadConnector,
   threadModule,
   writeTelemetry,
 } from '@carillon/runtime/unstable'
@@ -29,22 +30,12 @@ import type {
   SerializedStatus,
 } from './procedures.ts'
 import { ReplicatedSet } from './replicated-set.ts'
+import { serve } from './serve.ts'
 
 /** Interval between attempts to restart the worker thread. */
 const restartMs = 1000
 
-const workerModule = threadModule('serve', import.meta.url)
-
-/** Whether an announcer with these options runs in the network worker thread. */
-export const runsInThread = (
-  { thread = true }: Layer2Options,
-  { network, clock, random }: AnnouncerContext,
-): boolean =>
-  thread &&
-  network.threadModule !== undefined &&
-  clock === systemClock &&
-  random === Math.random &&
-  workerModule !== undefined
+const workerModule = { url: threadModule('serve', import.meta.url), serve }
 
 /** Forces a compile error when `Announcer` gains a method that is neither forwarded nor listed here. */
 type ForwardedAnnouncer = Required<
@@ -62,6 +53,7 @@ export class RemoteAnnouncer implements ForwardedAnnouncer {
   readonly events: EventEmitter<AnnouncerEvents> = new EventEmitter<AnnouncerEvents>()
   readonly #options: Layer2Options
   readonly #context: AnnouncerContext
+  readonly #openChannel: ThreadConnector
   readonly #desired = new ReplicatedSet()
   readonly #standby = new ReplicatedSet()
   readonly #statuses = new Map<string, AnnouncementStatus>()
@@ -74,7 +66,23 @@ export class RemoteAnnouncer implements ForwardedAnnouncer {
   #probesFirst = false
   #closed = false
 
-  constructor({ name, family }: Protocol, options: Layer2Options, context: AnnouncerContext) {
+  /** Returns undefined if the announcer has to run in the calling thread. */
+  static create(
+    protocol: Protocol,
+    options: Layer2Options,
+    context: AnnouncerContext,
+  ): RemoteAnnouncer | undefined {
+    const openChannel = options.thread === false ? undefined : threadConnector(context, workerModule)
+    return openChannel && new RemoteAnnouncer(protocol, options, context, openChannel)
+  }
+
+  private constructor(
+    { name, family }: Protocol,
+    options: Layer2Options,
+    context: AnnouncerContext,
+    openChannel: ThreadConnector,
+  ) {
+    this.#openChannel = openChannel
     this.name = name
     this.families = [family]
     this.#options = options
@@ -125,7 +133,7 @@ export class RemoteAnnouncer implements ForwardedAnnouncer {
       },
       report: telemetry => writeTelemetry(telemetry, log, metrics),
     }
-    return openWorkerChannel<AnnouncerProcedures>(workerModule, procedures, {
+    return this.#openChannel<AnnouncerProcedures>(procedures, {
       closed: () => this.#onWorkerExit(),
       failed: error => log.error({ err: error }, `${this.name}: a call to the network worker failed`),
     })

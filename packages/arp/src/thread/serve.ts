@@ -1,17 +1,15 @@
 // Worker-thread side of the announcer. Loaded by `RemoteAnnouncer`.
-import type { MessagePort } from 'node:worker_threads'
 import type { Advertisement, AnnouncementStatus } from '@carillon/model'
-import { systemClock } from '@carillon/runtime'
 import {
   Channel,
   forwardingTelemetry,
-  type NetworkWorkerHost,
+  type NetworkThreadHost,
   serializeError,
+  type ThreadPort,
 } from '@carillon/runtime/unstable'
 import { Layer2Announcer } from '../announcer.ts'
-import { protocol as arp } from '../arp.ts'
-import { protocol as ndp } from '../ndp.ts'
 import { parseOptions } from '../options.ts'
+import { arpProtocol, ndpProtocol } from '../protocols.ts'
 import { ChangeQueue } from './change-queue.ts'
 import { type AnnouncerChange, FastFailover } from './fast-failover.ts'
 import type {
@@ -31,7 +29,8 @@ function* advertisementsOf({ interfaces, addresses }: SerializedAddresses): Gene
 }
 
 /** Runs one announcer, controlled by the main thread through `port`. */
-export function serve(port: MessagePort, host: NetworkWorkerHost): void {
+export function serve(port: ThreadPort, host: NetworkThreadHost): void {
+  const { clock, random } = host
   const failover = new FastFailover()
   let announcer: Layer2Announcer | undefined
   let unwatchMembers = (): void => {}
@@ -41,7 +40,7 @@ export function serve(port: MessagePort, host: NetworkWorkerHost): void {
   /** Whether gossip reports this node as isolated. The worker learns this slightly before the main thread. */
   let isIsolated = (): boolean => false
 
-  const queue = new ChangeQueue(({ set, removed }) => announcer?.change(set, removed))
+  const queue = new ChangeQueue(({ set, removed }) => announcer?.change(set, removed), host.defer)
   const apply = (change: AnnouncerChange): void => queue.add(change)
 
   const updateProbing = (): void => announcer?.askFirst(probesFirst || isIsolated())
@@ -67,10 +66,10 @@ export function serve(port: MessagePort, host: NetworkWorkerHost): void {
         mainThread.tell('report', telemetry),
       )
       const network = await host.network(module)
-      const context = { node, clock: systemClock, network, log, metrics, random: Math.random }
+      const context = { node, clock, network, log, metrics, random }
       const isSilent = (): boolean => host.mayBeReplaced.get(node)?.() ?? false
       const opened = new Layer2Announcer(
-        protocol === 'arp' ? arp : ndp,
+        protocol === 'arp' ? arpProtocol : ndpProtocol,
         parseOptions(options),
         context,
         isSilent,

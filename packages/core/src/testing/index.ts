@@ -1,4 +1,12 @@
-export type { MemoryHost, MemoryLink } from '@carillon/runtime/testing'
+export type {
+  MemoryHost,
+  MemoryLink,
+  MemoryMachine,
+  MemoryProcess,
+  Packet,
+  ProcessOptions,
+  ProcessThread,
+} from '@carillon/runtime/testing'
 export {
   FakeClock,
   type LogLine,

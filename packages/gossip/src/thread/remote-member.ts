@@ -4,7 +4,8 @@ import {
   type Channel,
   minLogLevel,
   moduleFile,
-  openWorkerChannel,
+  type ThreadConnector,
+  threadConnector,
   threadModule,
   writeTelemetry,
 } from '@carillon/runtime/unstable'
@@ -22,13 +23,12 @@ import type {
   SerializedOptions,
   WorkerProcedures,
 } from './protocol.ts'
+import { serve } from './serve.ts'
 
 /** Interval of attempts to restart the worker, in milliseconds. */
 const restartMs = 1000
 /** How long a restarted worker may take to rejoin before its member table is published, in milliseconds. */
 const rejoinMs = 1000
-
-const sleep = (ms: number): Promise<void> => new Promise(resolve => setTimeout(resolve, ms))
 
 const noStats: GossipStats = {
   packetsSent: 0,
@@ -43,7 +43,7 @@ const noStats: GossipStats = {
   waiting: 0,
 }
 
-const workerModule = threadModule('serve', import.meta.url)
+const workerModule = { url: threadModule('serve', import.meta.url), serve }
 
 let isWarned = false
 
@@ -57,24 +57,11 @@ function warnWithoutThread(log: Logger | undefined): void {
   )
 }
 
-/** Whether a member with these options runs in the network worker. */
-export function runsInThread({
-  thread = true,
-  network,
-  clock = systemClock,
-  random = Math.random,
-  log,
-}: AdaptedOptions): boolean {
-  if (!thread || network.threadModule === undefined || clock !== systemClock || random !== Math.random)
-    return false
-  if (workerModule === undefined) warnWithoutThread(log)
-  return workerModule !== undefined
-}
-
 /** Proxy for a member that runs in the network worker. Caches the member's state and restarts the worker if it exits. */
 export class RemoteMember implements GossipMember {
   readonly #options: AdaptedOptions
   readonly #log: Logger
+  readonly #openChannel: ThreadConnector
   readonly #members = new MemberCache()
   #channel: Channel<WorkerProcedures>
   #emitter: GuardedEmitter<GossipEvents> | undefined
@@ -89,7 +76,8 @@ export class RemoteMember implements GossipMember {
   local: Endpoint = { address: '', port: 0 }
   nameConflictWinner: string | undefined
 
-  private constructor(options: AdaptedOptions) {
+  private constructor(options: AdaptedOptions, openChannel: ThreadConnector) {
+    this.#openChannel = openChannel
     this.#options = options
     this.#log = (options.log ?? silentLogger).child({ component: 'gossip' })
     this.#meta = options.meta
@@ -100,9 +88,12 @@ export class RemoteMember implements GossipMember {
       this.#unsubscribeKeyring = onKeysChanged(keyring, () => this.#channel.tell('useKeys', keyring.keys))
   }
 
-  /** Starts the member. Rejects when a socket cannot be opened. */
-  static async open(options: AdaptedOptions): Promise<OpenMember> {
-    const member = new RemoteMember(options)
+  /** Starts the member. Resolves to undefined if it has to run in the calling thread. Rejects when a socket cannot be opened. */
+  static async open(options: AdaptedOptions): Promise<OpenMember | undefined> {
+    const openChannel =
+      options.thread !== false && threadConnector(options, workerModule, () => warnWithoutThread(options.log))
+    if (!openChannel) return undefined
+    const member = new RemoteMember(options, openChannel)
     try {
       member.local = (await member.#channel.ask('open', member.#serializedOptions())).local
     } catch (error) {
@@ -129,7 +120,7 @@ export class RemoteMember implements GossipMember {
       localState: join => delegate.localState?.(join) ?? new Uint8Array(0),
       resolve: async host => (await resolve?.(host)) ?? [],
     }
-    return openWorkerChannel<WorkerProcedures>(workerModule, procedures, {
+    return this.#openChannel<WorkerProcedures>(procedures, {
       closed: () => void this.#restart(),
       failed: error => this.#log.error({ err: error }, 'a call to the gossip worker failed'),
     })
@@ -154,7 +145,8 @@ export class RemoteMember implements GossipMember {
     this.#restarting = true
     this.#log.error({}, 'the gossip worker exited; restarting it')
     const others = this.members().filter(({ name }) => name !== this.#options.name)
-    const { bind } = this.#options
+    const { bind, clock = systemClock } = this.#options
+    const sleep = (ms: number): Promise<void> => new Promise(resolve => clock.after(ms, resolve))
     // Reuse an ephemeral port, so that peers recognise this node.
     const samePort = bind?.port === 0 ? { bind: { ...bind, port: this.local.port } } : {}
     while (!this.#closed) {

@@ -1,12 +1,12 @@
 // Runs a member in the network worker. `RemoteMember` loads this module by path.
-import type { MessagePort } from 'node:worker_threads'
-import { type Endpoint, systemClock } from '@carillon/runtime'
+import type { Endpoint } from '@carillon/runtime'
 import {
   Channel,
   Debounce,
   forwardingTelemetry,
-  type NetworkWorkerHost,
-  setAlignedInterval,
+  msUntilAligned,
+  type NetworkThreadHost,
+  type ThreadPort,
 } from '@carillon/runtime/unstable'
 import type { GossipEvents } from '../gossip-events.ts'
 import { GuardedEmitter } from '../guarded-emitter.ts'
@@ -39,7 +39,8 @@ const eventNames = [
 ] as const satisfies readonly (keyof GossipEvents)[]
 
 /** Runs one member for the `RemoteMember` at the other end of `port`. */
-export function serve(port: MessagePort, host: NetworkWorkerHost): void {
+export function serve(port: ThreadPort, host: NetworkThreadHost): void {
+  const { clock, random } = host
   /** Each key is reported once, until `useKeys` replaces it by a new copy. */
   const reportedKeys = new WeakSet<Uint8Array>()
   const keyring = {
@@ -50,9 +51,8 @@ export function serve(port: MessagePort, host: NetworkWorkerHost): void {
     },
   }
   let member: LocalMember | undefined
-  let stopMeasuring = (): void => {}
-  const measuring = new Debounce(systemClock, measure)
-  const batcher = new ChangeBatcher(systemClock, changes => mainThread.tell('changed', changes))
+  const measuring = new Debounce(clock, measure)
+  const batcher = new ChangeBatcher(clock, changes => mainThread.tell('changed', changes))
   let name = ''
   let state: Uint8Array = new Uint8Array(0)
 
@@ -70,6 +70,8 @@ export function serve(port: MessagePort, host: NetworkWorkerHost): void {
       ...options,
       network: await host.network(module),
       keyring,
+      clock,
+      random,
       log,
       metrics,
       recordChanged: record => batcher.recordChanged(record),
@@ -97,12 +99,14 @@ export function serve(port: MessagePort, host: NetworkWorkerHost): void {
     host.mayBeReplaced.set(name, () => opened.mayBeReplaced)
     host.standings.set(name, () => opened.standing())
     batcher.open(opened)
-    stopMeasuring = setAlignedInterval(measureMs, measure)
+    measuring.within(msUntilAligned(measureMs, clock.now()))
     return { local: opened.local }
   }
 
   function measure(): void {
-    if (member) mainThread.tell('measured', member.stats(), member.unanswered())
+    if (!member) return
+    mainThread.tell('measured', member.stats(), member.unanswered())
+    measuring.within(msUntilAligned(measureMs, clock.now()))
   }
 
   /** Lets the main thread see the changes that a procedure caused before it sees the result. */
@@ -119,16 +123,15 @@ export function serve(port: MessagePort, host: NetworkWorkerHost): void {
   }
 
   async function prepareState(join: boolean): Promise<void> {
-    let timeout: NodeJS.Timeout | undefined
+    let cancel = (): void => {}
     const late = new Promise<typeof state>(resolve => {
-      timeout = setTimeout(() => resolve(state), stateTimeoutMs)
+      cancel = clock.after(stateTimeoutMs, () => resolve(state))
     })
     state = await Promise.race([mainThread.ask('localState', join), late]).catch(() => state)
-    clearTimeout(timeout)
+    cancel()
   }
 
   async function close(): Promise<void> {
-    stopMeasuring()
     measuring.cancel()
     host.livingMembers.tell(name, undefined)
     host.mayBeReplaced.delete(name)

@@ -1,20 +1,8 @@
 import { existsSync, readdirSync, readFileSync, writeFileSync } from 'node:fs'
 import { CarillonError } from '@carillon/runtime'
+import type { ArpSettings, ArpSettingsFile } from '@carillon/runtime/unstable'
 import { setLinkArp } from '@carillon/sockets/unstable'
 import { usualGossipPort } from './delivery-backend.ts'
-
-/** net.ipv4.conf.all.arp_ignore and arp_announce. */
-export interface ArpSettings {
-  readonly ignore: number
-  readonly announce: number
-}
-
-/** Reads and writes `ArpSettings`; replaced in tests. */
-export interface ArpSettingsFile {
-  read(): ArpSettings
-  /** Writes the settings that differ. Resolves to whether anything was written. */
-  write(settings: ArpSettings): Promise<boolean>
-}
 
 const folder = '/proc/sys/net/ipv4/conf'
 

@@ -1,6 +1,6 @@
+import type { Loopback } from '@carillon/runtime/unstable'
 import { changeLoopback, loopbackAddresses } from '@carillon/sockets/unstable'
 import { KernelArpSettings } from './arp-settings.ts'
-import type { Loopback } from './loopback.ts'
 
 /** The real loopback interface. */
 export const kernelLoopback = (): Loopback => ({

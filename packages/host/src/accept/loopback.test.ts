@@ -1,10 +1,10 @@
 import { CarillonError, silentLogger } from '@carillon/runtime'
 import { FakeClock, settle } from '@carillon/runtime/testing'
+import type { ArpSettings } from '@carillon/runtime/unstable'
 import type { KernelChange } from '@carillon/sockets'
 import type { LoopbackChange } from '@carillon/sockets/unstable'
 import { beforeEach, describe, expect, it } from 'vitest'
 import { KernelReconciler } from '../reconciler/kernel-reconciler.ts'
-import type { ArpSettings } from './arp-settings.ts'
 import { LoopbackBackend } from './loopback.ts'
 
 /** A loopback interface with addresses and their metrics. */

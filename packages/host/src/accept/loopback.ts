@@ -1,24 +1,8 @@
 import { CarillonError, type Clock, type Logger } from '@carillon/runtime'
-import type { LoopbackChange, MarkedAddress } from '@carillon/sockets/unstable'
+import type { ArpSettings, Loopback, LoopbackChange } from '@carillon/runtime/unstable'
 import type { KernelReconciler } from '../reconciler/kernel-reconciler.ts'
-import {
-  type ArpSettings,
-  type ArpSettingsFile,
-  decodeMark,
-  encodeMark,
-  type Mark,
-  markedPort,
-  settingsToRestore,
-  strict,
-} from './arp-settings.ts'
+import { decodeMark, encodeMark, type Mark, markedPort, settingsToRestore, strict } from './arp-settings.ts'
 import type { DeliveryBackend } from './delivery-backend.ts'
-
-/** The loopback interface; faked in tests. */
-export interface Loopback {
-  list(): Promise<readonly MarkedAddress[]>
-  change(changes: readonly LoopbackChange[]): Promise<readonly (CarillonError | undefined)[]>
-  readonly arp: ArpSettingsFile
-}
 
 export interface LoopbackOptions {
   readonly loopback: Loopback

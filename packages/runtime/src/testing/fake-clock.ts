@@ -1,6 +1,9 @@
 import type { Clock } from '../clock.ts'
 import { TimerQueue } from '../timer-queue.ts'
 
+/** The most timers that `run` handles in one turn of the event loop. */
+const maxBatch = 256
+
 /**
  * A clock that a test advances. Timers run in order of time, and then in the order of their creation.
  *
@@ -60,6 +63,39 @@ export class FakeClock implements Clock {
       await settle()
     }
     this.#now = until
+  }
+
+  /**
+   * As `advanceAsync`, but several times faster: between timers it waits for promises and ticks, and not for a turn of the
+   * event loop. Use it for code that does no real I/O.
+   */
+  run(ms: number): Promise<void> {
+    const until = this.#now + ms
+    return new Promise((resolve, reject) => {
+      let isDone = false
+      let queued = 0
+      let batch = 1
+      // Node runs all promises and ticks between two immediates, also within one turn.
+      const enqueue = (): void => {
+        batch = Math.min(4 * batch, maxBatch)
+        for (; queued < batch; queued++) setImmediate(step)
+      }
+      const step = (): void => {
+        if (isDone) return
+        const timer = this.#timers.take(until)
+        this.#now = Math.max(this.#now, timer?.at ?? until)
+        isDone = timer === undefined
+        try {
+          timer?.run()
+        } catch (error) {
+          isDone = true
+          reject(error)
+        }
+        if (isDone) resolve()
+        else if (--queued === 0) enqueue()
+      }
+      enqueue()
+    })
   }
 
   /** Advances the clock without running timers: simulates a stopped process. */

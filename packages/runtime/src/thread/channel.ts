@@ -1,4 +1,3 @@
-import type { MessagePort } from 'node:worker_threads'
 import { CarillonError, type ErrorDetails } from '../errors.ts'
 
 /** An error in a form that can cross threads. Structured cloning would drop the class and code of an `Error`. */
@@ -38,6 +37,14 @@ interface PendingRequest {
   readonly reject: (error: Error) => void
 }
 
+/** The part of Node's `MessagePort` that a channel uses. */
+export interface ThreadPort {
+  postMessage(message: unknown): void
+  on(event: 'message', listener: (message: unknown) => void): unknown
+  once(event: 'close', listener: () => void): unknown
+  close(): void
+}
+
 /** The event handlers of a channel. */
 export interface ChannelEvents {
   /** The other end has closed the channel, or its thread has ended. */
@@ -48,18 +55,18 @@ export interface ChannelEvents {
 
 /** RPC between two threads over a message port. Each end offers procedures to the other. Calls arrive in order. */
 export class Channel<Remote extends Procedures<Remote>> {
-  readonly #port: MessagePort
+  readonly #port: ThreadPort
   readonly #procedures: Readonly<Record<string, (...values: readonly unknown[]) => unknown>>
   readonly #failed: (error: Error) => void
   readonly #pending = new Map<number, PendingRequest>()
   #nextId = 0
   #open = true
 
-  constructor(port: MessagePort, offered: object, { closed, failed }: ChannelEvents = {}) {
+  constructor(port: ThreadPort, offered: object, { closed, failed }: ChannelEvents = {}) {
     this.#port = port
     this.#procedures = offered as Readonly<Record<string, (...values: readonly unknown[]) => unknown>>
     this.#failed = failed ?? (() => {})
-    port.on('message', (message: Message) => this.#receive(message))
+    port.on('message', message => this.#receive(message as Message))
     port.once('close', () => {
       const expected = !this.#open
       this.#open = false

@@ -1,7 +1,8 @@
-import type { MessagePort } from 'node:worker_threads'
+import type { Clock } from '../clock.ts'
 import type { MembershipState } from '../membership.ts'
 import type { Network } from '../network.ts'
-import type { AliveMembers } from './alive-members.ts'
+import { AliveMembers } from './alive-members.ts'
+import type { ThreadPort } from './channel.ts'
 import type { RunQueueDelay } from './run-queue-delay.ts'
 
 /** The state that the modules in the network worker share. */
@@ -16,8 +17,26 @@ export interface NetworkWorkerHost {
   readonly runQueueDelay: RunQueueDelay
 }
 
+/** The shared state, with the thread's sources of time and randomness. */
+export interface NetworkThreadHost extends NetworkWorkerHost {
+  readonly clock: Clock
+  readonly random: () => number
+  /** Calls `run` once the thread has handled its pending I/O. */
+  readonly defer: (run: () => void) => void
+}
+
+/** Adds the initial shared state to the dependencies of a network thread. */
+export const createThreadHost = (
+  dependencies: Pick<NetworkThreadHost, 'network' | 'clock' | 'random' | 'defer' | 'runQueueDelay'>,
+): NetworkThreadHost => ({
+  ...dependencies,
+  livingMembers: new AliveMembers(),
+  mayBeReplaced: new Map(),
+  standings: new Map(),
+})
+
 /** A module that runs in the network worker. */
 export interface NetworkWorkerModule {
   /** Called once for each channel. */
-  serve(port: MessagePort, host: NetworkWorkerHost): void
+  serve(port: ThreadPort, host: NetworkThreadHost): void
 }

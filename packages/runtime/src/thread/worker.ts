@@ -1,10 +1,10 @@
 // Entry module of the network worker, the thread for time-critical network work. Started by
 // `openWorkerChannel`.
 import { type MessagePort, parentPort } from 'node:worker_threads'
-import { AliveMembers } from './alive-members.ts'
+import { systemClock } from '../clock.ts'
 import { importNetwork } from './import-network.ts'
 import { RunQueueDelay } from './run-queue-delay.ts'
-import type { NetworkWorkerHost, NetworkWorkerModule } from './worker-module.ts'
+import { createThreadHost, type NetworkWorkerModule } from './worker-module.ts'
 
 /** A request to run a module on a port. */
 export interface OpenRequest {
@@ -12,13 +12,13 @@ export interface OpenRequest {
   readonly port: MessagePort
 }
 
-const host: NetworkWorkerHost = {
+const host = createThreadHost({
   network: importNetwork,
-  livingMembers: new AliveMembers(),
-  mayBeReplaced: new Map(),
-  standings: new Map(),
+  clock: systemClock,
+  random: Math.random,
+  defer: run => void setImmediate(run),
   runQueueDelay: new RunQueueDelay(),
-}
+})
 
 parentPort?.on('message', ({ module, port }: OpenRequest) => {
   import(module).then(

@@ -24,7 +24,8 @@ import { MemoryDatagrams } from './datagrams.ts'
 import { MemoryFrames } from './frames.ts'
 import { icmp6Frame, MemoryIcmp6 } from './icmp6.ts'
 import { defaultLink, type MemoryLink } from './link.ts'
-import { MemoryStreams, streamPair } from './streams.ts'
+import type { Headers } from './packet.ts'
+import { type Carry, MemoryStreams, streamPair } from './streams.ts'
 
 /** Milliseconds before a lost SYN is repeated. */
 const synRetryMs = 1000
@@ -34,8 +35,9 @@ const endpointText = (at: Endpoint): string => `${at.address}:${at.port}`
 /** The parts of `MemoryNetwork` that a host uses. */
 interface HostNetwork {
   readonly clock: Clock
-  carry(from: string, to: string, arrive: () => void): void
-  deliverReliably(from: string, to: string, retryMs: number, arrive: () => void): void
+  carry(from: string, to: string, arrive: () => void, headers?: Headers): void
+  deliverReliably(from: string, to: string, retryMs: number, arrive: () => void, headers?: Headers): void
+  isMachine?(name: string): boolean
   hostAt(address: string): MemoryHost | undefined
   hostsOn(segment: string): readonly { readonly host: MemoryHost; readonly link: MemoryLink }[]
 }
@@ -134,9 +136,10 @@ export class MemoryHost implements Network {
     const from = this.#links.find(candidate => candidate.index === index)
     if (!from?.up || !from.carrier) return false
     const copy = frame.slice()
+    const headers = { segment: from.segment, frame: copy }
     for (const { host, link } of this.#network.hostsOn(from.segment)) {
       if (host === this && link.index === index) continue
-      this.#network.carry(this.name, host.name, () => host.#deliver(link.name, copy))
+      this.#network.carry(this.name, host.name, () => host.#deliver(link.name, copy), headers)
     }
     return true
   }
@@ -145,18 +148,31 @@ export class MemoryHost implements Network {
     const link = this.#links.find(candidate => candidate.name === name)
     if (!link?.up || !link.carrier || frame.length < 14) return
     const group = ((frame[0] as number) & 1) === 1
-    const unicast = group ? undefined : formatMac(frame.subarray(0, 6))
-    const isForHost = unicast === undefined || unicast === formatMac(link.mac)
+    const isForHost = group || (link.mac.length === 6 && link.mac.every((byte, i) => frame[i] === byte))
     const etherType = ((frame[12] as number) << 8) | (frame[13] as number)
     for (const socket of [...this.#frames])
       if (
         socket.link === link.index &&
         socket.etherType === etherType &&
-        (isForHost || socket.unicast.has(unicast))
+        (isForHost || (socket.unicast.size > 0 && socket.unicast.has(formatMac(frame.subarray(0, 6)))))
       )
         socket.deliver(frame)
     if (isForHost && etherType === 0x86dd && frame[20] === 58 && frame.length >= 58) {
       for (const socket of [...this.#icmp6]) if (socket.link === link.index) socket.deliver(frame)
+    }
+  }
+
+  #linkWith(address: string): MemoryLink | undefined {
+    return this.#links.find(link => link.addresses.some(entry => entry.address === address))
+  }
+
+  /** Shows the Ethernet header of a datagram to the packet sockets of a machine. */
+  #sniff(link: MemoryLink, sender: MemoryHost, source: string): void {
+    const etherType = source.includes(':') ? 0x86dd : 0x0800
+    for (const socket of this.#frames) {
+      if (socket.etherType !== etherType || socket.link !== link.index) continue
+      const mac = this.#network.isMachine?.(this.name) && sender.#linkWith(source)?.mac
+      if (mac) socket.deliver(Uint8Array.of(...link.mac, ...mac, etherType >> 8, etherType & 255))
     }
   }
 
@@ -199,7 +215,12 @@ export class MemoryHost implements Network {
       const from = { address: this.#source(local.address, to.address), port: local.port }
       const copy = bytes.slice()
       const { ttl = 64 } = options
-      this.#network.carry(this.name, host.name, () => host.#deliverDatagram(to, from, copy, ttl))
+      const link = host.#linkWith(to.address)
+      const arrive = (): void => {
+        if (link && host !== this) host.#sniff(link, this, from.address)
+        host.#deliverDatagram(to, from, copy, ttl)
+      }
+      this.#network.carry(this.name, host.name, arrive, { segment: link?.segment, port: to.port })
     }
     const close = (): void => {
       this.#datagrams.set(
@@ -247,20 +268,19 @@ export class MemoryHost implements Network {
             })
       const host = this.#network.hostAt(to.address)
       if (!host) return
-      this.#network.deliverReliably(this.name, host.name, synRetryMs, () => {
+      const headers = { segment: host.#linkWith(to.address)?.segment, port: to.port }
+      const carry: Carry = (from, to, retryMs, arrive) =>
+        this.#network.deliverReliably(from, to, retryMs, arrive, headers)
+      carry(this.name, host.name, synRetryMs, () => {
         if (!waiting) return
         const listener = host.#listenerAt(to)
-        const [near, far] = streamPair(
-          this.#network,
-          { host: this.name, at: local },
-          { host: host.name, at: to },
-        )
+        const [near, far] = streamPair(carry, { host: this.name, at: local }, { host: host.name, at: to })
         if (listener) {
           this.#connections.add(near)
           host.#connections.add(far)
           listener.offer(far)
         }
-        this.#network.deliverReliably(host.name, this.name, synRetryMs, () => {
+        carry(host.name, this.name, synRetryMs, () => {
           waiting = false
           cancel()
           if (listener) resolve(near)

@@ -1,7 +1,9 @@
 import { formatAddress, parseAddress } from '../../address.ts'
 import type { Clock } from '../../clock.ts'
+import { MemoryMachine } from '../machine/machine.ts'
 import { MemoryHost } from './host.ts'
 import type { MemoryLink } from './link.ts'
+import type { Headers, Packet } from './packet.ts'
 
 /** The properties of the path between two hosts, in one direction. */
 export interface Path {
@@ -13,6 +15,13 @@ export interface Path {
   readonly jitterMs: number
   /** The path is down: datagrams and frames are lost, streams stall, and new connections time out. */
   readonly cut: boolean
+}
+
+/** A machine gives up a TCP segment when its retransmission timeout exceeds this. */
+const maxRetryMs = 120_000
+
+interface Impairment extends Partial<Path> {
+  readonly affects: (packet: Packet) => boolean
 }
 
 const clear: Path = { loss: 0, delayMs: 0, jitterMs: 0, cut: false }
@@ -41,6 +50,8 @@ export class MemoryNetwork {
   readonly #hosts = new Map<string, MemoryHost>()
   readonly #byAddress = new Map<string, MemoryHost>()
   readonly #paths = new Map<string, Path>()
+  readonly #impairments = new Set<Impairment>()
+  readonly #machines = new Set<string>()
   #default: Path = clear
 
   constructor(options: { readonly clock: Clock; readonly random: () => number }) {
@@ -59,6 +70,34 @@ export class MemoryNetwork {
     this.#hosts.set(name, host)
     for (const address of host.addresses) this.#byAddress.set(address, host)
     return host
+  }
+
+  /**
+   * Adds a machine: a host with a kernel, whose processes can be paused and killed. It has the interface `eth0` on the segment `lan`.
+   *
+   * @param addresses such as `10.0.0.1/16`. The default prefix length is 24, or 64 for IPv6.
+   */
+  machine(name: string, ...addresses: readonly string[]): MemoryMachine {
+    const host = this.host(name)
+    this.#machines.add(name)
+    const machine = new MemoryMachine(this, host, this.#machines.size, this.#random)
+    machine.connect('eth0', 'lan', ...addresses)
+    return machine
+  }
+
+  /** Whether `machine` created this host. */
+  isMachine(name: string): boolean {
+    return this.#machines.has(name)
+  }
+
+  /**
+   * Drops or delays the selected packets, until the returned function is called. Impairments add up, so that faults can overlap.
+   * `heal` does not end them.
+   */
+  impair(effect: Partial<Path>, affects: (packet: Packet) => boolean): () => void {
+    const impairment = { ...effect, affects }
+    this.#impairments.add(impairment)
+    return () => void this.#impairments.delete(impairment)
   }
 
   /** Gives a host other addresses, as DHCP does. Its interfaces do not show them: see `MemoryHost.setLink`. */
@@ -88,7 +127,7 @@ export class MemoryNetwork {
 
   /** Sets the path from one host to another, in this direction only. */
   path(from: string, to: string, path: Partial<Path>): void {
-    this.#paths.set(`${from} ${to}`, { ...this.pathOf(from, to), ...path })
+    this.#paths.set(`${from} ${to}`, { ...this.#ruleOf(from, to), ...path })
   }
 
   /** Separates the hosts of `one` from all others, in both directions. */
@@ -103,26 +142,49 @@ export class MemoryNetwork {
     this.#paths.clear()
   }
 
-  pathOf(from: string, to: string): Path {
-    return (this.#paths.size > 0 ? this.#paths.get(`${from} ${to}`) : undefined) ?? this.#default
+  /** The path that a packet with these headers takes, including all impairments. */
+  pathOf(from: string, to: string, headers?: Headers): Path {
+    let path = this.#ruleOf(from, to)
+    if (this.#impairments.size === 0 || from === to) return path
+    const packet = { from, to, segment: headers?.segment, port: headers?.port, frame: headers?.frame }
+    for (const impairment of this.#impairments) {
+      if (!impairment.affects(packet)) continue
+      const { cut = false, loss = 0, delayMs = 0, jitterMs = 0 } = impairment
+      path = {
+        loss: 1 - (1 - path.loss) * (1 - loss),
+        delayMs: path.delayMs + delayMs,
+        jitterMs: path.jitterMs + jitterMs,
+        cut: path.cut || cut,
+      }
+    }
+    return path
   }
 
   /** Runs `arrive` when a packet from one host reaches the other, unless it is lost. */
-  carry(from: string, to: string, arrive: () => void): void {
-    const path = this.pathOf(from, to)
-    if (path.cut || (path.loss > 0 && this.#random() < path.loss)) return
+  carry(from: string, to: string, arrive: () => void, headers?: Headers): void {
+    const path = this.pathOf(from, to, headers)
+    if (this.#isLost(path)) return
     const delay = path.delayMs + (path.jitterMs > 0 ? this.#random() * path.jitterMs : 0)
     this.clock.after(delay, () => {
-      if (!this.pathOf(from, to).cut) arrive()
+      if (!this.#ruleOf(from, to).cut) arrive()
     })
   }
 
-  /** As `carry`, but repeats lost packets, as TCP does. */
-  deliverReliably(from: string, to: string, retryMs: number, arrive: () => void): void {
-    const path = this.pathOf(from, to)
-    if (path.cut || (path.loss > 0 && this.#random() < path.loss)) {
-      this.clock.after(retryMs, () => this.deliverReliably(from, to, retryMs, arrive))
-    } else this.clock.after(path.delayMs, arrive)
+  /** As `carry`, but repeats lost packets, as TCP does. A machine doubles `retryMs` each time. */
+  deliverReliably(from: string, to: string, retryMs: number, arrive: () => void, headers?: Headers): void {
+    const path = this.pathOf(from, to, headers)
+    const nextMs = this.isMachine(from) ? 2 * retryMs : retryMs
+    if (!this.#isLost(path)) this.clock.after(path.delayMs, arrive)
+    else if (retryMs <= maxRetryMs)
+      this.clock.after(retryMs, () => this.deliverReliably(from, to, nextMs, arrive, headers))
+  }
+
+  #ruleOf(from: string, to: string): Path {
+    return (this.#paths.size > 0 ? this.#paths.get(`${from} ${to}`) : undefined) ?? this.#default
+  }
+
+  #isLost({ cut, loss }: Path): boolean {
+    return cut || (loss > 0 && this.#random() < loss)
   }
 
   /** @deprecated Use `setDefaultPath`. */

@@ -41,9 +41,7 @@ export class MemoryStreams implements Streams {
 }
 
 /** The transport for stream data. It retransmits lost packets. */
-interface Carrier {
-  deliverReliably(from: string, to: string, retryMs: number, arrive: () => void): void
-}
+export type Carry = (from: string, to: string, retryMs: number, arrive: () => void) => void
 
 interface End {
   readonly host: string
@@ -56,6 +54,8 @@ export class MemoryStream extends Duplex implements Stream {
   readonly remote: Endpoint
   readonly #carry: (arrive: () => void) => void
   other: MemoryStream | undefined
+  /** Runs the handling of input. A simulated thread replaces it, so that input waits while the thread is paused. */
+  dispatch: (handle: () => void) => void = handle => handle()
   /** As of a `node:net` Socket. */
   bytesWritten = 0
   /** Written bytes that the other side has not read. */
@@ -69,7 +69,7 @@ export class MemoryStream extends Duplex implements Stream {
     super({ allowHalfOpen: true })
     this.local = local
     this.remote = remote
-    this.#carry = carry
+    this.#carry = arrive => carry(() => this.other?.dispatch(arrive))
   }
 
   override _read(): void {
@@ -116,11 +116,11 @@ export class MemoryStream extends Duplex implements Stream {
 }
 
 /** Creates the two ends of a stream. As in TCP, lost data is retransmitted and blocks later data; a cut path blocks all data. */
-export function streamPair(network: Carrier, a: End, b: End): [MemoryStream, MemoryStream] {
+export function streamPair(carry: Carry, a: End, b: End): [MemoryStream, MemoryStream] {
   const ordered = (from: string, to: string): ((arrive: () => void) => void) => {
     const waiting: (() => void)[] = []
     const next = (): void => {
-      network.deliverReliably(from, to, segmentRetryMs, () => {
+      carry(from, to, segmentRetryMs, () => {
         waiting.shift()?.()
         if (waiting.length > 0) next()
       })

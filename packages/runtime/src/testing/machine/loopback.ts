@@ -1,0 +1,47 @@
+import type { Clock } from '../../clock.ts'
+import { CarillonError } from '../../errors.ts'
+import type { ArpSettings, ArpSettingsFile, Loopback, LoopbackChange, MarkedAddress } from '../../platform.ts'
+
+/** The loopback interface and the ARP sysctls of a simulated kernel. */
+export class MemoryLoopback implements Loopback {
+  readonly #clock: Clock
+  readonly #addresses = new Map<string, { readonly metric: number; readonly expiresAt: number }>()
+  #settings: ArpSettings = { ignore: 0, announce: 0 }
+  readonly arp: ArpSettingsFile = {
+    read: () => this.#settings,
+    write: async settings => {
+      const before = this.#settings
+      this.#settings = settings
+      return before.ignore !== settings.ignore || before.announce !== settings.announce
+    },
+  }
+
+  constructor(clock: Clock) {
+    this.#clock = clock
+  }
+
+  has(address: string): boolean {
+    const entry = this.#addresses.get(address)
+    return entry !== undefined && entry.expiresAt > this.#clock.now()
+  }
+
+  async list(): Promise<readonly MarkedAddress[]> {
+    return [...this.#addresses].flatMap(([address, { metric }]) =>
+      metric !== 0 && this.has(address) ? { address, metric } : [],
+    )
+  }
+
+  async change(changes: readonly LoopbackChange[]): Promise<readonly (CarillonError | undefined)[]> {
+    return changes.map(
+      ({ add, address, metric = 0, lifetimeSeconds = Number.POSITIVE_INFINITY, replace }) => {
+        if (add && !replace && this.has(address))
+          return new CarillonError('EEXIST', `${address} is on lo already`)
+        if (!add && !this.has(address)) return new CarillonError('EADDRNOTAVAIL', `${address} is not on lo`)
+        if (add)
+          this.#addresses.set(address, { metric, expiresAt: this.#clock.now() + 1000 * lifetimeSeconds })
+        else this.#addresses.delete(address)
+        return undefined
+      },
+    )
+  }
+}

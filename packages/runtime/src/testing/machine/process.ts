@@ -1,0 +1,70 @@
+import type { Clock } from '../../clock.ts'
+import type { Network } from '../../network.ts'
+import { type Loopback, type Platform, platformKey } from '../../platform.ts'
+import { RunQueueDelay } from '../../thread/run-queue-delay.ts'
+import { createThreadHost } from '../../thread/worker-module.ts'
+import type { MemoryHost } from '../memory-network/host.ts'
+import { portPair } from './ports.ts'
+import { MemoryThread, once } from './thread.ts'
+import { SocketTable, threadNetwork } from './thread-network.ts'
+
+/** The options with which `createSpeaker`, `holdAddress`, `join` and `Gossip.create` run in a simulated process. */
+export interface ProcessOptions {
+  readonly network: Network
+  readonly clock: Clock
+  readonly random: () => number
+}
+
+/** A thread of a simulated process. Each fault returns the function that ends it. */
+export type ProcessThread = Pick<MemoryThread, 'isRunning' | 'enter' | 'pause' | 'starve'>
+
+/**
+ * A process on a `MemoryMachine`. As in production, Carillon runs gossip, ARP and NDP in the network thread, which exchanges
+ * messages with the main thread, and a native thread sends heartbeats. Code that uses `options` runs in the main thread.
+ */
+export class MemoryProcess {
+  readonly options: ProcessOptions
+  readonly mainThread: ProcessThread
+  readonly networkThread: ProcessThread
+  readonly #threads: readonly MemoryThread[]
+  readonly #sockets = new SocketTable()
+
+  constructor(host: MemoryHost, loopback: Loopback, time: Clock, random: () => number) {
+    const thread = (): MemoryThread => new MemoryThread(time, random)
+    const [main, worker, native] = [thread(), thread(), thread()]
+    this.#threads = [native, worker, main]
+    this.mainThread = main
+    this.networkThread = worker
+    const schedstat = (): string => main.schedstat
+    const workerNetwork = threadNetwork(host, this.#sockets, worker, native)
+    const shared = createThreadHost({
+      network: async () => workerNetwork,
+      clock: worker.clock,
+      random,
+      defer: run => void time.after(0, () => worker.enter(run)),
+      runQueueDelay: new RunQueueDelay(worker.clock, schedstat),
+    })
+    const platform: Platform = {
+      loopback,
+      schedstat,
+      runInNetworkThread({ serve }) {
+        const [near, far] = portPair(time, main, worker)
+        worker.enter(() => serve(far, shared))
+        return near
+      },
+    }
+    const network = { ...threadNetwork(host, this.#sockets, main, native), [platformKey]: platform }
+    this.options = { network, clock: main.clock, random }
+  }
+
+  /** Stops all threads, as SIGSTOP does, until the returned function is called. The kernel still accepts connections. */
+  pause(): () => void {
+    return once(...this.#threads.map(thread => thread.pause()))
+  }
+
+  /** Ends the process, as SIGKILL does. Its sockets close, and its addresses stay on `lo`. */
+  kill(): void {
+    for (const thread of this.#threads) thread.exit()
+    this.#sockets.closeAll()
+  }
+}
