@@ -258,6 +258,9 @@ importers:
       '@carillon/core':
         specifier: ^0.1.0
         version: link:../core
+      '@carillon/dhcp':
+        specifier: ^0.1.0
+        version: link:../dhcp
       '@carillon/model':
         specifier: ^0.1.0
         version: link:../model
@@ -279,6 +282,9 @@ importers:
       '@carillon/core':
         specifier: ^0.1.0
         version: link:../core
+      '@carillon/dhcp':
+        specifier: ^0.1.0
+        version: link:../dhcp
       '@carillon/model':
         specifier: ^0.1.0
         version: link:../model

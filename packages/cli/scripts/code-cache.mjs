@@ -65,20 +65,27 @@ async function rehearse({ program, loadParts }, folder) {
   const terminal = { print() {}, warn: console.error, colour: false }
   const code = await program(['plan', '--standalone', '--manifests', folder, '--json'], terminal)
   if (code !== 0) throw new Error('the plan has problems')
-  const { GossipMembership, compose, makeLogger, prometheusMetrics } = await loadParts()
+  const { openNode, withAnnouncers, makeLogger, prometheusMetrics } = await loadParts()
   const common = { log: await makeLogger('error', 'json'), metrics: prometheusMetrics(), version: '0' }
-  /** @type {ReturnType<typeof compose>[]} */
+  /** @type {Awaited<ReturnType<typeof openNode>>['speaker'][]} */
   const speakers = []
   for (const number of [1, 2]) {
     const node = `host-${number}`
     const network = (await import(`./rehearsal/network.mjs?${number}`)).systemNetwork()
     const bind = { address: `198.51.100.${number}`, port: 7946 }
     const join = number === 1 ? [] : ['198.51.100.1']
-    const settings = { ...common, node, network, bind, join, profile: /** @type {const} */ ('fast') }
-    const membership = await GossipMembership.prepare(settings)
+    const gossip = { bind, join, profile: /** @type {const} */ ('fast') }
     const source = new ManifestSource({ files: manifestsOnDisk([folder]), clock: systemClock })
-    const speaker = compose({ ...common, node, network, source, standalone: true, membership })
-    await speaker.start()
+    const { speaker, start } = await openNode({
+      ...withAnnouncers({}),
+      ...common,
+      node,
+      network,
+      source,
+      standalone: true,
+      gossip,
+    })
+    await start()
     speakers.push(speaker)
   }
   const isAnnounced = () =>

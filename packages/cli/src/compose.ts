@@ -38,7 +38,11 @@ export interface ComposeOptions {
   readonly prepare?: SpeakerOptions['prepare']
 }
 
-/** Makes a speaker with the announcers, network and clock of this host. */
+/**
+ * Makes a bare speaker with the announcers and clock of this host.
+ *
+ * @deprecated Use `createSpeaker`, which also runs gossip, restores kernel state and hands addresses over.
+ */
 export function compose(options: ComposeOptions): Speaker {
   const { accepting = [], prepare, ...rest } = options
   const speaker = withAnnouncers(rest)

@@ -4,7 +4,7 @@ import { clientCertificate, parseChecks } from '@carillon/host/checks'
 import { type Notifiers, parseReleaseHook } from '@carillon/host/unstable'
 import type { Endpoint } from '@carillon/runtime'
 import { definedFields } from '@carillon/runtime/unstable'
-import type { GossipMembershipOptions } from '@carillon/speaker/unstable'
+import type { GossipSettings } from '@carillon/speaker/unstable'
 import { announcing } from './announcers/announcing.ts'
 import type { RunOptions } from './command-line/flags/run.ts'
 import { parseAdvertised, parseEndpoint } from './endpoint.ts'
@@ -18,10 +18,7 @@ export interface RunSettings {
   /** Undefined if HTTP is off. */
   readonly http: Endpoint | undefined
   readonly announced: ReturnType<typeof announcing>
-  readonly gossip: Pick<
-    GossipMembershipOptions,
-    'bind' | 'join' | 'advertise' | 'profile' | 'keyFile' | 'keyOption' | 'label' | 'config'
-  >
+  readonly gossip: GossipSettings
   readonly passwords: PasswordFiles
   /** The manifests that `--address` generates. */
   readonly addresses: AddressManifests | undefined

@@ -1,5 +1,5 @@
+import { peerAddress } from '@carillon/core/unstable'
 import type { SessionDocument } from '@carillon/model'
-import { formatEndpoint } from '@carillon/runtime'
 import { type Printer, paint, table } from './terminal.ts'
 import { ago } from './time.ts'
 
@@ -26,18 +26,6 @@ export function negotiatedText({ negotiated }: SessionDocument): string {
     ...(gracefulRestart ? [`graceful restart, peer ${gracefulRestart.restartTime} s`] : []),
   ]
   return words.join(', ')
-}
-
-/** Address of the peer with interface and VRF: `10.9.9.1`, `[fd00::1]:1179`, `eth0`. */
-export function peerAddress({ address, port, interface: device, vrf }: SessionDocument): string {
-  const at =
-    address === undefined
-      ? '?'
-      : port === undefined || port === 179
-        ? address
-        : formatEndpoint({ address, port })
-  const place = [...(device === undefined ? [] : [device]), ...(vrf === undefined ? [] : [`vrf ${vrf}`])]
-  return [at, ...place].join(' ')
 }
 
 /** Announced routes: `3`, `1 of 3, 2 waiting`. */

@@ -4,6 +4,9 @@
  * @packageDocumentation
  */
 
+export { leaseStatus } from './leases/lease-status.ts'
+export { isMemberMac, mayBeNodeMac } from './leases/peer-macs.ts'
 export { ManifestReader } from './source/manifest.ts'
 export { maxDrainTimeMs, routeConvergenceMs } from './speaker/announcers/route-drain.ts'
+export { type NodeReport, peerAddress, type SessionReport } from './speaker/peer-report.ts'
 export { PoolGauges } from './speaker/pool-gauges.ts'

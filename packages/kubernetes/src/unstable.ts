@@ -7,4 +7,4 @@
 export { isKubeObject } from './client/object.ts'
 export { DhcpAddresses } from './controller/dhcp-addresses.ts'
 export { aboutService } from './events/event-draft.ts'
-export { currentLeases, leaseNames, leaseText, readLeases } from './source/lease-reports.ts'
+export { ServiceLeases } from './leases/service-leases.ts'

@@ -1,17 +1,22 @@
 import type { Source } from '@carillon/core'
 import { maxDrainTimeMs } from '@carillon/core/unstable'
 import { type ProfileName, profiles } from '@carillon/gossip'
-import { openKernelReconciler } from '@carillon/host'
 import { canonicalAddress } from '@carillon/runtime'
 import { checkKnownOptions, definedFields } from '@carillon/runtime/unstable'
 import { AddressHealth } from './address-health.ts'
 import { AddressSource } from './address-source.ts'
-import { assemble, checkGossipPortFree } from './assemble.ts'
 import { peerResourcesOf } from './bgp.ts'
 import { EmbeddedSpeaker } from './embedded-speaker.ts'
-import { environmentOf, expectOption, type HostOptions, hostOptionNames, protocolsOf } from './environment.ts'
+import {
+  environmentOf,
+  expectOption,
+  type HostOptions,
+  hasLoopback,
+  hostOptionNames,
+  protocolsOf,
+} from './environment.ts'
 import { GatedSource } from './gated-source.ts'
-import { GossipMembership } from './gossip-membership.ts'
+import { openNode } from './node/open-node.ts'
 import type { VipSpeaker } from './vip-speaker.ts'
 import type { Optional } from './virtual-address.ts'
 
@@ -92,7 +97,7 @@ export async function createSpeaker(options: CreateSpeakerOptions = {}): Promise
   checkOptions(options)
   const environment = environmentOf(options)
   const { healthCheckIntervalMs, ...common } = environment
-  const { node, network, clock, random, log, metrics, announcers } = environment
+  const { clock, log, announcers } = environment
   const { peers = [], advertise, keyFile, label, profile = 'fast', source, standalone = !source } = options
   const {
     sticky,
@@ -101,61 +106,37 @@ export async function createSpeaker(options: CreateSpeakerOptions = {}): Promise
     whenIsolated,
     ignoreExcludeLb,
     bgpDrainTimeMs,
-    accept = !source && !options.network,
+    accept = !source && hasLoopback(options),
   } = options
   const bind = { address: '0.0.0.0', port: 7946, ...definedFields(options.bind ?? {}) }
   const bgpPeers = peerResourcesOf(announcers)
   if (source && bgpPeers.length > 0)
     throw new TypeError('with the option source, BGP peers are BGPPeer resources: use bgp() without peers')
 
-  await checkGossipPortFree(network, bind)
   const discovered: string[] = []
-  const cluster = await GossipMembership.prepare({
-    ...{
-      node,
-      network,
-      clock,
-      random,
-      log,
-      metrics,
-      bind,
-      profile,
-      join: peers,
-      nameOption: 'the option name',
-      keyOption: 'the option keyFile',
-    },
-    ...definedFields({ keyFile, label, advertise: advertise && definedFields(advertise) }),
-    discover: async () => discovered,
-  })
   const addresses = source ? undefined : new AddressSource(bgpPeers)
   const gate = new GatedSource(source ?? (addresses as AddressSource))
   const health = new AddressHealth(clock, healthCheckIntervalMs)
-  const keeper = openKernelReconciler({ log, metrics })
-  const { speaker } = await assemble({
+  const node = await openNode({
     ...common,
     ...definedFields({ sticky, spread, holdDownMs, whenIsolated, ignoreExcludeLb, bgpDrainTimeMs }),
-    ...(accept && { accept: { how: 'local', checksEndpoints: false, gossipPort: bind.port, keeper } }),
+    ...(accept && { accept: { how: 'local' } }),
+    gossip: {
+      bind,
+      profile,
+      join: peers,
+      discover: async () => discovered,
+      nameOption: 'the option name',
+      keyOption: 'the option keyFile',
+      ...definedFields({ keyFile, label, advertise: advertise && definedFields(advertise) }),
+    },
     source: gate,
     standalone,
     assignments: standalone ? 'allocate' : 'adopt',
-    cluster,
     health,
-  }).catch(async error => {
-    await cluster[Symbol.asyncDispose]()
-    throw error
   })
-  const protocols = protocolsOf(speaker, environment)
-  const embedded = new EmbeddedSpeaker({
-    speaker,
-    cluster,
-    addresses,
-    health,
-    protocols,
-    gate,
-    discovered,
-    clock,
-    log,
-  })
+  const protocols = protocolsOf(node.speaker, environment)
+  const embedded = new EmbeddedSpeaker({ node, addresses, health, protocols, gate, discovered, log })
   if (source) gate.open()
   return embedded
 }

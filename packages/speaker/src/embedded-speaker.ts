@@ -1,11 +1,10 @@
-import type { Speaker, SpeakerStatus } from '@carillon/core'
-import { type Clock, canonicalAddress, EventEmitter, type Logger } from '@carillon/runtime'
+import type { SpeakerStatus } from '@carillon/core'
+import { canonicalAddress, EventEmitter, type Logger } from '@carillon/runtime'
 import type { AddressHealth } from './address-health.ts'
 import type { AddressSource } from './address-source.ts'
 import { type AddressExplanation, explainAddress } from './explain-address.ts'
 import type { GatedSource } from './gated-source.ts'
-import type { GossipMembership } from './gossip-membership.ts'
-import { handOver } from './hand-over.ts'
+import type { SpeakerNode } from './node/open-node.ts'
 import { type AddressEvent, Ownership } from './ownership.ts'
 import { type Protocols, readAddresses } from './read-addresses.ts'
 import { readNodes } from './read-nodes.ts'
@@ -14,8 +13,7 @@ import type { InvalidAddress, NodeDescription, VirtualAddress } from './virtual-
 
 /** The parts that `createSpeaker` has opened. */
 export interface VipSpeakerParts {
-  readonly speaker: Speaker
-  readonly cluster: GossipMembership
+  readonly node: SpeakerNode
   /** Absent if the program has its own `source`. */
   readonly addresses: AddressSource | undefined
   readonly health: AddressHealth
@@ -23,7 +21,6 @@ export interface VipSpeakerParts {
   readonly gate: GatedSource
   /** The IPs of the other nodes from `setNodes`, which gossip joins when it starts. */
   readonly discovered: string[]
-  readonly clock: Clock
   readonly log: Logger
 }
 
@@ -41,7 +38,8 @@ export class EmbeddedSpeaker implements VipSpeaker {
   #closed: Promise<void> | undefined
 
   constructor(parts: VipSpeakerParts) {
-    const { speaker, cluster, addresses, log } = parts
+    const { node, addresses, log } = parts
+    const { speaker, cluster } = node
     this.#parts = parts
     this.name = speaker.node
     this.#ownership = new Ownership(
@@ -49,9 +47,9 @@ export class EmbeddedSpeaker implements VipSpeaker {
       service => (addresses ? addresses.keys.get(service) : service),
       this.#emit,
     )
-    this.#started = speaker.start()
+    this.#started = node.start()
     this.ready = this.#started.then(
-      () => void cluster.failed.catch(error => log.error({ err: error }, 'this node announces nothing')),
+      () => void cluster?.failed.catch(error => log.error({ err: error }, 'this node announces nothing')),
       async error => {
         if (this.#closed) return
         await this.close()
@@ -104,12 +102,12 @@ export class EmbeddedSpeaker implements VipSpeaker {
   }
 
   setNodes(nodes: Iterable<NodeDescription>): void {
-    const { discovered, cluster } = this.#parts
+    const { discovered, node } = this.#parts
     const { objects, addresses } = readNodes(nodes)
     this.#source('setNodes').setNodes(objects)
     const others = addresses.filter(({ name }) => name !== this.name).map(({ address }) => address)
     const before = new Set(discovered.splice(0, discovered.length, ...others))
-    if (!this.#closed) cluster.join(others.filter(address => !before.has(address)))
+    if (!this.#closed) node.cluster?.join(others.filter(address => !before.has(address)))
   }
 
   #source(method: string): AddressSource {
@@ -120,14 +118,15 @@ export class EmbeddedSpeaker implements VipSpeaker {
   }
 
   owner(keyOrAddress: string): string | undefined {
-    const { plan } = this.#parts.speaker
+    const { plan } = this.#parts.node.speaker
     const address = canonicalAddress(keyOrAddress)
     if (address !== undefined && !this.#services.has(keyOrAddress)) return plan?.addresses.get(address)?.node
     return plan?.services.get(this.#serviceOf(keyOrAddress))?.owner
   }
 
   explain(keyOrAddress: string): AddressExplanation | undefined {
-    const { speaker, addresses } = this.#parts
+    const { addresses, node } = this.#parts
+    const { speaker } = node
     return (
       speaker.plan && explainAddress(speaker.plan, this.#serviceOf(keyOrAddress), addresses !== undefined)
     )
@@ -137,13 +136,13 @@ export class EmbeddedSpeaker implements VipSpeaker {
     const address = canonicalAddress(keyOrAddress) ?? ''
     return (
       this.#services.get(keyOrAddress) ??
-      this.#parts.speaker.plan?.addresses.get(address)?.services[0] ??
+      this.#parts.node.speaker.plan?.addresses.get(address)?.services[0] ??
       keyOrAddress
     )
   }
 
   status(): SpeakerStatus {
-    return this.#parts.speaker.status()
+    return this.#parts.node.speaker.status()
   }
 
   close(): Promise<void> {
@@ -152,14 +151,11 @@ export class EmbeddedSpeaker implements VipSpeaker {
   }
 
   async #close(): Promise<void> {
-    const { speaker, cluster, health, gate, clock } = this.#parts
+    const { node, gate } = this.#parts
     gate.abort()
     // A start that has passed the gate may still open sockets.
     await this.#started.catch(() => {})
-    await speaker.drainRoutes()
-    await handOver(speaker, cluster, async () => false, clock)
-    health[Symbol.dispose]()
-    await cluster[Symbol.asyncDispose]()
+    await node.close()
     this.#ownership.releaseAll()
   }
 

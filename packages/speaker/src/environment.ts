@@ -14,7 +14,7 @@ import {
   noMetrics,
   systemClock,
 } from '@carillon/runtime'
-import { toLogger, toMetrics } from '@carillon/runtime/unstable'
+import { platformOf, toLogger, toMetrics } from '@carillon/runtime/unstable'
 import { systemNetwork } from '@carillon/sockets'
 import type { Protocols } from './read-addresses.ts'
 import type { Optional } from './virtual-address.ts'
@@ -27,7 +27,7 @@ export type HostOptions = Optional<{
   announcers: readonly AnnouncerFactory[]
   /**
    * Adds each announced address to `lo`, so that programs on this host receive its connections. Needs CAP_NET_ADMIN.
-   * @default true, unless `source` or `network` is set
+   * @default true, unless `source` is set, or a `network` that is not of a `MemoryProcess`
    */
   accept: boolean
   /** @default 1000 */
@@ -36,7 +36,7 @@ export type HostOptions = Optional<{
   log: LoggerLike
   /** A prom-client registry, or a `Metrics`. */
   metrics: MetricsLike
-  /** For tests: a host of a `MemoryNetwork`. */
+  /** For tests: see `MemoryProcess.options`. With a plain `MemoryHost`, everything runs in one thread. */
   network: Network
   /** For tests: a `FakeClock`. */
   clock: Clock
@@ -67,6 +67,10 @@ export interface Environment extends AnnouncerContext {
 export function expectOption(isValid: boolean, name: string, expected: string, value: unknown): void {
   if (!isValid) throw new TypeError(`${name} must be ${expected}, not ${inspect(value)}`)
 }
+
+/** Whether the network belongs to a real or simulated kernel, as `accept` requires. */
+export const hasLoopback = ({ network }: HostOptions): boolean =>
+  !network || platformOf(network) !== undefined
 
 /** Validates the options and applies their defaults. */
 export function environmentOf(options: HostOptions): Environment {

@@ -12,9 +12,18 @@ export class GatedSource implements Source {
   readonly answers?: () => Promise<boolean>
   readonly locate?: (problems: readonly Problem[]) => readonly Problem[]
   open: () => void = () => {}
-  /** Makes a pending `start` reject. */
+  /** Makes `start` reject. */
   abort: () => void = () => {}
   readonly #source: Source
+  readonly #opened = new Promise<void>(resolve => {
+    this.open = resolve
+  })
+  readonly #aborted = new Promise<never>((_, reject) => {
+    this.abort = () => {
+      this.open = () => {}
+      reject(new Error('the speaker was closed'))
+    }
+  })
 
   constructor(source: Source) {
     this.#source = source
@@ -25,13 +34,7 @@ export class GatedSource implements Source {
   }
 
   start(): Promise<Snapshot> {
-    return new Promise((resolve, reject) => {
-      this.open = () => {
-        this.open = () => {}
-        this.#source.start().then(resolve, reject)
-      }
-      this.abort = () => reject(new Error('the speaker was closed'))
-    })
+    return Promise.race([this.#aborted, this.#opened.then(() => this.#source.start())])
   }
 
   current(): Snapshot {

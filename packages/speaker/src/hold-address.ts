@@ -10,10 +10,18 @@ import {
 } from '@carillon/runtime'
 import { checkKnownOptions, hashOf } from '@carillon/runtime/unstable'
 import { AddressSource } from './address-source.ts'
-import { type AssembleOptions, type Assembly, assemble } from './assemble.ts'
 import { peerResourcesOf } from './bgp.ts'
-import { environmentOf, expectOption, type HostOptions, hostOptionNames, protocolsOf } from './environment.ts'
+import {
+  environmentOf,
+  expectOption,
+  type HostOptions,
+  hasLoopback,
+  hostOptionNames,
+  protocolsOf,
+} from './environment.ts'
 import { HealthMonitor } from './health-check.ts'
+import { openNode, type SpeakerNode } from './node/open-node.ts'
+import type { NodeOptions } from './node/options.ts'
 import { type Protocols, readAddresses, type ValidAddress } from './read-addresses.ts'
 import type { VirtualAddress } from './virtual-address.ts'
 
@@ -73,16 +81,15 @@ export async function holdAddress(address: string, options: HoldAddressOptions =
   const target = parseTarget(address)
   const environment = environmentOf(options)
   const { healthCheckIntervalMs, ...common } = environment
-  const { healthCheck, accept = !options.network } = options
+  const { healthCheck, accept = hasLoopback(options) } = options
   const source = new AddressSource(peerResourcesOf(common.announcers))
   const parts = { ...common, source, standalone: true, checkOwners: false }
-  const { speaker } = await (accept ? assembleWithMark(parts, target.addresses[0] ?? '') : assemble(parts))
+  const node = await (accept ? openWithMark(parts, target.addresses[0] ?? '') : openNode(parts))
+  const { speaker } = node
   let monitor: HealthMonitor | undefined
   const close = (): Promise<void> => {
     monitor?.[Symbol.dispose]()
-    // Routers must drop the route now, even with graceful restart.
-    speaker.prepareShutdown({ hostStops: true })
-    return speaker.close()
+    return node.abort()
   }
   const announcers = speaker.announcers.slice(0, common.announcers.length)
   try {
@@ -92,7 +99,7 @@ export async function holdAddress(address: string, options: HoldAddressOptions =
       monitor = new HealthMonitor(healthCheck, healthCheckIntervalMs, common.clock, update)
     await monitor?.started
     update()
-    await speaker.start()
+    await node.start()
     if (monitor?.failure === undefined) await untilReachable(speaker, address, common.clock)
   } catch (error) {
     await close()
@@ -161,13 +168,13 @@ function addressesOf(
 }
 
 /** The mark depends on the address, so that a restarted holder adopts its leftovers. If it is taken, the next one is used. */
-async function assembleWithMark(options: AssembleOptions, address: string): Promise<Assembly> {
+async function openWithMark(options: NodeOptions, address: string): Promise<SpeakerNode> {
   for (let attempt = 0; ; attempt++) {
     const gossipPort = 1 + (((hashOf(address) >>> 0) + attempt) % markCount)
     try {
-      return await assemble({
+      return await openNode({
         ...options,
-        accept: { how: 'local', checksEndpoints: false, gossipPort, lifetimeSeconds },
+        accept: { how: 'local', gossipPort, lifetimeSeconds },
       })
     } catch (error) {
       const isTaken = error instanceof CarillonError && error.details.gossipPort === gossipPort

@@ -5,6 +5,12 @@
  */
 
 export { addressNames, addressResources } from './address-resources.ts'
-export { assemble, checkGossipPortFree } from './assemble.ts'
-export { GossipMembership, type GossipMembershipOptions } from './gossip-membership.ts'
-export { drainRoutes, handOver } from './hand-over.ts'
+export type { GossipMembership } from './node/gossip-membership.ts'
+export { checkGossipPortFree } from './node/gossip-port.ts'
+export type { CloseOptions } from './node/lifecycle.ts'
+export { openNode, type SpeakerNode } from './node/open-node.ts'
+export type { GossipSettings, NodeOptions } from './node/options.ts'
+export type { GossipHealth } from './queries/own-report.ts'
+export { encodeReportMessage } from './queries/report-message.ts'
+export { type Received, Reports } from './queries/reports.ts'
+export type { RouteFailures } from './queries/route-failures.ts'

@@ -48,7 +48,11 @@ export async function explain(what: string, options: QueryOptions, terminal: Pri
     line('Failover', `${which}${part.succession.join(' > ')}`)
   }
   for (const fault of faults) line('Fault', paint(terminal, 'red', faultText(fault)))
-  for (const text of announcementLines(service.announcements)) line('Announced', text)
+  const unknown = service.announcements.filter(({ node }) => service.unconfirmed?.includes(node))
+  for (const text of announcementLines(service.announcements.filter(entry => !unknown.includes(entry))))
+    line('Announced', text)
+  for (const text of announcementLines(unknown))
+    line('Unknown', `${text}: planned, but not confirmed by the node`)
   if (service.state === 'assigned' && !announced && service.silent.length === 0) {
     line(
       'Silent',

@@ -1,17 +1,11 @@
 import { ManifestSource, type ManifestTranslation, manifestsOnDisk } from '@carillon/core'
-import { HostHealth, isDrained, openKernelReconciler, PortWatch, reconcileRoutes } from '@carillon/host'
-import type { DirectReturn } from '@carillon/host/direct-return'
-import { usualGossipPort, VipHooks } from '@carillon/host/unstable'
+import { isMemberMac } from '@carillon/core/unstable'
+import { HostHealth, isDrained, PortWatch } from '@carillon/host'
+import { LeasedAddresses, usualGossipPort } from '@carillon/host/unstable'
 import { CarillonError, formatEndpoint, type Member, systemClock } from '@carillon/runtime'
-import { definedFields, RunQueueDelay, startNetworkWorker } from '@carillon/runtime/unstable'
+import { definedFields, startNetworkWorker } from '@carillon/runtime/unstable'
 import { systemNetwork } from '@carillon/sockets'
-import {
-  assemble,
-  checkGossipPortFree,
-  drainRoutes,
-  GossipMembership,
-  handOver,
-} from '@carillon/speaker/unstable'
+import { checkGossipPortFree, openNode } from '@carillon/speaker/unstable'
 import type { RunOptions } from '../command-line/flags/run.ts'
 import { withAnnouncers } from '../compose.ts'
 import type { Feed } from '../dashboard/feed.ts'
@@ -19,8 +13,6 @@ import { Timeline } from '../dashboard/timeline.ts'
 import { servedBy } from '../http/served.ts'
 import type { HttpServer } from '../http/server.ts'
 import { releaseMemoryAfterWork } from '../idle-memory.ts'
-import type { LeasedAddresses } from '../leases/leased-addresses.ts'
-import { isMemberMac } from '../leases/peer-macs.ts'
 import { makeLogger } from '../log/log.ts'
 import { withText } from '../manifests/address-manifests.ts'
 import type { PasswordFiles } from '../manifests/password-files.ts'
@@ -37,7 +29,7 @@ import { unusedPathsWarning } from './manifests.ts'
 /** Runs one node until SIGTERM or SIGINT. Returns the exit code. */
 export async function run(options: RunOptions, terminal: Printer): Promise<number> {
   const settings = runSettings(options)
-  const { node, addresses, isWitness, accept, checks } = settings
+  const { addresses, isWitness, accept, checks } = settings
   if (options.printManifests) {
     const [leased] = addresses?.leases ?? []
     if (leased !== undefined)
@@ -63,11 +55,9 @@ export async function run(options: RunOptions, terminal: Printer): Promise<numbe
     clock,
     checks,
     ...(needsListeners && { ports }),
-    isDrained: () => isWitness || isDrained(node),
   })
   const names = addresses?.leases ?? []
-  const leases =
-    names.length > 0 ? new (await import('../leases/leased-addresses.ts')).LeasedAddresses(names) : undefined
+  const leases = names.length > 0 ? new LeasedAddresses(names) : undefined
   try {
     return await announce(options, settings, health, leases)
   } finally {
@@ -87,11 +77,10 @@ async function announce(
   startNetworkWorker()
   const log = (await makeLogger(options.logLevel, options.logFormat)).child({ node })
   const metrics = (await import('../http/metrics.ts')).prometheusMetrics()
-  const reconciler = openKernelReconciler({ log, metrics })
-  const network = reconcileRoutes(systemNetwork(), reconciler)
+  const network = systemNetwork()
   const stopped = stopSignal()
   releaseMemoryAfterWork()
-  // Check before announcing anything, in case a speaker is already running.
+  // Check before leasing or announcing anything, in case a speaker is already running.
   if (http) await (await import('../http/port.ts')).checkPort(http)
   await checkGossipPortFree(network, gossip.bind)
   let members: () => readonly Member[] = () => []
@@ -106,18 +95,14 @@ async function announce(
   const files = addresses === undefined ? onDisk : withText(onDisk, '--address', text)
   const translations = [openElbManifests(), ...passwordsOf(passwords)]
   const source = new ManifestSource({ files, clock: systemClock, translations })
-  await health.start()
-  const startDelayMs = (): number => new RunQueueDelay().totalMs
-  const cluster = await GossipMembership.prepare({ node, network, log, metrics, startDelayMs, ...gossip })
-  members = () => cluster.members()
-  const checksEndpoints = options.checkPorts === 'on'
   // The DSR tunnels have fixed device names, so only the speaker on the default port uses them.
   const isDirect = accept === 'forward' && gossip.bind.port === usualGossipPort
-  const { speaker, delivery } = await assemble({
+  const host = new HostShutdown(node, () => source.current())
+  const local = await openNode({
     ...withAnnouncers(announced),
-    ...(accept && {
-      accept: { how: accept, gossipPort: gossip.bind.port, checksEndpoints, keeper: reconciler },
-    }),
+    ...(accept && { accept: { how: accept, checksEndpoints: options.checkPorts === 'on' } }),
+    ...(isDirect && { directReturn: 'annotated' }),
+    ...definedFields({ loadBalancerClass: options.lbClass }),
     node,
     source,
     standalone: true,
@@ -125,42 +110,26 @@ async function announce(
     log,
     metrics,
     version,
-    cluster,
+    gossip,
     sticky: options.sticky,
-    health,
     spread: options.spread,
-    directReturn: isDirect,
-    prepare: async plan => direct?.prepare(plan),
-    ...definedFields({ loadBalancerClass: options.lbClass }),
-  }).catch(async error => {
-    // Its file watchers would keep the process alive.
-    await cluster[Symbol.asyncDispose]()
-    throw error
+    health,
+    hooks,
+    isWitness,
+    isDrained: () => isDrained(node),
+    isHostStopping: () => host.begun(),
   })
-  const direct: DirectReturn | undefined =
-    isDirect && delivery
-      ? await (await import('@carillon/host/direct-return')).openDirectReturn(speaker, {
-          node,
-          network,
-          log,
-          metrics,
-          source,
-          which: 'annotated',
-          keeper: reconciler,
-          membership: cluster,
-          acceptance: delivery,
-        })
-      : undefined
+  const { speaker, cluster, direct } = local
+  members = () => cluster?.members() ?? []
   const timeline = Timeline.of(speaker)
-  const moves = new VipHooks(speaker, hooks, { clock: systemClock, log })
   let feed: Feed
   let server: HttpServer | undefined
   try {
-    await speaker.start()
+    await local.start()
     // Announcing comes first: HTTP is loaded and served afterwards.
-    feed = (await import('../dashboard/open-feed.ts')).openFeed({ speaker, timeline, cluster, metrics })
-    const served = servedBy(speaker, undefined, feed, cluster, () => ({
-      losses: reconciler.losses(),
+    feed = (await import('../dashboard/open-feed.ts')).openFeed(local, timeline)
+    const served = servedBy(speaker, undefined, feed, local.routeFailures, () => ({
+      losses: local.reconciler.losses(),
       ...(leases && { leases: leases.status() }),
       ...(direct && { directReturn: direct.status() }),
     }))
@@ -168,8 +137,7 @@ async function announce(
       http && (await (await import('../http/server.ts')).serveHttp(http, served, metrics, undefined, log))
   } catch (error) {
     // Open sockets would keep the process alive.
-    await Promise.allSettled([speaker[Symbol.asyncDispose](), cluster[Symbol.asyncDispose]()])
-    await moves.releaseAll()
+    await local.abort()
     throw error
   }
   log.info(
@@ -177,7 +145,7 @@ async function announce(
       version,
       manifests: options.manifests,
       http: server ? formatEndpoint(server.at) : 'off',
-      alive: cluster.alive().size,
+      alive: cluster?.alive().size,
     },
     'speaker running',
   )
@@ -186,23 +154,17 @@ async function announce(
   if (warning) log.warn({}, warning)
   const service = startService(log)
   try {
-    const signal = await Promise.race([stopped, cluster.failed])
+    const signal = await Promise.race([stopped, cluster?.failed ?? stopped])
     log.info({ signal }, 'stopping: handing over all addresses')
   } finally {
-    service.stopping((options.bgpDrainTime ?? 0) + moves.releaseTimeoutMs)
-    const host = new HostShutdown(node, () => source.current())
-    await drainRoutes(speaker, () => host.begun())
-    moves[Symbol.dispose]()
-    await stopInTime(async () => {
-      await handOver(speaker, cluster, () => host.begun())
+    const { releaseTimeoutMs } = local.hooks
+    service.stopping((options.bgpDrainTime ?? 0) + releaseTimeoutMs)
+    const cleanUp = async (): Promise<void> => {
       feed[Symbol.dispose]()
-      await Promise.allSettled([
-        moves.releaseAll(),
-        direct?.remove(),
-        cluster[Symbol.asyncDispose](),
-        server?.[Symbol.asyncDispose](),
-      ])
-    }, moves.releaseTimeoutMs)
+      await server?.[Symbol.asyncDispose]()
+    }
+    await local.drainRoutes()
+    await stopInTime(() => local.close({ cleanUp }), releaseTimeoutMs)
   }
   return 0
 }

@@ -1,6 +1,7 @@
 import type { Speaker } from '@carillon/core'
 import type { Plan } from '@carillon/model'
 import type { Clock } from '@carillon/runtime'
+import type { GossipHealth, Reports } from '@carillon/speaker/unstable'
 import type {
   AddressRow,
   Alert,
@@ -15,8 +16,6 @@ import { EventLog, eventText } from './event-log.ts'
 import { EventStream } from './event-stream.ts'
 import { explanation, successions } from './explanation.ts'
 import { nodeRows, sessionRows } from './node-rows.ts'
-import type { GossipHealth } from './own-report.ts'
-import type { Reports } from './reports.ts'
 import { Subscription } from './subscription.ts'
 import type { Timeline } from './timeline.ts'
 

@@ -1,7 +1,7 @@
 import type { MemberStatus } from '@carillon/core'
 import type { Plan, SilenceReason } from '@carillon/model'
+import type { Received } from '@carillon/speaker/unstable'
 import type { NodeRow, SessionRow } from '@carillon/web'
-import type { Received } from './reports.ts'
 
 const order = (a: { name: string }, b: { name: string }): number =>
   a.name.localeCompare(b.name, 'en', { numeric: true })

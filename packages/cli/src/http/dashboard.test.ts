@@ -8,6 +8,7 @@ import {
   seededRandom,
   settle,
 } from '@carillon/runtime/testing'
+import { encodeReportMessage, Reports } from '@carillon/speaker/unstable'
 import type {
   ExplanationResponse,
   FailoverOrderResponse,
@@ -18,8 +19,6 @@ import type {
 import { EventEmitter } from 'eventemitter3'
 import { afterEach, beforeEach, expect, it } from 'vitest'
 import { Feed } from '../dashboard/feed.ts'
-import { encodeReportMessage } from '../dashboard/report-message.ts'
-import { Reports } from '../dashboard/reports.ts'
 import { Timeline } from '../dashboard/timeline.ts'
 import { prometheusMetrics } from './metrics.ts'
 import { servedBy } from './served.ts'

@@ -1,10 +1,8 @@
-import type { DirectReturnStatus, EgressStatus, LeaseStatus, Speaker, SpeakerStatus } from '@carillon/core'
+import type { DirectReturnStatus, EgressStatus, LeaseStatus, Speaker } from '@carillon/core'
 import type { Drift } from '@carillon/host'
 import { systemClock } from '@carillon/runtime'
-import { noService } from '../client.ts'
+import type { RouteFailures } from '@carillon/speaker/unstable'
 import type { Feed } from '../dashboard/feed.ts'
-import type { ReportChannel } from '../dashboard/reports.ts'
-import { RouteFailures } from '../route-failures.ts'
 
 /** The content that a process serves over HTTP. */
 export interface Served {
@@ -38,26 +36,16 @@ export interface HostStatus {
  * Builds the HTTP content of a speaker.
  *
  * @param extraReadiness adds fields to /readyz
- * @param channel to the other speakers; absent without gossip
+ * @param failures corrects the status of selected Services
  * @param host adds fields to the status
  */
 export function servedBy(
   speaker: Speaker,
   extraReadiness: () => object = () => ({}),
   feed?: Feed,
-  channel?: ReportChannel,
+  failures?: RouteFailures,
   host: () => HostStatus = () => ({}),
 ): Served {
-  // Only announcers that make addresses reachable list peers or interfaces. From other announcers, only
-  // failures count.
-  const protocols = new Set(speaker.announcers.filter(announcer => announcer.ability).map(({ name }) => name))
-  const routes = (): SpeakerStatus['announcers'][number]['status'] =>
-    speaker
-      .status(noService)
-      .announcers.flatMap(({ name, status }) =>
-        protocols.has(name) ? status : status.filter(({ state }) => state === 'failed'),
-      )
-  const failures = new RouteFailures({ node: speaker.node, routes, channel, clock: systemClock })
   return {
     readiness: () => ({
       ready: speaker.ready,
@@ -77,7 +65,9 @@ export function servedBy(
         ...(restored.length > 0 && { restored }),
         ...(leases.length > 0 && { leases }),
       }
-      return of === undefined ? status : { ...status, services: await failures.correct(status.services) }
+      return of === undefined || !failures
+        ? status
+        : { ...status, services: await failures.correct(status.services) }
     },
     ...(feed && { feed }),
   }

@@ -122,6 +122,8 @@ export interface SilentStatus extends SilentNode {
 export type ServiceStatus = Omit<PlanDocument['services'][number], 'silent'> &
   OwnerStatus & {
     readonly silent: readonly SilentStatus[]
+    /** The nodes in `announcements` that did not report what they really announce. Only in the status of selected Services. */
+    readonly unconfirmed?: readonly string[]
     /**
      * The owner of each group of addresses, for a Service whose addresses can have different owners. The
      * top-level owner fields then repeat the first group that has an owner. Absent for most Services.

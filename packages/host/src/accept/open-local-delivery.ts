@@ -10,7 +10,7 @@ import { holdConnections } from './held-connections.ts'
 import { lockHostState } from './host-lock.ts'
 import { kernelLoopback } from './kernel-loopback.ts'
 import { LocalDelivery } from './local-delivery.ts'
-import { LoopbackBackend } from './loopback.ts'
+import { LoopbackBackend, type LoopbackOptions } from './loopback.ts'
 import { runNft } from './nft-loader.ts'
 import { SourceRangeBackend } from './source-range-backend.ts'
 import { guardTable } from './table-guard.ts'
@@ -88,4 +88,11 @@ export async function openLocalDelivery(options: LocalDeliveryOptions): Promise<
     lock[Symbol.dispose]()
     throw error
   }
+}
+
+/** The mode `local` on a simulated kernel, which has no nftables and therefore enforces no source ranges. */
+export async function openSimulatedDelivery(options: LoopbackOptions): Promise<LocalDelivery> {
+  const backend = new LoopbackBackend(options)
+  await backend.start()
+  return new LocalDelivery(backend)
 }

@@ -30,9 +30,12 @@ export function reconcileRoutes<T extends Network>(network: T, reconciler: Pick<
       },
     }
   }
-  // Inherit instead of copying: worker threads could not import a copy of the network.
-  return Object.create(
-    network,
-    network.routeTable ? { routeTable: { value: routeTable, enumerable: true } } : {},
-  )
+  // A copy would lack `threadModule`, and the private fields of a class.
+  return new Proxy(network, {
+    get(target, key) {
+      const value: unknown = Reflect.get(target, key)
+      if (typeof value !== 'function') return value
+      return key === 'routeTable' ? routeTable : value.bind(target)
+    },
+  })
 }

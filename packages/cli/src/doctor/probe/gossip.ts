@@ -1,6 +1,6 @@
 import { answerPings, type Keyring, type NonMemberOptions, probeMember } from '@carillon/gossip'
 import { CarillonError, type Clock, type Endpoint, type Link, type Network } from '@carillon/runtime'
-import { localAddressFor } from '../../local-address.ts'
+import { localAddressFor } from '@carillon/runtime/unstable'
 import type { Finding } from '../finding.ts'
 import { checkPort, checkReach, type Holder, isOurs, joinTargetsIn } from '../gossip.ts'
 import { fileText, holderOf } from './proc.ts'

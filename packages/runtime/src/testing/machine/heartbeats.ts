@@ -7,10 +7,12 @@ const maxEarly = 1 / 20
 const loopCheckMs = 5000
 const loopTimeoutMs = 1000
 
+type Thread = Pick<MemoryThread, 'clock' | 'enter' | 'deliver'>
+
 interface Threads {
   /** The thread that opened the socket. */
-  readonly loop: MemoryThread
-  readonly native: MemoryThread
+  readonly loop: Thread
+  readonly native: Thread
 }
 
 /** A model of the addon's heartbeat thread. */
@@ -24,7 +26,7 @@ class MemoryHeartbeats implements RunningHeartbeats {
   #state: 'running' | 'ending' | 'stopped' = 'running'
   #ranAt: number
   #dueAt: number
-  #wakeAt = 0
+  #wakeAt = Number.NaN
   #lateMs = 0
   #sent = 0
   #reads = 0
@@ -83,7 +85,7 @@ class MemoryHeartbeats implements RunningHeartbeats {
     }
     this.#ranAt = now
     if (now >= this.#dueAt) this.#send()
-    this.#wakeAt = 0
+    this.#wakeAt = Number.NaN
     this.#planWake()
     if (now - this.#handedBackAt >= loopCheckMs) this.handOver()
   }

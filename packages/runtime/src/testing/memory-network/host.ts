@@ -32,6 +32,12 @@ const synRetryMs = 1000
 
 const endpointText = (at: Endpoint): string => `${at.address}:${at.port}`
 
+function isAddressedTo({ mac }: Link, frame: Uint8Array): boolean {
+  if (((frame[0] as number) & 1) === 1) return true
+  for (let i = 5; i >= 0; i--) if (mac[i] !== frame[i]) return false
+  return true
+}
+
 /** The parts of `MemoryNetwork` that a host uses. */
 interface HostNetwork {
   readonly clock: Clock
@@ -136,19 +142,25 @@ export class MemoryHost implements Network {
     const from = this.#links.find(candidate => candidate.index === index)
     if (!from?.up || !from.carrier) return false
     const copy = frame.slice()
+    const isSwitched = this.#network.isMachine?.(this.name)
     const headers = { segment: from.segment, frame: copy }
     for (const { host, link } of this.#network.hostsOn(from.segment)) {
-      if (host === this && link.index === index) continue
+      if ((host === this && link.index === index) || (isSwitched && !host.#wants(link, copy))) continue
       this.#network.carry(this.name, host.name, () => host.#deliver(link.name, copy), headers)
     }
     return true
   }
 
+  /** Whether the interface may receive the frame. A switch sends it no other frames. */
+  #wants(link: MemoryLink, frame: Uint8Array): boolean {
+    for (const socket of this.#frames) if (socket.unicast.size > 0) return true
+    return isAddressedTo(link, frame)
+  }
+
   #deliver(name: string, frame: Uint8Array): void {
     const link = this.#links.find(candidate => candidate.name === name)
     if (!link?.up || !link.carrier || frame.length < 14) return
-    const group = ((frame[0] as number) & 1) === 1
-    const isForHost = group || (link.mac.length === 6 && link.mac.every((byte, i) => frame[i] === byte))
+    const isForHost = isAddressedTo(link, frame)
     const etherType = ((frame[12] as number) << 8) | (frame[13] as number)
     for (const socket of [...this.#frames])
       if (
@@ -220,7 +232,11 @@ export class MemoryHost implements Network {
         if (link && host !== this) host.#sniff(link, this, from.address)
         host.#deliverDatagram(to, from, copy, ttl)
       }
-      this.#network.carry(this.name, host.name, arrive, { segment: link?.segment, port: to.port })
+      this.#network.carry(this.name, host.name, arrive, {
+        segment: link?.segment,
+        port: to.port,
+        datagram: copy,
+      })
     }
     const close = (): void => {
       this.#datagrams.set(
@@ -276,15 +292,17 @@ export class MemoryHost implements Network {
         const listener = host.#listenerAt(to)
         const [near, far] = streamPair(carry, { host: this.name, at: local }, { host: host.name, at: to })
         if (listener) {
-          this.#connections.add(near)
           host.#connections.add(far)
           listener.offer(far)
         }
         carry(host.name, this.name, synRetryMs, () => {
-          waiting = false
           cancel()
-          if (listener) resolve(near)
-          else fail('ECONNREFUSED', 'no program listens there')
+          if (!listener) fail('ECONNREFUSED', 'no program listens there')
+          else if (!waiting) near.destroy()
+          else {
+            this.#connections.add(near)
+            resolve(near)
+          }
         })
       })
     })

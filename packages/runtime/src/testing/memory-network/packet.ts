@@ -7,6 +7,8 @@ export interface Packet {
   readonly segment?: string | undefined
   /** The destination port of a datagram, or the server's port of a TCP connection. */
   readonly port?: number | undefined
+  /** The payload of a datagram. */
+  readonly datagram?: Uint8Array | undefined
   /** The bytes of a raw Ethernet frame, such as ARP or NDP. */
   readonly frame?: Uint8Array | undefined
 }

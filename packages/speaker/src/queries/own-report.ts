@@ -1,8 +1,8 @@
 import { availableParallelism, loadavg } from 'node:os'
 import type { Speaker, SpeakerStatus } from '@carillon/core'
+import type { NodeReport, SessionReport } from '@carillon/core/unstable'
+import { peerAddress } from '@carillon/core/unstable'
 import type { MembershipState } from '@carillon/runtime'
-import type { NodeReport, SessionReport } from '@carillon/web'
-import { peerAddress } from '../sessions.ts'
 
 /** State that only the gossip of this node knows. */
 export interface GossipHealth {

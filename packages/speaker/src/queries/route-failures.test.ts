@@ -1,7 +1,7 @@
 import type { ServiceStatus, SpeakerStatus } from '@carillon/core'
 import { FakeClock } from '@carillon/runtime/testing'
 import { beforeEach, expect, it } from 'vitest'
-import type { ReportChannel } from './dashboard/reports.ts'
+import type { ReportChannel } from './reports.ts'
 import { RouteFailures } from './route-failures.ts'
 
 type Routes = SpeakerStatus['announcers'][number]['status']
@@ -62,10 +62,10 @@ it('lists a node that cannot announce a route as silent, whichever node is queri
   }
 })
 
-it('counts a node that does not respond as announcing', async () => {
+it('lists the nodes that do not respond as unconfirmed', async () => {
   const correcting = speaker('n2', fine).correct([pair])
   clock.advance(300)
-  expect(await correcting).toEqual([pair])
+  expect(await correcting).toEqual([{ ...pair, unconfirmed: ['n1', 'n3'] }])
 })
 
 it('ignores a malformed message', () => {

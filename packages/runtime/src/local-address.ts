@@ -1,5 +1,6 @@
-import { type Link, parseAddress } from '@carillon/runtime'
-import { areInOneSubnet } from '@carillon/runtime/unstable'
+import { parseAddress } from './address.ts'
+import type { Link } from './network.ts'
+import { areInOneSubnet } from './subnet.ts'
 
 /** The interface and address of this host on the subnet of another address; undefined if there is none. */
 export function localAddressFor(

@@ -1,5 +1,5 @@
+import type { NodeReport } from '@carillon/core/unstable'
 import type { UnknownRecord } from '@carillon/runtime/unstable'
-import type { NodeReport } from '@carillon/web'
 import fc from 'fast-check'
 import { expect, it } from 'vitest'
 import { encodeReportMessage, limitReport, type ReportMessage, readReportMessage } from './report-message.ts'

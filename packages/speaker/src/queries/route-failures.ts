@@ -1,9 +1,9 @@
-import type { ServiceStatus, SilentStatus, SpeakerStatus } from '@carillon/core'
+import type { ServiceStatus, SilentStatus, Speaker, SpeakerStatus } from '@carillon/core'
 import { encodeMessage, SpeakerMessages } from '@carillon/core/internal'
 import type { Clock } from '@carillon/runtime'
 import { isRecord, type UnknownRecord } from '@carillon/runtime/unstable'
-import type { ReportChannel } from './dashboard/reports.ts'
 import { isText, messageVersion, truncateText } from './message-format.ts'
+import type { ReportChannel } from './reports.ts'
 
 /** A route or address that a node announces only partly, or not at all. */
 export interface RouteFailure {
@@ -98,6 +98,21 @@ function corrected(announcement: Planned, failure: RouteFailure | undefined): Pl
 const prefixOf = (announcement: Planned): string =>
   announcement.protocol === 'bgp' ? announcement.prefix : announcement.address
 
+/** Returns a function that reads the state of a speaker's routes. */
+export function routesOf(speaker: Speaker): () => Statuses {
+  // Only announcers that make addresses reachable list peers or interfaces. From other announcers, only failures count.
+  const protocols = new Set(
+    speaker.announcers.filter(({ ability, sessions }) => ability ?? sessions).map(({ name }) => name),
+  )
+  const noService = '-'
+  return () =>
+    speaker
+      .status(noService)
+      .announcers.flatMap(({ name, status }) =>
+        protocols.has(name) ? status : status.filter(({ state }) => state === 'failed'),
+      )
+}
+
 /** Options of `RouteFailures`. */
 export interface RouteFailuresOptions {
   readonly node: string
@@ -163,11 +178,17 @@ export class RouteFailures {
         ...announcement,
         detail: [...details].join('; '),
       }))
-      return { ...service, announcements, silent: [...service.silent, ...added] }
+      const unconfirmed = [...new Set(announcements.map(({ node }) => node))].filter(node => !found.has(node))
+      return {
+        ...service,
+        announcements,
+        silent: [...service.silent, ...added],
+        ...(unconfirmed.length > 0 && { unconfirmed }),
+      }
     })
   }
 
-  /** The reports by node and prefix. Nodes that do not answer count as announcing everything. */
+  /** The reports by node and prefix. Nodes that do not answer are missing. */
   async #query(
     nodes: ReadonlySet<string>,
     prefixes: ReadonlySet<string>,

@@ -1,7 +1,7 @@
 import { encodeMessage } from '@carillon/core/internal'
+import type { NodeReport, SessionReport } from '@carillon/core/unstable'
 import { isRecord, type UnknownRecord } from '@carillon/runtime/unstable'
-import type { NodeReport, SessionReport } from '@carillon/web'
-import { isText, messageVersion, truncateText } from '../message-format.ts'
+import { isText, messageVersion, truncateText } from './message-format.ts'
 
 /**
  * Messages that let every speaker show the whole cluster: `ask` requests a report from every speaker while a

@@ -1,5 +1,5 @@
 import type { LeaseStatus, SpeakerStatus } from '@carillon/core'
-import { type Printer, paint } from '../terminal.ts'
+import { type Printer, paint } from './terminal.ts'
 
 const textOf = ({ name, address, until, failing }: LeaseStatus): string => {
   if (address === null)

@@ -6,8 +6,8 @@ import type { AnnouncerFactory, ServiceHealthEvents } from '@carillon/model'
 import { EventEmitter } from '@carillon/runtime'
 import { FakeClock, MemoryNetwork, seededRandom } from '@carillon/runtime/testing'
 import { describe, expect, it } from 'vitest'
+import { createSpeaker, bgp as embeddedBgp } from '../index.ts'
 import { drainRoutes, handOver } from './hand-over.ts'
-import { createSpeaker, bgp as embeddedBgp } from './index.ts'
 
 const vip = '192.0.2.1'
 const dialect = { fourOctetAs: true, extendedMessage: false }

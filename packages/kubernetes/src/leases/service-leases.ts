@@ -1,14 +1,12 @@
 import type { LeaseStatus, Source } from '@carillon/core'
+import { leaseStatus, mayBeNodeMac } from '@carillon/core/unstable'
 import { Lease } from '@carillon/dhcp'
-import { currentLeases, leaseNames, leaseText } from '@carillon/kubernetes/unstable'
 import type { IPAddressPool, ReportedLease, Service } from '@carillon/model'
 import { addressesFromAnnotation, poolOf } from '@carillon/model/unstable'
 import type { Clock, Family, Link, Logger, Network } from '@carillon/runtime'
 import { familyOf, tryParseAddress } from '@carillon/runtime'
-import { definedFields } from '@carillon/runtime/unstable'
-import { localAddressFor } from '../local-address.ts'
-import { leaseStatus } from './lease-status.ts'
-import { mayBeNodeMac } from './peer-macs.ts'
+import { definedFields, localAddressFor } from '@carillon/runtime/unstable'
+import { currentLeases, leaseNames, leaseText } from '../source/lease-reports.ts'
 import { isInPool, type LeaseRequest, wantedAddress } from './wanted-address.ts'
 
 /** Options of `ServiceLeases`. */

@@ -1,8 +1,8 @@
 import { mkdirSync, readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import type { LeasedAddress } from '@carillon/dhcp'
-import { stateFolder } from '@carillon/host/unstable'
 import { canonicalAddress, type Logger } from '@carillon/runtime'
+import { stateFolder } from '../state-folder.ts'
 
 type Leases = ReadonlyMap<string, LeasedAddress>
 

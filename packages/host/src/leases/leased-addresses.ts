@@ -1,7 +1,7 @@
 import type { LeaseStatus } from '@carillon/core'
+import { leaseStatus } from '@carillon/core/unstable'
 import { Lease, type LeasedAddress, type LeaseOptions } from '@carillon/dhcp'
 import type { Clock, Logger, Network } from '@carillon/runtime'
-import { leaseStatus } from './lease-status.ts'
 import { LeaseStore } from './lease-store.ts'
 
 /** Options of `LeasedAddresses.open`. */

@@ -1,7 +1,6 @@
 import { MemorySource, type SourceEvents } from '@carillon/core'
 import { Lease } from '@carillon/dhcp'
 import { type DhcpServerOptions, MemoryDhcpServer } from '@carillon/dhcp/testing'
-import { DhcpAddresses, readLeases } from '@carillon/kubernetes/unstable'
 import {
   Allocator,
   type Assignment,
@@ -20,6 +19,8 @@ import {
 } from '@carillon/runtime/testing'
 import { EventEmitter } from 'eventemitter3'
 import { expect, it } from 'vitest'
+import { DhcpAddresses } from '../controller/dhcp-addresses.ts'
+import { readLeases } from '../source/lease-reports.ts'
 import { ServiceLeases } from './service-leases.ts'
 
 const second = 1000

@@ -1,7 +1,7 @@
 import { SpeakerMessages } from '@carillon/core/internal'
+import type { NodeReport } from '@carillon/core/unstable'
 import type { Clock, Metrics } from '@carillon/runtime'
 import type { UnknownRecord } from '@carillon/runtime/unstable'
-import type { NodeReport } from '@carillon/web'
 import { encodeReportMessage, limitReport, readReportMessage } from './report-message.ts'
 
 /** Carries messages between speakers, by gossip. */

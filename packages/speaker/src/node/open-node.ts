@@ -1,0 +1,118 @@
+import { Speaker } from '@carillon/core'
+import { type KernelReconciler, openKernelReconciler, reconcileRoutes } from '@carillon/host'
+import { type LocalDelivery, openLocalDelivery } from '@carillon/host/accept'
+import type { DirectReturn } from '@carillon/host/direct-return'
+import { openSimulatedDelivery, usualGossipPort, VipHooks } from '@carillon/host/unstable'
+import type { AnnouncerContext } from '@carillon/model'
+import { systemClock } from '@carillon/runtime'
+import { platformOf, RunQueueDelay } from '@carillon/runtime/unstable'
+import { systemNetwork } from '@carillon/sockets'
+import { ownReport } from '../queries/own-report.ts'
+import { Reports } from '../queries/reports.ts'
+import { RouteFailures, routesOf } from '../queries/route-failures.ts'
+import { GossipMembership } from './gossip-membership.ts'
+import { checkGossipPortFree } from './gossip-port.ts'
+import { type Lifecycle, lifecycleOf, type NodeParts } from './lifecycle.ts'
+import { nodeHealth } from './node-health.ts'
+import type { GossipSettings, NodeOptions } from './options.ts'
+
+/** A speaker with everything that it needs on its host. */
+export interface SpeakerNode extends NodeParts, Lifecycle {
+  readonly reconciler: KernelReconciler
+  /** Both query the peers, and answer the peers' queries. */
+  readonly reports: Reports
+  readonly routeFailures: RouteFailures
+}
+
+/**
+ * The composition root: assembles a node for `createSpeaker`, `holdAddress`, `carillon run` and the DaemonSet, without starting it.
+ * Rejects if the gossip port is in use, or this process lacks the privileges for `accept`.
+ */
+export async function openNode(options: NodeOptions): Promise<SpeakerNode> {
+  const { node, log, metrics, network = systemNetwork(), clock = systemClock, random = Math.random } = options
+  const reconciler = openKernelReconciler({ log, metrics })
+  const isSystem = network.threadModule !== undefined
+  const context = {
+    node,
+    log,
+    metrics,
+    clock,
+    random,
+    network: isSystem ? reconcileRoutes(network, reconciler) : network,
+  }
+  const cluster = options.gossip && (await prepareGossip(options.gossip, context))
+  const parts = await openParts(options, context, cluster, reconciler).catch(async error => {
+    // Its file watchers would keep the process alive.
+    await cluster?.[Symbol.asyncDispose]()
+    throw error
+  })
+  const queries = { node, clock, metrics, channel: cluster }
+  return {
+    ...parts,
+    ...lifecycleOf(parts, clock, options.isHostStopping),
+    reconciler,
+    reports: new Reports({ ...queries, own: ownReport(parts.speaker, cluster) }),
+    routeFailures: new RouteFailures({ ...queries, routes: routesOf(parts.speaker) }),
+  }
+}
+
+async function prepareGossip(settings: GossipSettings, context: AnnouncerContext): Promise<GossipMembership> {
+  const { network, clock } = context
+  await checkGossipPortFree(network, settings.bind)
+  // The waits of the real process say nothing about injected time.
+  const schedstat = clock === systemClock ? undefined : (platformOf(network)?.schedstat ?? (() => ''))
+  const startDelayMs = (): number => new RunQueueDelay(clock, schedstat).totalMs
+  return GossipMembership.prepare({ ...settings, ...context, startDelayMs })
+}
+
+async function openParts(
+  options: NodeOptions,
+  context: AnnouncerContext,
+  cluster: GossipMembership | undefined,
+  keeper: KernelReconciler,
+): Promise<NodeParts> {
+  const { sticky, directReturn: which, hooks = { onMove: [], onRelease: [] }, ...rest } = options
+  const delivery = await openDelivery(options, context, keeper)
+  const health = nodeHealth(options, context.clock)
+  const speaker = new Speaker({
+    ...rest,
+    ...context,
+    health,
+    announcers: [...options.announcers, ...(delivery?.announcers ?? [])],
+    directReturn: which !== undefined,
+    prepare: plan => Promise.all([delivery?.prepare(plan), options.prepare?.(plan), direct?.prepare(plan)]),
+    ...(delivery && { delivery }),
+    ...(cluster && { membership: cluster }),
+    ...(cluster && sticky && { sticky: cluster }),
+  })
+  delivery?.follow(speaker)
+  const { node, network, clock, log, metrics } = context
+  const host = { node, network, log, metrics, keeper, source: options.source }
+  const egress =
+    options.egress && (await import('@carillon/host/egress')).openEgress({ ...host, ...options.egress })
+  egress?.follow(speaker)
+  const direct: DirectReturn | undefined =
+    which &&
+    (await (
+      await import('@carillon/host/direct-return')
+    ).openDirectReturn(speaker, {
+      ...host,
+      which,
+      ...(cluster && { membership: cluster }),
+      ...(delivery && { acceptance: delivery }),
+    }))
+  return { speaker, cluster, health, egress, direct, hooks: new VipHooks(speaker, hooks, { clock, log }) }
+}
+
+async function openDelivery(
+  { accept, gossip, source }: NodeOptions,
+  { node, network, clock, log }: AnnouncerContext,
+  keeper: KernelReconciler,
+): Promise<LocalDelivery | undefined> {
+  if (!accept) return undefined
+  const common = { gossipPort: gossip?.bind.port ?? usualGossipPort, checksEndpoints: false, log, ...accept }
+  const loopback = platformOf(network)?.loopback
+  return loopback
+    ? openSimulatedDelivery({ ...common, loopback, clock })
+    : openLocalDelivery({ ...common, node, source, keeper })
+}

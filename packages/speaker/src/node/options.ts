@@ -1,0 +1,45 @@
+import type { SpeakerOptions } from '@carillon/core'
+import type { LocalDeliveryOptions } from '@carillon/host/accept'
+import type { Notifiers } from '@carillon/host/unstable'
+import type { ServiceHealth } from '@carillon/model'
+import type { GossipMembershipOptions } from './gossip-membership.ts'
+
+type Injected = 'network' | 'clock' | 'random'
+
+/** The gossip options that differ between the callers of `openNode`. */
+export type GossipSettings = Omit<
+  GossipMembershipOptions,
+  Injected | 'node' | 'log' | 'metrics' | 'startDelayMs'
+>
+
+/** Health checks that a node starts before it joins, and stops when it leaves. */
+export interface HealthChecks extends ServiceHealth, Partial<Disposable> {
+  start?(): Promise<void>
+}
+
+/** Options of `openNode`. The network, clock and random numbers default to those of this host. */
+export interface NodeOptions
+  extends Omit<SpeakerOptions, Injected | 'membership' | 'sticky' | 'delivery' | 'directReturn' | 'health'>,
+    Partial<Pick<SpeakerOptions, Injected>> {
+  /** Absent: this node has no peers, or takes their liveness from the source. */
+  readonly gossip?: GossipSettings
+  readonly sticky?: boolean
+  readonly health?: HealthChecks
+  /** A witness only takes part in failure detection, and never holds a VIP. */
+  readonly isWitness?: boolean
+  /** Polled. A drained node hands over all VIPs and routes. */
+  readonly isDrained?: () => boolean
+  /**
+   * How this host accepts packets for the VIPs that it announces. Absent: another program, such as kube-proxy, does that.
+   * `gossipPort` marks the kernel state, and defaults to the port of `gossip`.
+   */
+  readonly accept?: Pick<LocalDeliveryOptions, 'how'> &
+    Partial<Pick<LocalDeliveryOptions, 'checksEndpoints' | 'lifetimeSeconds' | 'gossipPort'>>
+  /** The Services that use direct server return. */
+  readonly directReturn?: 'all' | 'annotated'
+  /** Enables egress IPs, except for these destinations. */
+  readonly egress?: { readonly except: readonly string[] }
+  readonly hooks?: Notifiers
+  /** Whether the whole host is shutting down, so that BGP peers must not keep its routes. */
+  readonly isHostStopping?: () => Promise<boolean>
+}
