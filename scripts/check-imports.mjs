@@ -29,8 +29,8 @@ const siblings = {
   vrrp: ['runtime', 'model'],
   openelb: ['runtime', 'model'],
   'test-apiserver': ['runtime', 'model'],
-  kubernetes: ['runtime', 'model', 'core', 'test-apiserver'],
-  host: ['runtime', 'model', 'core', 'sockets'],
+  kubernetes: ['runtime', 'model', 'core', 'dhcp', 'test-apiserver'],
+  host: ['runtime', 'model', 'core', 'dhcp', 'sockets'],
   group: ['runtime', 'gossip', 'kubernetes', 'sockets', 'test-apiserver'],
   speaker: ['runtime', 'model', 'core', 'gossip', 'arp', 'bgp', 'host', 'sockets'],
   library: ['runtime', 'group', 'speaker'],
@@ -66,6 +66,7 @@ const pureNodeModules = ['node:buffer', 'node:crypto', 'node:zlib']
 const testsOfSources = [
   'test/simulated/golden-vectors.test.ts',
   'test/simulated/long/spread.test.ts',
+  'test/simulated/support/freezer.ts',
   'test/fuzz/parsers',
   'test/kube/ipam-ownership.test.ts',
   'test/kube/kubeconfig.test.ts',

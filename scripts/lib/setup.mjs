@@ -23,7 +23,7 @@ function wantedStamp() {
 const readStamp = () => (existsSync(stamp) ? readFileSync(stamp, 'utf8') : undefined)
 
 /** Installs the locked dependencies with the pinned pnpm, unless they are up to date. */
-async function installDependencies() {
+export async function installDependencies() {
   const wanted = wantedStamp()
   if (readStamp() === wanted && existsSync(at('node_modules', '.modules.yaml'))) return
   console.log(`Installing dependencies with ${manifest.packageManager}`)

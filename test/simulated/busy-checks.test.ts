@@ -3,8 +3,8 @@ import { seededRandom } from '@carillon/core/testing'
 import { type HealthProbe, HostHealth } from '@carillon/host'
 import { parseChecks } from '@carillon/host/checks'
 import { expect, it } from 'vitest'
-import { resource } from './support/resource.ts'
-import { SpeakerHosts, service } from './support/speakers.ts'
+import { resource, service } from './support/resource.ts'
+import { daemons, runs } from './support/sites.ts'
 
 const address = '10.0.0.1'
 const metallb = 'metallb.io/v1beta1'
@@ -15,27 +15,24 @@ const manifests = [
 ]
 
 /** Control-plane hosts with one API server each, configured as by `carillon control-plane`. */
-class ControlPlanes implements AsyncDisposable {
-  readonly hosts = new SpeakerHosts(1, manifests, () => ({}))
-  readonly #checks: HostHealth[] = []
+class ControlPlanes {
+  readonly hosts = daemons(1, manifests)
   /** Response time of each API server in milliseconds. A host without an entry refuses connections. */
   readonly latencyMs = new Map<string, () => number>()
 
   async start(names: readonly string[]): Promise<void> {
     const { hosts } = this
     for (const name of names) this.latencyMs.set(name, () => 20)
-    const started = names.map(async name => {
-      const health = new HostHealth({
-        clock: hosts.clock,
-        checks: parseChecks('https://127.0.0.1:6443/readyz', 250).map(check => ({
+    const started = names.map(name =>
+      hosts.start(name, environment => {
+        const { clock } = environment
+        const checks = parseChecks('https://127.0.0.1:6443/readyz', 250).map(check => ({
           ...check,
-          ask: this.#probe(hosts.clock, name),
-        })),
-      })
-      this.#checks.push(health)
-      await health.start()
-      await hosts.start(name, gossip => ({ health, sticky: gossip }))
-    })
+          ask: this.#probe(clock, name),
+        }))
+        return runs(manifests, { health: new HostHealth({ clock, checks }), sticky: true })(environment)
+      }),
+    )
     await hosts.during(3000, Promise.all(started))
   }
 
@@ -50,7 +47,7 @@ class ControlPlanes implements AsyncDisposable {
   }
 
   get owner(): string | undefined {
-    return [...this.hosts.hosts.values()].find(({ announcer }) => announcer.addresses.has(address))?.name
+    return this.hosts.holders(address)[0]
   }
 
   /** Runs for `ms` and counts the failovers of the VIP. */
@@ -64,17 +61,12 @@ class ControlPlanes implements AsyncDisposable {
     })
     return moves
   }
-
-  async [Symbol.asyncDispose](): Promise<void> {
-    for (const one of this.#checks) one[Symbol.dispose]()
-    await this.hosts[Symbol.asyncDispose]()
-  }
 }
 
 const names = ['a', 'b', 'c']
 
 it('the VIP settles on one host when all API servers are intermittently slow', async () => {
-  await using planes = new ControlPlanes()
+  const planes = new ControlPlanes()
   await planes.start(names)
   const random = seededRandom(7)
   for (const name of names) planes.latencyMs.set(name, () => (random() < 0.5 ? 2500 : 50))
@@ -88,7 +80,7 @@ it('the VIP settles on one host when all API servers are intermittently slow', a
 })
 
 it("the VIP fails over within a second when only the owner's API server hangs", async () => {
-  await using planes = new ControlPlanes()
+  const planes = new ControlPlanes()
   await planes.start(names)
   const first = planes.owner ?? ''
   planes.latencyMs.set(first, () => 1e9)

@@ -1,8 +1,8 @@
 import type { ServiceHealth, ServiceHealthEvents } from '@carillon/core'
 import { EventEmitter } from 'eventemitter3'
 import { expect, it } from 'vitest'
-import { resource } from './support/resource.ts'
-import { type HostOptions, SpeakerHosts, service } from './support/speakers.ts'
+import { resource, service } from './support/resource.ts'
+import { daemons, runs } from './support/sites.ts'
 
 const addresses = Array.from({ length: 120 }, (_, i) => `10.0.0.${i + 1}`)
 const metallb = 'metallb.io/v1beta1'
@@ -19,19 +19,16 @@ it('a host releases exactly the IPs whose health checks fail, even if they are m
     events,
     failureOf: (_, address) => (failing.has(address) ? 'refuses connections' : undefined),
   }
-  const options: HostOptions = () => ({})
-  await using hosts = new SpeakerHosts(1, manifests, options)
+  const hosts = daemons(1, manifests)
   await hosts.during(
     2000,
-    Promise.all([hosts.start('a', () => ({ health })), hosts.start('b'), hosts.start('c')]),
+    Promise.all([hosts.start('a', runs(manifests, { health })), hosts.start('b'), hosts.start('c')]),
   )
-  const holdersOf = (address: string): readonly string[] =>
-    [...hosts.hosts.values()].flatMap(({ name, announcer }) => (announcer.addresses.has(address) ? name : []))
-  const own = addresses.filter(address => holdersOf(address)[0] === 'a')
+  const own = addresses.filter(address => hosts.holders(address)[0] === 'a')
   expect(own.length).toBeGreaterThan(20)
   for (const [i, address] of own.entries()) if (i % 2 === 0) failing.add(address)
   events.emit('health:changed')
   await hosts.run(500)
-  for (const address of addresses) expect(holdersOf(address), address).toHaveLength(1)
-  for (const address of own) expect(holdersOf(address)[0] === 'a', address).toBe(!failing.has(address))
+  for (const address of addresses) expect(hosts.holders(address), address).toHaveLength(1)
+  for (const address of own) expect(hosts.holders(address)[0] === 'a', address).toBe(!failing.has(address))
 })

@@ -1,6 +1,6 @@
 import { expect, it } from 'vitest'
-import { resource } from './support/resource.ts'
-import { SpeakerHosts, service } from './support/speakers.ts'
+import { resource, service } from './support/resource.ts'
+import { daemons, runs } from './support/sites.ts'
 
 const addresses = ['10.0.0.1', 'fd00::1']
 const manifests = (...cordoned: string[]) => [
@@ -11,21 +11,21 @@ const manifests = (...cordoned: string[]) => [
 ]
 
 it('a cordoned node with avoidCordoned has the lowest priority, also as a sticky owner', async () => {
-  await using hosts = new SpeakerHosts(1, manifests(), gossip => ({ sticky: gossip }))
-  const ownersAfter = async (change: Promise<unknown>): Promise<readonly string[]> => {
+  const hosts = daemons(1, manifests(), { sticky: true })
+  const ownersAfter = async (change: unknown): Promise<readonly string[]> => {
     await hosts.during(1500, change)
-    return [...hosts.answering(addresses).values()].flat()
+    return addresses.flatMap(address => hosts.holders(address))
   }
   const cordon = async (...names: string[]): Promise<void> => {
-    for (const { source } of hosts.hosts.values()) source.set(manifests(...names))
+    for (const name of hosts.running) hosts.on(name).source.set(manifests(...names))
   }
-  await ownersAfter(hosts.start('a', gossip => ({ sticky: gossip, avoidCordoned: true })))
+  await ownersAfter(hosts.start('a', runs(manifests(), { sticky: true, avoidCordoned: true })))
   expect(await ownersAfter(hosts.start('b'))).toEqual(['a', 'a'])
   expect(await ownersAfter(cordon('a'))).toEqual(['b', 'b'])
-  const { members } = hosts.host('b').speaker.status()
+  const { members } = hosts.on('b').speaker.status()
   expect(members.find(({ name }) => name === 'a')?.obstacles).toMatchObject([{ because: 'nodeCordoned' }])
   // Node b lacks the option, and has claimed the addresses.
   expect(await ownersAfter(cordon('b'))).toEqual(['b', 'b'])
   await cordon('a')
-  expect(await ownersAfter(hosts.kill('b'))).toEqual(['a', 'a'])
+  expect(await ownersAfter(hosts.crash('b'))).toEqual(['a', 'a'])
 })

@@ -1,7 +1,6 @@
-import type { LinkAddress } from '@carillon/core'
 import { expect, it } from 'vitest'
 import { resource } from './support/resource.ts'
-import { SpeakerHosts } from './support/speakers.ts'
+import { daemons } from './support/sites.ts'
 
 const metallb = 'metallb.io/v1beta1'
 const names = Array.from({ length: 20 }, (_, i) => `web-${i}`)
@@ -19,22 +18,16 @@ const manifests = [
 const [before, after] = ['2001:db8:1::', '2001:db8:2::'] as const
 
 it('every IP keeps an owner while hosts learn a new IPv6 prefix one by one, or lose the old prefix', async () => {
-  await using hosts = new SpeakerHosts(1, manifests, () => ({}))
+  const hosts = daemons(1, manifests)
   const give = (name: string, ...prefixes: readonly string[]): void => {
-    const addresses = prefixes.map(
-      (prefix): LinkAddress => ({ address: `${prefix}7`, prefixLength: 64, scope: 'global', usable: true }),
-    )
-    hosts.network.hostAt(hosts.host(name).address)?.setLink({ name: 'eth0', addresses })
+    const { machine, address } = hosts.node(name)
+    machine.connect('eth0', 'lan', address, ...prefixes.map(prefix => `${prefix}7`))
   }
   /** Returns, for each Service, the hosts that announce its IP under `prefix`. */
   const holders = (prefix: string): readonly string[] =>
-    names.map((_, i) => {
-      const address = `${prefix}1:${i.toString(16)}`
-      return [...hosts.hosts.values()]
-        .flatMap(one => (one.announcer.addresses.has(address) ? one.name : []))
-        .join()
-    })
+    names.map((_, i) => hosts.holders(`${prefix}1:${i.toString(16)}`).join())
   const all = ['a', 'b', 'c']
+  for (const name of all) give(name)
   await hosts.form(all)
   for (const name of all) give(name, before)
   await hosts.run(1000)

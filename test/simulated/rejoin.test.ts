@@ -1,10 +1,8 @@
 import { env } from 'node:process'
-import { arp } from '@carillon/arp'
 import type { Resource } from '@carillon/core'
 import { describe, expect, it } from 'vitest'
-import { ArpClient } from './support/arp-client.ts'
-import { resource } from './support/resource.ts'
-import { SpeakerHosts, service } from './support/speakers.ts'
+import { resource, service } from './support/resource.ts'
+import { type Client, daemons, type Hosts, runWithRequests } from './support/sites.ts'
 
 const addresses = Array.from({ length: 8 }, (_, i) => `10.9.1.${i + 1}`)
 const names = ['a', 'b', 'c', 'd', 'e']
@@ -22,15 +20,15 @@ const manifests: readonly Resource[] = [
 ]
 
 /** Starts hosts and an ARP client, and waits until ownership is stable. */
-async function cluster(seed: number, count: number): Promise<{ hosts: SpeakerHosts; client: ArpClient }> {
-  const hosts = new SpeakerHosts(seed, manifests, () => ({ announcers: [arp()] }))
+async function cluster(seed: number, count: number): Promise<{ hosts: Hosts; client: Client }> {
+  const hosts = daemons(seed, manifests)
   await hosts.form(names.slice(0, count))
-  const client = await ArpClient.join(hosts, addresses)
-  await client.run(6000)
+  const client = hosts.addClient(addresses)
+  await runWithRequests(hosts, client, 6000)
   return { hosts, client }
 }
 
-const ownersOf = (client: ArpClient): ReadonlyMap<string, string> =>
+const ownersOf = (client: Client): ReadonlyMap<string, string> =>
   new Map(addresses.map(address => [address, client.claimants(address).join(' and ')]))
 
 /**
@@ -38,7 +36,7 @@ const ownersOf = (client: ArpClient): ReadonlyMap<string, string> =>
  * owner (except from the previous holder until shortly after the handover), and gaps longer than `silentMs`.
  */
 function violations(
-  client: ArpClient,
+  client: Client,
   since: number,
   held: ReadonlyMap<string, string>,
   owners: ReadonlyMap<string, string>,
@@ -69,16 +67,15 @@ describe(`rejoin after a network partition (CARILLON_SEED=${seed})`, () => {
     '%i of %i hosts, isolated for %i ms, do not claim the IPs of other hosts on rejoining',
     async (back, count, ms) => {
       const { hosts, client } = await cluster(seed, count)
-      await using _ = hosts
       const owners = ownersOf(client)
       // Each of these hosts gets its own partition.
-      for (const name of names.slice(0, back)) hosts.network.partition([hosts.host(name).networkName])
+      for (const name of names.slice(0, back)) hosts.network.partition([name])
       await hosts.run(ms - 1000)
-      await client.run(1000)
+      await runWithRequests(hosts, client, 1000)
       const held = ownersOf(client)
       const since = hosts.clock.now()
       hosts.network.heal()
-      await client.run(8000)
+      await runWithRequests(hosts, client, 8000)
       expect(ownersOf(client)).toEqual(owners)
       expect(violations(client, since, held, owners)).toEqual([])
     },
@@ -88,14 +85,13 @@ describe(`rejoin after a network partition (CARILLON_SEED=${seed})`, () => {
     'a host that is isolated for %i ms from its start does not claim the IPs of other hosts',
     async ms => {
       const { hosts, client } = await cluster(seed, 3)
-      await using _ = hosts
       const held = ownersOf(client)
       const starting = hosts.start('z')
-      hosts.network.partition(['z#4'])
+      hosts.network.partition(['z'])
       await hosts.run(ms)
       const since = hosts.clock.now()
       hosts.network.heal()
-      await client.run(8000)
+      await runWithRequests(hosts, client, 8000)
       await starting
       expect(violations(client, since, held, ownersOf(client))).toEqual([])
     },
@@ -103,13 +99,12 @@ describe(`rejoin after a network partition (CARILLON_SEED=${seed})`, () => {
 
   it('after split brain, the remaining owner sends the last gratuitous ARP within a second', async () => {
     const { hosts, client } = await cluster(seed, 5)
-    await using _ = hosts
     const owners = ownersOf(client)
-    hosts.network.partition(['a', 'b'].map(name => hosts.host(name).networkName))
+    hosts.network.partition(['a', 'b'])
     await hosts.run(20_000)
     const since = hosts.clock.now()
     hosts.network.heal()
-    await client.run(8000)
+    await runWithRequests(hosts, client, 8000)
     expect(ownersOf(client)).toEqual(owners)
     for (const address of addresses) {
       const claims = client.claims.filter(one => one.address === address && one.at >= since)

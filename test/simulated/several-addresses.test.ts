@@ -1,6 +1,6 @@
 import { expect, it } from 'vitest'
 import { resource } from './support/resource.ts'
-import { type HostOptions, SpeakerHosts } from './support/speakers.ts'
+import { type DaemonOptions, daemons } from './support/sites.ts'
 
 const names = ['node-a', 'node-b', 'node-c']
 const addresses = ['10.0.0.0', '10.0.0.1', '10.0.0.2']
@@ -17,33 +17,31 @@ const web = [
 ]
 const nodes = names.map(name => resource('v1', 'Node', name, {}))
 
-it.each<[string, HostOptions, typeof web]>([
-  ['by election', () => ({}), [...web, ...nodes]],
-  ['spread evenly', () => ({ spread: true }), [...web, ...nodes]],
-  ['sticky, without Node objects', gossip => ({ sticky: gossip }), web],
+it.each<[string, DaemonOptions, typeof web]>([
+  ['by election', {}, [...web, ...nodes]],
+  ['spread evenly', { spread: true }, [...web, ...nodes]],
+  ['sticky, without Node objects', { sticky: true }, web],
 ])(
   'the three IPs of a Service are on three hosts, and only the IP of a failed host moves: %s',
   async (_, options, manifests) => {
-    await using hosts = new SpeakerHosts(1, manifests, options)
+    const hosts = daemons(1, manifests, options)
     await hosts.form(names)
     await hosts.run(3000)
-    const before = [...hosts.answering(addresses).values()]
+    const before = addresses.map(address => hosts.holders(address))
     expect(before.flat().toSorted()).toEqual(names)
     const dead = before[1]?.[0] ?? ''
-    const standby = [...hosts.hosts.values()].find(
-      ({ announcer }) => announcer.next.get('10.0.0.1') === dead,
-    )?.name
-    await hosts.kill(dead)
+    const client = hosts.addClient(['10.0.0.1'])
+    hosts.crash(dead)
     let silentMs = 0
     await hosts.run(2000, () => {
-      const [first, second, third] = hosts.answering(addresses).values()
+      const [first, second, third] = addresses.map(address => hosts.holders(address))
       expect([first, third]).toEqual([before[0], before[2]])
       if (second?.length === 0) silentMs += 5
     })
     expect(silentMs).toBeLessThanOrEqual(600)
-    expect(hosts.answering(addresses).get('10.0.0.1')).toEqual([standby])
+    expect(client.claimants('10.0.0.1', 2000)).toEqual(hosts.holders('10.0.0.1'))
     await hosts.during(3000, hosts.start(dead))
     await hosts.run(5000)
-    expect([...hosts.answering(addresses).values()].flat().toSorted()).toEqual(names)
+    expect(addresses.flatMap(address => hosts.holders(address)).toSorted()).toEqual(names)
   },
 )

@@ -3,10 +3,10 @@ import { Buffer } from 'node:buffer'
 import { EventLog } from '../../../packages/cli/src/dashboard/event-log.ts'
 import { parseEndpoint } from '../../../packages/cli/src/endpoint.ts'
 import { readEvents } from '../../../packages/cli/src/follow-events.ts'
-import { parseLeases } from '../../../packages/cli/src/leases/lease-store.ts'
 import { commandLine } from '../../../packages/cli/src/program.ts'
 import { Printer } from '../../../packages/cli/src/terminal.ts'
 import { healthFailure } from '../../../packages/host/src/health/grpc-probe.ts'
+import { parseLeases } from '../../../packages/host/src/leases/lease-store.ts'
 import { coded, kindsOf, type Parser, textOf } from '../parser.ts'
 
 const nowhere = new Printer({ print() {}, warn() {}, colour: false })

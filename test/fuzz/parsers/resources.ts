@@ -2,8 +2,6 @@ import { collect, parseConfig, parseResource, type ServiceStatus } from '@carill
 import { parseRecord } from '@carillon/core/internal'
 import { FakeClock } from '@carillon/core/testing'
 import { ManifestReader } from '@carillon/core/unstable'
-import { readReportMessage } from '../../../packages/cli/src/dashboard/report-message.ts'
-import { RouteFailures } from '../../../packages/cli/src/route-failures.ts'
 import { readElectionConfig } from '../../../packages/core/src/speaker/election/election-config.ts'
 import { readElectionConfigMessage } from '../../../packages/core/src/speaker/election/election-config-message.ts'
 import { decodeClaims } from '../../../packages/core/src/speaker/election/ownership-claims.ts'
@@ -12,6 +10,8 @@ import { readFaults } from '../../../packages/core/src/speaker/monitoring/faults
 import { readMonitorMessage } from '../../../packages/core/src/speaker/monitoring/owners/monitor-message.ts'
 import { decodeNodeMetadata } from '../../../packages/model/src/ownership/node-metadata.ts'
 import { segmentsOf } from '../../../packages/model/src/unstable.ts'
+import { readReportMessage } from '../../../packages/speaker/src/queries/report-message.ts'
+import { RouteFailures } from '../../../packages/speaker/src/queries/route-failures.ts'
 import { assertUnpolluted, kindsOf, type Parser, textOf } from '../parser.ts'
 
 /** Expands the input as a peer's exact ranges, one item per line, and compacts the result. */

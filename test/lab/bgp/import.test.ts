@@ -3,6 +3,7 @@ import { afterAll, beforeAll, expect, it } from 'vitest'
 import type { OurSpeaker } from '../../interop/support/our-speaker.ts'
 import { RouterLab } from '../../interop/support/routers/router-lab.ts'
 import { type RouterKind, routerPrograms } from '../../interop/support/routers/routers.ts'
+import { embed } from '../../lab/support/embedded.ts'
 import { describeLab } from '../../lab/support/needs.ts'
 import { eventually } from '../../support/eventually.ts'
 
@@ -93,6 +94,23 @@ describeLab('route import', routerPrograms, () => {
       await eventually(`the routes and rules after ${line}`, isRestored, Boolean, { withinMs: 5000 })
       await until('0.0.0.0/0', ...kinds)
     }
+  })
+
+  it('an embedded speaker restores its routes, also after a change of their interface', async () => {
+    await speaker.stop()
+    const peers = [{ address: lab.address('bird'), asn: routerAs }]
+    const bgp = { asn: ourAs, peers, importRoutes: { prefixes: ['0.0.0.0/0'], table: TABLE } }
+    const embedded = await embed(lab, 'node', 'speak', '192.0.2.1', { bgp })
+    await until('0.0.0.0/0', 'bird')
+    const [, device = ''] = /dev (\S+)/.exec(await ip('route', 'get', lab.address('bird'))) ?? []
+    for (const change of ['add', 'delete']) {
+      await ip('address', change, '192.0.2.9/32', 'dev', device)
+      await ip('route', 'flush', 'table', String(TABLE))
+      await until('0.0.0.0/0', 'bird')
+    }
+    await embedded.close()
+    await start(...kinds)
+    await until('0.0.0.0/0', ...kinds)
   })
 
   it('yields to the rules of wg-quick, whichever starts first', async () => {

@@ -17,7 +17,7 @@ export interface Embedded {
 
 /** @param prefix a command that runs the program, such as `setpriv` */
 export async function embed(
-  lab: SpeakerLab,
+  lab: Pick<SpeakerLab, 'net'>,
   name: string,
   mode: 'hold' | 'speak',
   address: string,

@@ -1,8 +1,8 @@
 import { defineAnnouncer } from '@carillon/core'
 import { seededRandom } from '@carillon/core/testing'
 import { describe, expect, it } from 'vitest'
-import { resource } from '../support/resource.ts'
-import { SpeakerHosts, service } from '../support/speakers.ts'
+import { resource, service } from '../support/resource.ts'
+import { daemons, type Hosts } from '../support/sites.ts'
 
 const addresses = ['10.9.1.1', '10.9.1.2', '10.9.1.3', '10.9.1.4']
 const manifests = [
@@ -36,12 +36,16 @@ function setUp(seed: number, api: 'orderly' | 'careless') {
           release: address => latency().then(() => routes.delete(address)),
         },
   )
-  const hosts: SpeakerHosts = new SpeakerHosts(seed, manifests, () => ({ announcers: [provider] }))
-  const run = (ms: number) => hosts.clock.advanceAsync(ms)
+  const hosts: Hosts = daemons(seed, manifests, { announcers: [provider] })
+  const run = (ms: number) => hosts.run(ms)
   const ownersOf = (address: string): string =>
-    [...hosts.hosts.values()]
-      .filter(({ speaker }) => speaker.announcers[0]?.status().some(status => status.address === address))
-      .map(({ name }) => name)
+    hosts.running
+      .filter(name =>
+        hosts
+          .on(name)
+          .speaker.announcers[0]?.status()
+          .some(status => status.address === address),
+      )
       .join(' and ')
   return {
     hosts,
@@ -53,11 +57,6 @@ function setUp(seed: number, api: 'orderly' | 'careless') {
         addresses.map(address => routes.get(address)),
         when,
       ).toEqual(addresses.map(ownersOf)),
-    async [Symbol.asyncDispose]() {
-      const closed = hosts[Symbol.asyncDispose]()
-      await run(20_000)
-      await closed
-    },
   }
 }
 
@@ -70,7 +69,7 @@ describe.each([
   it.each(cases)(
     'routes to the owner after each of $size nodes was cut off, seed $seed',
     async ({ size, seed }) => {
-      await using lab = setUp(seed, api)
+      const lab = setUp(seed, api)
       const { hosts, run } = lab
       const names = ['a', 'b', 'c', 'd', 'e'].slice(0, size)
       await hosts.form(names)
@@ -79,7 +78,7 @@ describe.each([
       // In a short partition, the peers take over before the node notices that it is isolated.
       for (const ms of [300, 600, 1500, 60_000])
         for (const name of names) {
-          hosts.network.partition([hosts.host(name).networkName])
+          hosts.network.partition([name])
           await run(ms)
           if (ms === 60_000) for (const address of addresses) expect(lab.ownersOf(address)).toContain(' and ')
           hosts.network.heal()
@@ -89,26 +88,29 @@ describe.each([
     },
   )
 
-  // With this seed, the node's metadata update revives it at its peers before it receives their verdict.
-  it('routes to the owner after a partition that ends without a refutation', async () => {
-    await using lab = setUp(30, api)
-    const { hosts, run } = lab
-    await hosts.form(['a', 'b', 'c', 'd', 'e'])
-    await run(settleMs)
-    hosts.network.partition([hosts.host('a').networkName])
-    await run(300)
-    hosts.network.heal()
-    await run(settleMs)
-    lab.expectRoutesToOwners('after the partition')
-  })
+  // With some seeds, the node's metadata update revives it at its peers before it receives their verdict.
+  it.each([30, 31, 32, 33, 34, 35])(
+    'routes to the owner after a partition that may end without a refutation, seed %i',
+    async seed => {
+      const lab = setUp(seed, api)
+      const { hosts, run } = lab
+      await hosts.form(['a', 'b', 'c', 'd', 'e'])
+      await run(settleMs)
+      hosts.network.partition(['a'])
+      await run(300)
+      hosts.network.heal()
+      await run(settleMs)
+      lab.expectRoutesToOwners('after the partition')
+    },
+  )
 
   it('routes to the owner after a starting node has claimed every address alone', async () => {
-    await using lab = setUp(1, api)
+    const lab = setUp(1, api)
     const { hosts, run } = lab
     await hosts.form(['a', 'b'])
     await run(15_000)
     const started = hosts.start('c')
-    hosts.network.partition(['c#3'])
+    hosts.network.partition(['c'])
     await run(8000)
     await started
     expect([...lab.routes.values()]).toEqual(addresses.map(() => 'c'))
@@ -119,12 +121,11 @@ describe.each([
   })
 
   it('routes to the next owner after a handover', async () => {
-    await using lab = setUp(1, api)
+    const lab = setUp(1, api)
     const { hosts, run } = lab
     await hosts.form(['a', 'b', 'c'])
     await run(settleMs)
-    const stopped = hosts.stop(lab.ownersOf('10.9.1.1'))
-    await hosts.during(3000, stopped)
+    await hosts.stop(lab.ownersOf('10.9.1.1'))
     await run(settleMs)
     lab.expectRoutesToOwners('after the handover')
   })

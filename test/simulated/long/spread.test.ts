@@ -1,11 +1,10 @@
 import { env } from 'node:process'
-import { collect, elect, type Resource, type SpeakerOptions } from '@carillon/core'
+import { collect, elect, type Resource } from '@carillon/core'
 import { seededRandom } from '@carillon/core/testing'
-import type { GossipMembership } from '@carillon/speaker/unstable'
 import { expect, it } from 'vitest'
 import { planOf } from '../../../packages/cli/src/commands/plan.ts'
-import { resource } from '../support/resource.ts'
-import { endpoints, SpeakerHosts, service } from '../support/speakers.ts'
+import { endpoints, resource, service } from '../support/resource.ts'
+import { type DaemonOptions, daemons, type Hosts, publish, runs } from '../support/sites.ts'
 
 const metallb = 'metallb.io/v1beta1'
 const lan = [
@@ -20,28 +19,29 @@ const some = (count: number): readonly string[] => Array.from({ length: count },
 const names = (count: number): readonly string[] => Array.from({ length: count }, (_, i) => `node-${i}`)
 
 /** Returns the owner of each address, and asserts that there is exactly one. */
-function ownersOf(hosts: SpeakerHosts, addresses: readonly string[]): ReadonlyMap<string, string> {
+function ownersOf(hosts: Hosts, addresses: readonly string[]): ReadonlyMap<string, string> {
   return new Map(
-    [...hosts.answering(addresses)].map(([address, answering]) => {
+    addresses.map(address => {
+      const answering = hosts.holders(address)
       expect(answering, address).toHaveLength(1)
       return [address, answering[0] as string]
     }),
   )
 }
 
-const countsOf = (hosts: SpeakerHosts): readonly number[] =>
-  [...hosts.hosts.values()].map(({ announcer }) => announcer.addresses.size)
+const countsOf = (hosts: Hosts): readonly number[] =>
+  hosts.running.map(name => hosts.on(name).speaker.announcements('layer2').length)
 
-function expectEven(hosts: SpeakerHosts): void {
+function expectEven(hosts: Hosts): void {
   const counts = countsOf(hosts)
   expect(Math.max(...counts) - Math.min(...counts), `addresses per host: ${counts}`).toBeLessThanOrEqual(2)
 }
 
 /** Runs the clock and returns the total milliseconds in which any address had no owner, or several. */
-async function watch(hosts: SpeakerHosts, ms: number, addresses: readonly string[]) {
+async function watch(hosts: Hosts, ms: number, addresses: readonly string[]) {
   const found = { none: 0, several: 0 }
   await hosts.run(ms, () => {
-    const numbers = [...hosts.answering(addresses).values()].map(({ length }) => length)
+    const numbers = addresses.map(address => hosts.holders(address)).map(({ length }) => length)
     if (numbers.some(number => number === 0)) found.none += 5
     if (numbers.some(number => number > 1)) found.several += 5
   })
@@ -60,23 +60,23 @@ function plannedOwners(manifests: readonly Resource[], alive: Iterable<string>):
   return new Map(announced.flatMap(one => (one.protocol === 'layer2' ? [[one.address, one.node]] : [])))
 }
 
-const spreading = (): Partial<SpeakerOptions> => ({ spread: true })
+const spreading = { spread: true }
 
 seededTest('the owners match "plan --spread", regardless of earlier membership changes', async seed => {
   const addresses = some(20)
   const manifests = manifestsOf(addresses)
-  await using hosts = new SpeakerHosts(seed, manifests, spreading)
+  const hosts = daemons(seed, manifests, spreading)
   await hosts.form(names(5))
   await hosts.run(1000)
   expectEven(hosts)
   const first = ownersOf(hosts, addresses)
   expect(first).toEqual(plannedOwners(manifests, names(5)))
   expect(await watch(hosts, 5000, addresses)).toEqual({ none: 0, several: 0 })
-  await hosts.kill('node-2')
+  hosts.crash('node-2')
   await hosts.during(3000, hosts.start('node-9'))
   await hosts.run(1000)
-  expect(ownersOf(hosts, addresses)).toEqual(plannedOwners(manifests, hosts.hosts.keys()))
-  await hosts.kill('node-9')
+  expect(ownersOf(hosts, addresses)).toEqual(plannedOwners(manifests, hosts.running))
+  hosts.crash('node-9')
   await hosts.during(3000, hosts.start('node-2'))
   await hosts.run(1000)
   expect(ownersOf(hosts, addresses)).toEqual(first)
@@ -86,12 +86,12 @@ seededTest(
   'few IPs move when Services are added and removed and hosts see the change one by one',
   async seed => {
     const [few, all] = [some(12), some(30)]
-    await using hosts = new SpeakerHosts(seed, manifestsOf(few), spreading)
+    const hosts = daemons(seed, manifestsOf(few), spreading)
     await hosts.form(names(4))
     await hosts.run(1000)
     const before = ownersOf(hosts, few)
     for (const addresses of [all, few]) {
-      await hosts.publish(manifestsOf(addresses))
+      await publish(hosts, manifestsOf(addresses))
       expect((await watch(hosts, 1000, few)).none).toBe(0)
       expectEven(hosts)
       const after = ownersOf(hosts, addresses)
@@ -103,12 +103,12 @@ seededTest(
 
 seededTest('each IP has one owner, and few IPs move, while hosts have different manifests', async seed => {
   const [few, all] = [some(20), some(21)]
-  await using hosts = new SpeakerHosts(seed, manifestsOf(few), spreading)
+  const hosts = daemons(seed, manifestsOf(few), spreading)
   await hosts.form(names(5))
   await hosts.run(1000)
   const before = ownersOf(hosts, few)
-  for (const { source } of hosts.hosts.values()) {
-    source.set(manifestsOf(all))
+  for (const name of hosts.running) {
+    hosts.on(name).source.set(manifestsOf(all))
     await hosts.run(2000)
     const after = ownersOf(hosts, all)
     expect(few.filter(address => after.get(address) !== before.get(address)).length).toBeLessThanOrEqual(4)
@@ -120,20 +120,16 @@ seededTest(
   'the IPs of a failed host fail over directly to their final owners, and few other IPs move',
   async seed => {
     const addresses = some(20)
-    await using hosts = new SpeakerHosts(seed, manifestsOf(addresses), spreading)
+    const hosts = daemons(seed, manifestsOf(addresses), spreading)
     await hosts.form(names(5))
     await hosts.run(1000)
     const before = ownersOf(hosts, addresses)
-    const next = new Map(
-      [...hosts.hosts.values()].flatMap(({ name, announcer }) =>
-        [...announcer.next].map(([address]) => [address, name]),
-      ),
-    )
-    await hosts.kill('node-2')
+    const client = hosts.addClient(addresses)
+    hosts.crash('node-2')
     await hosts.run(600)
     const after = ownersOf(hosts, addresses)
     for (const [address, owner] of before)
-      if (owner === 'node-2') expect(after.get(address)).toBe(next.get(address))
+      if (owner === 'node-2') expect(client.claimants(address, 600)).toEqual([after.get(address)])
     const others = addresses.filter(one => before.get(one) !== 'node-2' && before.get(one) !== after.get(one))
     expect(others.length).toBeLessThanOrEqual(4)
     expectEven(hosts)
@@ -144,7 +140,7 @@ seededTest(
 
 seededTest('every IP has an owner throughout a rolling restart', async seed => {
   const addresses = some(20)
-  await using hosts = new SpeakerHosts(seed, manifestsOf(addresses), spreading)
+  const hosts = daemons(seed, manifestsOf(addresses), spreading)
   await hosts.form(names(4))
   await hosts.run(1000)
   const before = ownersOf(hosts, addresses)
@@ -161,11 +157,11 @@ seededTest('every IP has an owner throughout a rolling restart', async seed => {
 
 seededTest('the original owners are restored after an isolated host rejoins', async seed => {
   const addresses = some(20)
-  await using hosts = new SpeakerHosts(seed, manifestsOf(addresses), spreading)
+  const hosts = daemons(seed, manifestsOf(addresses), spreading)
   await hosts.form(names(5))
   await hosts.run(1000)
   const before = ownersOf(hosts, addresses)
-  hosts.network.partition([hosts.host('node-1').networkName])
+  hosts.network.partition(['node-1'])
   await hosts.run(10_000)
   hosts.network.heal()
   await hosts.run(3000)
@@ -175,27 +171,27 @@ seededTest('the original owners are restored after an isolated host rejoins', as
 })
 
 /** Makes a speaker publish the metadata of older releases, which spread addresses by claims. */
-function claiming(gossip: GossipMembership): Partial<SpeakerOptions> {
-  const publish = gossip.publish.bind(gossip)
-  gossip.publish = meta => {
-    const metadata = JSON.parse(new TextDecoder().decode(meta))
-    publish(new TextEncoder().encode(JSON.stringify({ ...metadata, spread: true })))
-  }
-  return {}
+const claiming: DaemonOptions = {
+  opened({ cluster }) {
+    if (!cluster) return
+    const send = cluster.publish.bind(cluster)
+    cluster.publish = meta =>
+      send(Buffer.from(JSON.stringify({ ...JSON.parse(Buffer.from(meta).toString()), spread: true })))
+  },
 }
 
 seededTest(
   "falls back to MetalLB's election while a speaker lacks --spread or has the older algorithm",
   async seed => {
     const addresses = some(20)
-    await using hosts = new SpeakerHosts(seed, manifestsOf(addresses), spreading)
+    const hosts = daemons(seed, manifestsOf(addresses), spreading)
     await hosts.form(names(4))
     await hosts.run(1000)
-    await hosts.during(2000, hosts.start('old', seed === 1 ? () => ({}) : claiming))
+    await hosts.during(2000, hosts.start('old', runs(manifestsOf(addresses), seed === 1 ? {} : claiming)))
     const candidates = [...names(4), 'old'].map(node => ({ node }))
     expect(ownersOf(hosts, addresses)).toEqual(new Map(addresses.map(one => [one, elect(one, candidates)])))
     await hosts.run(6000)
-    expect(hosts.host('node-0').speaker.status().problems).toEqual([
+    expect(hosts.on('node-0').speaker.status().problems).toEqual([
       {
         severity: 'warning',
         kind: 'Speaker',
@@ -204,11 +200,11 @@ seededTest(
         message: expect.stringContaining('the speakers of old run without it'),
       },
     ])
-    await hosts.kill('old')
+    hosts.crash('old')
     await hosts.run(1000)
     expectEven(hosts)
     ownersOf(hosts, addresses)
-    expect(hosts.host('node-0').speaker.status().problems).toEqual([])
+    expect(hosts.on('node-0').speaker.status().problems).toEqual([])
   },
 )
 
@@ -230,7 +226,7 @@ seededTest('spreading honours node selectors and the endpoints of Local Services
     ...preferring.map(one => service(one)),
     ...local.map(one => service(one, { externalTrafficPolicy: 'Local' })),
   ]
-  await using hosts = new SpeakerHosts(seed, [...pools, ...services, ...slices], spreading)
+  const hosts = daemons(seed, [...pools, ...services, ...slices], spreading)
   await hosts.form(names(5))
   await hosts.run(5000)
   const owners = ownersOf(hosts, [...preferring, ...local])
@@ -244,20 +240,20 @@ seededTest('IPs rebalance, with one owner each, after random failures on a lossy
   const random = seededRandom(seed)
   const pick = <T>(list: readonly T[]): T => list[Math.floor(random() * list.length)] as T
   const addresses = some(30)
-  await using hosts = new SpeakerHosts(seed, manifestsOf(addresses), spreading)
+  const hosts = daemons(seed, manifestsOf(addresses), spreading)
   hosts.network.setDefaultPath({ loss: 0.03 })
   await hosts.form(names(7))
   for (let round = 0; round < 8; round++) {
-    const running = [...hosts.hosts.keys()]
+    const running = [...hosts.running]
     const gone = names(7).filter(name => !running.includes(name))
     const [one, two] = [pick(running.slice(0, 3)), pick(running.slice(3))]
     if (gone.length > 1) await hosts.during(2500, Promise.all(gone.map(name => hosts.start(name))))
     else if (random() < 0.3) {
-      await hosts.kill(one)
-      await hosts.kill(two)
+      hosts.crash(one)
+      hosts.crash(two)
     } else if (random() < 0.5) await hosts.stop(one)
     else {
-      hosts.network.partition([one, two].map(name => hosts.host(name).networkName))
+      hosts.network.partition([one, two])
       await hosts.run(8000 * random())
       hosts.network.heal()
     }

@@ -1,18 +1,18 @@
 import { expect, it } from 'vitest'
-import { EmbeddedSpeakers } from '../support/embedded-speakers.ts'
+import { controllers } from '../support/sites.ts'
 
 it.each([2, 3, 5])(
   'clients return to the owner within 2 s of its brief outage, among %i nodes',
   async count => {
     let failovers = 0
     for (let outageMs = 100; outageMs <= 500; outageMs += 20) {
-      await using cluster = await EmbeddedSpeakers.form([...'abcde'].slice(0, count))
+      const cluster = await controllers([...'abcde'].slice(0, count))
       cluster.network.partition(['a'])
       await cluster.run(outageMs)
-      if (cluster.clientCache.includes('b')) failovers++
+      if (cluster.clientCache().includes('b')) failovers++
       cluster.network.heal()
       await cluster.run(2000)
-      expect([cluster.holders, cluster.clientCache], `${outageMs} ms`).toEqual([['a'], ['a', 'a']])
+      expect([cluster.owners(), cluster.clientCache()], `${outageMs} ms`).toEqual([['a'], ['a', 'a']])
     }
     expect(failovers).toBeGreaterThan(0)
   },
@@ -21,14 +21,14 @@ it.each([2, 3, 5])(
 it.each(['fast', 'lan'] as const)(
   '%s: clients return from a standby that started while the owner was cut off',
   async profile => {
-    await using cluster = await EmbeddedSpeakers.form(['a', 'b'], { profile })
+    const cluster = await controllers(['a', 'b'], { profile })
     await cluster.stop('b')
     cluster.network.partition(['a'])
-    await cluster.start('b')
+    void cluster.start('b')
     await cluster.run(8000)
-    expect(cluster.clientCache).toEqual(['b', 'b'])
+    expect(cluster.clientCache()).toEqual(['b', 'b'])
     cluster.network.heal()
     await cluster.run(15_000)
-    expect([cluster.holders, cluster.clientCache]).toEqual([['a'], ['a', 'a']])
+    expect([cluster.owners(), cluster.clientCache()]).toEqual([['a'], ['a', 'a']])
   },
 )

@@ -1,10 +1,8 @@
-import type { Clock, Datagrams, Endpoint, Network, Stream, Streams } from '@carillon/core'
-import { withHeartbeats } from './heartbeats.ts'
-
-type Receive = Parameters<Datagrams['receive']>[0]
+import type { Clock, Network, Stream, Streams } from '@carillon/core'
+import { withHeartbeats } from '../../../packages/runtime/src/testing/machine/heartbeats.ts'
 
 /**
- * Pauses and resumes a simulated process, like SIGSTOP and SIGCONT. While the process is paused, time
+ * Pauses and resumes a gossip member that has a clock of its own, like SIGSTOP and SIGCONT. While the process is paused, time
  * advances but its timers do not fire, and incoming packets queue in its sockets. On resuming, overdue timers
  * fire first and queued packets are delivered afterwards, as in Node.js.
  */
@@ -33,9 +31,12 @@ export class Freezer {
         }
       },
     }
+    const enter = (run: () => void): void => this.#later(run)
+    const after: Clock['after'] = (ms, run) => this.clock.after(Math.max(1, Math.ceil(ms)), run)
+    const thread = { clock: { ...this.clock, after }, enter, deliver: enter }
     this.network = {
       datagrams: async (at, options) =>
-        withHeartbeats(this.#datagrams(await network.datagrams(at, options)), this.clock),
+        withHeartbeats(await network.datagrams(at, options), { loop: thread, native: thread }),
       listen: async (at, options) => this.#streams(await network.listen(at, options)),
       connect: (to, options) => network.connect(to, options),
       frames: (link, type, filter) => network.frames(link, type, filter),
@@ -61,20 +62,6 @@ export class Freezer {
   #later(run: () => void): void {
     if (!this.#frozen) run()
     else if (this.#arrived.length < 1000) this.#arrived.push(run)
-  }
-
-  #datagrams(socket: Datagrams): Datagrams {
-    return {
-      local: socket.local,
-      send: (to: Endpoint, bytes: Uint8Array) => socket.send(to, bytes),
-      receive: (handle: Receive) =>
-        socket.receive((from, bytes, details) => {
-          if (!this.#frozen) return handle(from, bytes, details)
-          const copy = bytes.slice()
-          this.#later(() => handle(from, copy, details))
-        }),
-      [Symbol.asyncDispose]: () => socket[Symbol.asyncDispose](),
-    }
   }
 
   #streams(listener: Streams): Streams {

@@ -1,0 +1,56 @@
+import { spawnSync } from 'node:child_process'
+import { readdirSync, readFileSync } from 'node:fs'
+import { fileURLToPath } from 'node:url'
+import { expect, it } from 'vitest'
+import { generate } from '../simulator/generate.ts'
+import { play } from '../simulator/play.ts'
+import type { Outcome } from '../simulator/report.ts'
+
+const path = (relative: string) => fileURLToPath(new URL(relative, import.meta.url))
+const read = (relative: string) => JSON.parse(readFileSync(path(relative), 'utf8'))
+const simulate = (...args: string[]) =>
+  spawnSync(process.execPath, [path('../../scripts/simulate.mjs'), ...args], { encoding: 'utf8' })
+
+/** The invariants that a seed or a scenario is known to violate. */
+const expectedFailures: Record<string, string[]> = read('../simulator/expected-failures.json')
+
+it('300 seeds have only the expected failures, replay identically, and reach every kind of fault', () => {
+  const { stdout, stderr } = simulate('1-300', '--json', '--jobs=1')
+  const outcomes: Outcome[] = stdout.split('\n').flatMap(line => (line ? JSON.parse(line) : []))
+  expect(stderr).toContain('of 300 seeds failed')
+  expect(
+    outcomes.map(({ scenario, violations }) => [
+      `${scenario.seed}`,
+      violations.map(({ invariant }) => invariant),
+    ]),
+  ).toEqual(Object.entries(expectedFailures).filter(([name]) => Number(name) <= 300))
+  expect(stderr).not.toMatch(/^Faults .* 0$/m)
+})
+
+it.each(readdirSync(path('../simulator/scenarios')))(
+  'the scenario %s has only the expected failures',
+  async name => {
+    const { violations, timeline } = await play(read(`../simulator/scenarios/${name}`))
+    expect(
+      violations.map(({ invariant }) => invariant),
+      timeline.join('\n'),
+    ).toEqual(expectedFailures[name] ?? [])
+  },
+)
+
+it('a replay prints the same timeline in another process', async () => {
+  const { timeline } = await play(generate(7), true)
+  expect(simulate('replay', '7', '--logs').stdout.trimEnd().split('\n').slice(1)).toEqual(timeline)
+})
+
+it('shrinks a failure to its cause', () => {
+  // No node announces a VIP that is the address of a node.
+  const vips = ['10.9.1.1', '10.9.0.1']
+  const scenario = { nodes: 3, vips, sticky: true, faults: [{ kind: 'crash', node: 1, at: 0, ms: 500 }] }
+  const { stdout } = simulate('shrink', JSON.stringify(scenario), 'unowned')
+  expect(JSON.parse(stdout)).toEqual({ seed: 1, nodes: 2, vips: ['10.9.0.1'], faults: [] })
+})
+
+it('refuses an invalid range', () => {
+  expect(simulate('9-1')).toMatchObject({ status: 2, stderr: expect.stringContaining('9-1: expected seeds') })
+})

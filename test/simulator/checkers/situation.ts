@@ -1,0 +1,96 @@
+import type { Cluster, ClusterNode } from '../cluster.ts'
+import { type Fault, nameOf } from '../scenario.ts'
+import { gossipPort } from '../site/programs.ts'
+import type { Segment } from '../site/site.ts'
+
+/** Faults after which a node can still serve its VIPs, so that they must not move. */
+const harmless: readonly Fault['kind'][] = ['edit', 'blockMainThread', 'overload']
+
+/** The true state of the nodes and the network between two changes, which only the simulator knows. */
+export class Situation {
+  readonly faults: readonly Fault[]
+  /** The nodes whose network thread runs. */
+  readonly alive: readonly ClusterNode[]
+  /** The nodes in `alive` that have started, and whose main thread runs too. */
+  readonly running: readonly ClusterNode[]
+  /** Packets are lost or delayed, so that failure detection may err at any time. */
+  readonly isNoisy: boolean
+  /** All nodes in `alive` can gossip with each other, and are running. */
+  readonly isConnected: boolean
+  readonly #cluster: Cluster
+  readonly #views = new Map<Segment, SegmentView>()
+
+  constructor(cluster: Cluster, faults: Iterable<Fault>) {
+    this.#cluster = cluster
+    this.faults = [...faults]
+    this.alive = cluster.nodes.filter(({ process }) => process?.networkThread.isRunning)
+    this.running = this.alive.filter(
+      ({ process, phase }) => phase === 'ready' && process?.mainThread.isRunning,
+    )
+    this.isNoisy = this.has('loss') || this.has('delay')
+    this.isConnected = this.#isMesh(this.alive)
+  }
+
+  has(kind: Fault['kind']): boolean {
+    return this.faults.some(fault => fault.kind === kind)
+  }
+
+  /** Whether a fault gives a reason to move this node's VIPs. */
+  affects({ name }: ClusterNode): boolean {
+    return this.faults.some(
+      ({ kind, node, other = node }) =>
+        kind === 'switchOutage' ||
+        (!harmless.includes(kind) && (name === nameOf(node) || name === nameOf(other))),
+    )
+  }
+
+  #passes(from: string, to: string, segment: Segment, port?: number): boolean {
+    return !this.#cluster.site.network.pathOf(from, to, { segment, port }).cut
+  }
+
+  #gossips({ name: a }: ClusterNode, { name: b }: ClusterNode): boolean {
+    return this.#passes(a, b, 'lan', gossipPort) && this.#passes(b, a, 'lan', gossipPort)
+  }
+
+  #isMesh(nodes: readonly ClusterNode[]): boolean {
+    return (
+      !this.isNoisy && nodes.every(a => this.running.includes(a) && nodes.every(b => this.#gossips(a, b)))
+    )
+  }
+
+  /** The situation as a client on this segment experiences it. */
+  from(segment: Segment): SegmentView {
+    const view = this.#views.get(segment) ?? this.#viewFrom(segment)
+    this.#views.set(segment, view)
+    return view
+  }
+
+  #viewFrom(segment: Segment): SegmentView {
+    const { nodes, scenario } = this.#cluster
+    const sends = ({ name }: ClusterNode): boolean => this.#passes(name, 'client', segment)
+    const receives = ({ name }: ClusterNode): boolean => this.#passes('client', name, segment)
+    const reachable = nodes.filter(node => sends(node) && receives(node))
+    const isolated = this.running.filter(
+      node => !this.alive.some(peer => peer !== node && this.#gossips(node, peer)),
+    )
+    const mayHold = (node: ClusterNode): boolean =>
+      !node.isWitness && node.drained === 0 && !(scenario.silent && isolated.includes(node))
+    return {
+      reachable,
+      isolated,
+      eligible: this.running.filter(node => reachable.includes(node) && mayHold(node)),
+      isMeshed: this.#isMesh(this.alive.filter(node => sends(node) || receives(node))),
+    }
+  }
+}
+
+export interface SegmentView {
+  /** The nodes that exchange packets with the client, in both directions. */
+  readonly reachable: readonly ClusterNode[]
+  /** The running nodes that can gossip with no peer. */
+  readonly isolated: readonly ClusterNode[]
+  /** The running, reachable nodes that may hold a VIP. */
+  readonly eligible: readonly ClusterNode[]
+  /** All nodes that the client may notice can gossip with each other, and are running. */
+  readonly isMeshed: boolean
+}

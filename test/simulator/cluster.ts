@@ -1,0 +1,81 @@
+import { formatMac, type Neighbour } from '@carillon/core'
+import type { MemoryMachine } from '@carillon/core/testing'
+import { type Deployment, deploy, ExternalSystem, type NodeInputs } from './deployment.ts'
+import { nameOf, type Scenario, segmentOf, segmentsOf } from './scenario.ts'
+import type { Client } from './site/client.ts'
+import type { SiteNode } from './site/node.ts'
+import { Router } from './site/router.ts'
+import { Site } from './site/site.ts'
+import { Trace } from './trace.ts'
+
+export type ClusterNode = SiteNode<Deployment> & NodeInputs
+
+/** Nodes start within this time. */
+const startMs = 1500
+/** By then, the repeats of the first announcements have ended, so that they cannot hide a missing announcement. */
+const formMs = 7500
+
+const neighboursOf = ({ host }: MemoryMachine): readonly Neighbour[] =>
+  host
+    .interfaces()
+    .flatMap(({ index: link, addresses, mac }) =>
+      addresses
+        .slice(0, 2)
+        .map(({ address }) => ({ link, address, mac: formatMac(mac), state: 'reachable' as const })),
+    )
+
+/** The site of a scenario: its nodes, and the observers around them. */
+export class Cluster {
+  readonly scenario: Scenario
+  readonly site: Site<Deployment>
+  readonly trace: Trace
+  readonly nodes: readonly ClusterNode[]
+  /** Resolves each VIP once, and then only follows announcements. */
+  readonly client: Client
+  /** Finds out which nodes answer, without refreshing the cache of `client`. */
+  readonly prober: Client
+  readonly router: Router
+  readonly external: ExternalSystem
+  readonly #formedAt: number
+
+  constructor(scenario: Scenario, hasLogs: boolean) {
+    const { seed, nodes, vips, witness = false, gateway, holdDownMs = 0 } = scenario
+    const site = new Site<Deployment>(
+      seed,
+      environment => deploy(this, this.node(environment.name), environment),
+      segmentsOf(scenario),
+    )
+    this.scenario = scenario
+    this.site = site
+    this.#formedAt = formMs + holdDownMs
+    this.trace = new Trace(site.clock, this.#formedAt, hasLogs)
+    this.external = new ExternalSystem(this.trace)
+    this.nodes = Array.from({ length: nodes }, (_, i) =>
+      Object.assign(site.node(nameOf(i + 1)), {
+        isWitness: witness && i + 1 === nodes,
+        unhealthy: 0,
+        drained: 0,
+        edited: 0,
+      }),
+    )
+    this.client = site.addClient()
+    this.prober = site.addClient([], 'prober')
+    this.router = new Router(this.client.machine, site.clock)
+    for (const vip of vips) for (const client of [this.client, this.prober]) client.watch(vip, segmentOf(vip))
+    const known = [...this.nodes, ...(gateway ? [this.client] : [])].map(({ machine }) => machine)
+    for (const { machine } of this.nodes)
+      machine.host.setNeighbours(known.filter(other => other !== machine).flatMap(neighboursOf))
+  }
+
+  node(name: string): ClusterNode {
+    return this.site.node(name) as ClusterNode
+  }
+
+  /** Starts the nodes at different times, and runs until the client has resolved the VIPs. */
+  async form(): Promise<void> {
+    const { site } = this
+    for (const { name } of this.nodes) site.clock.after(site.random() * startMs, () => void site.start(name))
+    site.clock.after(this.#formedAt - 100, () => this.client.resolve())
+    await site.run(this.#formedAt)
+  }
+}

@@ -1,0 +1,195 @@
+import type { AnnouncerFactory, SpeakerEvent } from '@carillon/core'
+import { HostHealth } from '@carillon/host'
+import { defaultTiming } from '@carillon/host/unstable'
+import { arp, bgp, defineAnnouncer, ndp, type VirtualAddress } from '@carillon/speaker'
+import { addressNames, addressResources } from '@carillon/speaker/unstable'
+import { extraVip, nameOf, routedVip, type Scenario } from './scenario.ts'
+import type { Environment, Instance } from './site/node.ts'
+import { type DaemonOptions, daemon, embedded } from './site/programs.ts'
+import { type Router, routerAs } from './site/router.ts'
+import type { Trace } from './trace.ts'
+
+/** The inputs of a node's program. The numbers count active faults. */
+export interface NodeInputs {
+  readonly isWitness: boolean
+  unhealthy: number
+  drained: number
+  edited: number
+}
+
+/** The program that a scenario runs on a node. */
+export interface Deployment extends Instance {
+  /** Passes the current address list to the speaker. */
+  configure(): void
+  /** The owner in the node's status. */
+  owner(address: string): string | undefined
+  history(): readonly SpeakerEvent[]
+}
+
+export type Writer = 'hook' | 'event' | 'announcer'
+
+/** A floating IP or DNS record for each VIP and kind of writer. All nodes reach it at all times, and the last write wins. */
+export class ExternalSystem {
+  readonly records: Readonly<Record<Writer, Map<string, string>>> = {
+    hook: new Map(),
+    event: new Map(),
+    announcer: new Map(),
+  }
+  readonly #trace: Trace
+
+  constructor(trace: Trace) {
+    this.#trace = trace
+  }
+
+  claim(writer: Writer, address: string, node: string): void {
+    if (this.records[writer].get(address) !== node) this.#trace.add(`  ${writer}: ${node} claims ${address}`)
+    this.records[writer].set(address, node)
+  }
+
+  release(writer: Writer, address: string, node: string): void {
+    this.#trace.add(`  ${writer}: ${node} releases ${address}`)
+    if (this.records[writer].get(address) === node) this.records[writer].delete(address)
+  }
+}
+
+interface Context {
+  readonly scenario: Scenario
+  readonly trace: Trace
+  readonly router: Router
+  readonly external: ExternalSystem
+}
+
+const asn = 65001
+
+const vipsOf = ({ vips }: Scenario, { edited }: NodeInputs): readonly string[] =>
+  edited > 0 ? [...vips, extraVip] : vips
+const preferredOf = ({ preferredNode }: Scenario): readonly string[] =>
+  preferredNode ? [nameOf(preferredNode)] : []
+
+function commonOptions(
+  { scenario, trace, external }: Context,
+  name: string,
+  routing: () => AnnouncerFactory,
+) {
+  const { sticky = false, spread = false, holdDownMs = 0, silent } = scenario
+  const custom = defineAnnouncer({
+    name: 'provider',
+    // Periodic claims would hide a missing one.
+    refreshMs: false,
+    claim: address => external.claim('announcer', address, name),
+    release: address => external.release('announcer', address, name),
+  })
+  const announcers = [
+    arp(),
+    ndp(),
+    ...(scenario.bgp ? [routing()] : []),
+    ...(scenario.customAnnouncer ? [custom] : []),
+  ]
+  return {
+    sticky,
+    spread,
+    holdDownMs,
+    announcers,
+    whenIsolated: silent ? 'silent' : 'announce',
+    log: trace.logger(name),
+  } as const
+}
+
+async function deployEmbedded(
+  context: Context,
+  node: NodeInputs,
+  environment: Environment,
+): Promise<Deployment> {
+  const { scenario, router, external } = context
+  const { name, clock, random } = environment
+  const instance = await embedded(environment, {
+    ...commonOptions(context, name, () => bgp({ asn, peers: [{ address: router.address, asn: routerAs }] })),
+    profile: scenario.profile,
+    accept: !scenario.noDelivery,
+  })
+  const { speaker } = instance
+  speaker.on('acquired', ({ address }) => address === routedVip || external.claim('event', address, name))
+  speaker.on('released', ({ address }) => address === routedVip || external.release('event', address, name))
+  const healthCheck = scenario.healthChecks ? () => node.unhealthy === 0 : undefined
+  const entry = (address: string): VirtualAddress => ({
+    address,
+    healthCheck,
+    preferredNodes: preferredOf(scenario),
+    bgp: false,
+  })
+  const routed = scenario.bgp ? [{ address: routedVip, healthCheck, layer2: false as const }] : []
+  const configure = (): void => void speaker.setAddresses([...vipsOf(scenario, node).map(entry), ...routed])
+  // A controller needs a moment to list its objects.
+  clock.after(200 * random(), configure)
+  return {
+    ...instance,
+    configure,
+    owner: address => speaker.owner(address),
+    history: () => speaker.status().events,
+  }
+}
+
+function manifestsOf({ scenario, router }: Context, node: NodeInputs): readonly object[] {
+  if (node.isWitness) return []
+  const addresses = [...vipsOf(scenario, node), ...(scenario.bgp ? [routedVip] : [])]
+  const names = addressNames(addresses)
+  const layer2 = { layer2: {}, preferredNodes: preferredOf(scenario) }
+  const resources = addressResources(
+    addresses.map((address, i) => ({
+      address,
+      name: names[i] ?? '',
+      policy: address === routedVip ? { bgp: {} } : layer2,
+      ...(scenario.syncGroup && scenario.vips.includes(address) && { syncGroup: 'all' }),
+    })),
+  )
+  const spec = { myASN: asn, peerASN: routerAs, peerAddress: router.address }
+  const peer = { apiVersion: 'metallb.io/v1beta2', kind: 'BGPPeer', metadata: { name: 'router' }, spec }
+  return scenario.bgp ? [...resources, peer] : resources
+}
+
+function daemonOptions(context: Context, node: NodeInputs, { name, clock }: Environment): DaemonOptions {
+  const { scenario, trace, external } = context
+  if (node.isWitness) return { isWitness: true, log: trace.logger(name) }
+  const check = {
+    ...defaultTiming(1),
+    ask: async () => (node.unhealthy > 0 ? 'refuses connections' : undefined),
+  }
+  return {
+    ...commonOptions(context, name, bgp),
+    ...(!scenario.noDelivery && { accept: { how: 'local' } }),
+    health: new HostHealth({ clock, checks: scenario.healthChecks ? [check] : [] }),
+    isDrained: () => node.drained > 0,
+    hooks: {
+      onMove: [async ({ address }) => external.claim('hook', address, name)],
+      onRelease: [async ({ address }) => external.release('hook', address, name)],
+    },
+  }
+}
+
+async function deployDaemon(
+  context: Context,
+  node: NodeInputs,
+  environment: Environment,
+): Promise<Deployment> {
+  const { scenario, trace } = context
+  const gossip = { profile: scenario.profile ?? 'fast' }
+  const instance = await daemon(environment, manifestsOf(context, node), {
+    ...daemonOptions(context, node, environment),
+    gossip,
+  })
+  const { speaker, source, cluster } = instance
+  cluster?.events.on('standing:changed', state => {
+    trace.states.add(`node ${state}`)
+    trace.add(`  ${environment.name} is ${state}`)
+  })
+  return {
+    ...instance,
+    configure: () => source.set(manifestsOf(context, node)),
+    owner: address => speaker.plan?.addresses.get(address)?.node,
+    history: () => speaker.status().events,
+  }
+}
+
+/** Starts the program of a scenario. A witness is always `carillon run`. */
+export const deploy = (context: Context, node: NodeInputs, environment: Environment): Promise<Deployment> =>
+  (context.scenario.embedded && !node.isWitness ? deployEmbedded : deployDaemon)(context, node, environment)

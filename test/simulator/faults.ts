@@ -1,0 +1,115 @@
+import type { Datagrams } from '@carillon/core'
+import type { Packet } from '@carillon/core/testing'
+import type { Cluster, ClusterNode } from './cluster.ts'
+import { type Fault, nameOf, segmentsOf } from './scenario.ts'
+import { gossipPort } from './site/programs.ts'
+import { segments } from './site/site.ts'
+
+/** Ends a fault. */
+type End = (() => void) | undefined
+
+/** How long `blockedPort` takes the carrier away, and how long `replay` records before it kills the process. */
+export const leadMs = 400
+
+const all =
+  (...ends: readonly End[]) =>
+  (): void => {
+    for (const end of ends) end?.()
+  }
+
+/** Starts a fault, and returns the function that ends it. */
+export function inject(cluster: Cluster, { kind, node: number, other = 0, level = 0, segment }: Fault): End {
+  const { network, clock } = cluster.site
+  const node = cluster.node(nameOf(number))
+  const { name, machine, process } = node
+  const links = segmentsOf(cluster.scenario).flatMap(each =>
+    (segment ?? each) === each ? segments[each].link : [],
+  )
+  const cut = (affects: (packet: Packet) => boolean): End => network.impair({ cut: true }, affects)
+  const involves = ({ from, to }: Packet): boolean => from === name || to === name
+  const isInPair = (host: string): boolean => host === name || host === nameOf(other)
+  const unplug = (): (() => void) => all(...links.map(link => machine.unplug(link)))
+  const isolate = (): End => all(...links.map(link => machine.isolate(link)))
+  const down = (how: 'kill' | 'stop'): End => {
+    void node[how]()
+    return node.inhibit()
+  }
+  const count = (input: 'unhealthy' | 'drained'): End => {
+    node[input]++
+    return () => node[input]--
+  }
+  const faults: Record<Fault['kind'], () => End> = {
+    // A power failure, SIGKILL, SIGTERM, SIGSTOP, and a paused virtual machine.
+    crash: () => all(machine.crash(), down('kill')),
+    kill: () => down('kill'),
+    stop: () => down('stop'),
+    pause: () => process?.pause(),
+    freeze: () => all(machine.freeze(), node.inhibit()),
+    blockMainThread: () => process?.mainThread.pause(),
+    blockNetworkThread: () => process?.networkThread.pause(),
+    overload: () => process?.mainThread.starve(level),
+    unplug,
+    // The link bounces, and spanning tree then blocks the port.
+    blockedPort() {
+      const plug = unplug()
+      clock.after(leadMs, plug)
+      return all(isolate(), plug)
+    },
+    // The switch port drops frames, while the link stays up.
+    isolate,
+    dropInbound: () => cut(({ to }) => to === name),
+    dropOutbound: () => cut(({ from }) => from === name),
+    blockGossip: () => cut(packet => packet.port === gossipPort && involves(packet)),
+    blockInboundGossip: () => cut(({ port, to }) => port === gossipPort && to === name),
+    // Two nodes lose only each other, or everything else.
+    cutPath: () => cut(({ from, to }) => isInPair(from) && isInPair(to)),
+    cutOneWay: () => cut(({ from, to }) => from === name && to === nameOf(other)),
+    partition: () => cut(({ from, to }) => isInPair(from) !== isInPair(to)),
+    switchOutage: () => cut(() => true),
+    loss: () => network.impair({ loss: level }, involves),
+    delay: () => network.impair({ delayMs: level / 2, jitterMs: level }, involves),
+    replay: () => replay(cluster, node),
+    edit() {
+      edit(cluster, number, 1)
+      return () => edit(cluster, number, -1)
+    },
+    unhealthy: () => count('unhealthy'),
+    drain: () => count('drained'),
+  }
+  return faults[kind]()
+}
+
+/** Adds or removes a VIP, at another time on each node. */
+function edit({ nodes, site }: Cluster, first: number, change: number): void {
+  for (const [i, node] of nodes.entries())
+    site.clock.after(400 * ((i + first) % nodes.length), () => {
+      node.edited += change
+      node.process?.mainThread.enter(() => node.instance?.configure())
+    })
+}
+
+/** Kills the process, while copies of its heartbeat, the shortest of its datagrams, keep arriving from its address. */
+function replay({ nodes, site: { network, clock } }: Cluster, node: ClusterNode): End {
+  let heartbeat: Uint8Array | undefined
+  let socket: Datagrams | undefined
+  let restart: End
+  const stopRecording = network.impair({}, ({ from, datagram }) => {
+    if (from === node.name && datagram && datagram.length < (heartbeat?.length ?? 1500)) heartbeat = datagram
+    return false
+  })
+  const repeat = (): void => {
+    for (const { address } of nodes) if (heartbeat) socket?.send({ address, port: gossipPort }, heartbeat)
+    cancel = clock.after(100, repeat)
+  }
+  let cancel = clock.after(leadMs, async () => {
+    stopRecording()
+    node.kill()
+    restart = node.inhibit()
+    // Another replay may have the port.
+    socket = await node.machine.host
+      .datagrams({ address: node.address, port: gossipPort })
+      .catch(() => undefined)
+    repeat()
+  })
+  return () => all(stopRecording, cancel, () => socket?.[Symbol.asyncDispose](), restart)()
+}

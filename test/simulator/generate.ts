@@ -1,0 +1,113 @@
+import { seededRandom } from '@carillon/core/testing'
+import { type ProfileName, profiles } from '@carillon/gossip'
+import { type Fault, faultKinds, type Scenario, segmentsOf } from './scenario.ts'
+import { segments } from './site/site.ts'
+
+class Dice {
+  readonly #random: () => number
+
+  constructor(seed: number) {
+    this.#random = seededRandom(Math.imul(seed, 0x9e3779b1))
+  }
+
+  chance(probability: number): boolean {
+    return this.#random() < probability
+  }
+
+  between(min: number, max: number): number {
+    return Math.round(min + this.#random() * (max - min))
+  }
+
+  pick<const Item>(items: readonly Item[]): Item {
+    return items[Math.floor(this.#random() * items.length)] as Item
+  }
+}
+
+/** The timeouts of the failure detector, and those of rejoining and defending an address. */
+function timeoutsOf(profile: ProfileName): readonly number[] {
+  const { watch, probeIntervalMs, suspicionMult, suspicionMaxTimeoutMult } = profiles[profile]
+  if (watch) return [watch.accuseMs, watch.accuseMs + watch.aloneMs, 500, watch.stalledMs ?? 0, 3000, 10_000]
+  return [1, 1 + suspicionMult, 2 * suspicionMult, suspicionMult * suspicionMaxTimeoutMult].map(
+    n => n * probeIntervalMs,
+  )
+}
+
+/** Most faults end close to a timeout. The others last long enough for a steady state, or until dead members are reaped. */
+function duration(dice: Dice, profile: ProfileName): number {
+  const { watch, gossipToTheDeadMs, probeIntervalMs } = profiles[profile]
+  const near = (ms: number): number => dice.between(0.7 * ms, 1.5 * ms)
+  if (dice.chance(0.7)) return near(dice.pick(timeoutsOf(profile)))
+  if (!watch) return near(80 * probeIntervalMs)
+  return dice.chance(0.15) && profile === 'fast' ? near(1.5 * gossipToTheDeadMs) : dice.between(5000, 15_000)
+}
+
+const levels: Partial<Record<Fault['kind'], readonly number[]>> = {
+  loss: [0.05, 0.2, 0.4],
+  delay: [10, 40, 120],
+  overload: [15, 50, 150],
+}
+
+function generateFaults(dice: Dice, cluster: Omit<Scenario, 'faults'>): readonly Fault[] {
+  const { nodes, profile = 'fast', healthChecks, embedded } = cluster
+  const numbers = Array.from({ length: nodes }, (_, i) => i + 1)
+  const kinds = [
+    ...faultKinds.filter(kind => kind !== 'unhealthy' && !(kind === 'drain' && embedded)),
+    ...(['isolate', 'kill'] as const),
+    ...(healthChecks ? (['unhealthy', 'unhealthy', 'unhealthy'] as const) : []),
+  ]
+  const edges = [0]
+  return Array.from({ length: dice.pick([1, 2, 2, 3, 3, 4]) }, () => {
+    const [kind, node, ms] = [dice.pick(kinds), dice.pick(numbers), duration(dice, profile)]
+    // Most faults begin shortly after another has begun or ended.
+    const at = dice.pick(edges) + dice.between(0, dice.pick([100, 400, 3000, 8000]))
+    edges.push(at, at + ms)
+    const isOfLink = ['unplug', 'blockedPort', 'isolate'].includes(kind) && segmentsOf(cluster).length > 1
+    return {
+      kind,
+      node,
+      at,
+      ms,
+      ...(['cutPath', 'cutOneWay', 'partition'].includes(kind) && {
+        other: dice.pick(numbers.filter(n => n !== node)),
+      }),
+      ...(levels[kind] && { level: dice.pick(levels[kind]) }),
+      ...(isOfLink && dice.chance(0.7) && { segment: dice.pick(['lan', 'wan']) }),
+    }
+  })
+}
+
+/** The scenario of a seed. */
+export function generate(seed: number): Scenario {
+  const dice = new Dice(seed)
+  const nodes = dice.pick([2, 2, 2, 2, 3, 3, 3, 3, 3, 4, 5, dice.pick([4, 6, 7])])
+  const witness = nodes === 3 && dice.chance(0.4)
+  const mode = dice.pick(['sticky', 'sticky', 'spread', 'preempt', 'preempt'])
+  const embedded = dice.chance(0.5)
+  const hasWan = dice.chance(0.15)
+  const vips = Array.from({ length: dice.pick([1, 2, 3]) }, (_, i) => {
+    const { ipv4, ipv6 } = segments[hasWan && i === 0 ? 'wan' : 'lan']
+    const host = 100 + 10 * i + dice.between(0, 9)
+    return dice.chance(0.25) ? `${ipv6}::1:${host}` : `${ipv4}.1.${host}`
+  })
+  const cluster = {
+    seed,
+    nodes,
+    vips,
+    embedded,
+    witness,
+    ...(dice.chance(0.15) && { profile: dice.pick(['fastest', 'lan', 'lan', 'local', 'wan']) }),
+    noDelivery: dice.chance(0.4),
+    sticky: mode === 'sticky',
+    spread: mode === 'spread',
+    silent: dice.chance(witness ? 0.8 : nodes > 2 ? 0.25 : 0),
+    holdDownMs: dice.pick([0, 0, 0, 3000]),
+    syncGroup: !embedded && dice.chance(0.3),
+    healthChecks: dice.chance(0.4),
+    preferredNode: dice.chance(0.3) ? dice.pick([1, 2]) : 0,
+    bgp: dice.chance(0.15),
+    customAnnouncer: dice.chance(0.3),
+    busy: dice.chance(0.5),
+    gateway: dice.chance(0.7),
+  }
+  return { ...cluster, faults: generateFaults(dice, cluster) }
+}

@@ -1,0 +1,127 @@
+import { Deadlines } from './checkers/deadlines.ts'
+import { routeChecker } from './checkers/route-checker.ts'
+import { Situation } from './checkers/situation.ts'
+import { VipChecker } from './checkers/vip-checker.ts'
+import { Cluster } from './cluster.ts'
+import { inject, leadMs } from './faults.ts'
+import { type Fault, nameOf, type Scenario } from './scenario.ts'
+import type { Violation } from './trace.ts'
+
+export interface Result {
+  readonly violations: readonly Violation[]
+  /** Its last line depends on every packet of the run. */
+  readonly timeline: readonly string[]
+  readonly states: readonly string[]
+  readonly outagesMs: readonly number[]
+  readonly simulatedMs: number
+}
+
+const probeMs = 500
+/** After the last fault, a run continues for this many checks, and then for as long as a deadline is pending. */
+const quietChecks = 80
+const maxOvertimeMs = 40_000
+
+const describe = ({ kind, node, other, level, segment }: Fault): string =>
+  [kind, nameOf(node), other && nameOf(other), level, segment].filter(Boolean).join(' ')
+
+/** Injects the faults into a cluster that has formed, and runs the checkers. Returns the outages. */
+async function runFaults(cluster: Cluster): Promise<readonly number[]> {
+  const { scenario, site, trace, nodes, client, prober } = cluster
+  const { clock } = site
+  const deadlines = new Deadlines(cluster)
+  const checkMs = deadlines.boundMs > 10_000 ? probeMs : 100
+  const vips = scenario.vips.map(address => new VipChecker(cluster, deadlines, address))
+  const routes = scenario.bgp ? nodes.map(node => routeChecker(cluster, deadlines, node)) : []
+  const active = new Set<Fault>()
+  let situation = new Situation(cluster, active)
+  let phases = nodes.map(({ phase }) => phase)
+
+  function check(hasChanged = false): void {
+    if (hasChanged || nodes.some(({ phase }, i) => phase !== phases[i])) {
+      situation = new Situation(cluster, active)
+      phases = nodes.map(({ phase }) => phase)
+    }
+    for (const vip of vips) vip.check(situation)
+    for (const checkRoute of routes) checkRoute(situation)
+  }
+
+  function change(fault: Fault, edge: 'BEGIN' | 'END', apply: () => void): void {
+    trace.add(`${edge} ${describe(fault)}`)
+    active[edge === 'BEGIN' ? 'add' : 'delete'](fault)
+    apply()
+    deadlines.changedAt = clock.now()
+    check(true)
+  }
+
+  function every(ms: number, run: () => void): void {
+    run()
+    clock.after(ms, () => every(ms, run))
+  }
+
+  function probe(): void {
+    for (const vip of vips) vip.collectReplies()
+    prober.resolve()
+  }
+
+  const checkerOf = (address: string): VipChecker | undefined => vips.find(vip => vip.address === address)
+  client.onClaim = ({ address, host }) => {
+    checkerOf(address)?.onClaim(cluster.node(host), situation)
+    // The main thread reports a takeover a moment later.
+    if (deadlines.isPending) clock.after(3, check)
+  }
+  prober.onClaim = ({ address, host, isAnnouncement }) => isAnnouncement || checkerOf(address)?.onReply(host)
+  for (const fault of scenario.faults)
+    clock.after(fault.at, () =>
+      change(fault, 'BEGIN', () => {
+        const end = inject(cluster, fault)
+        clock.after(leadMs, () => check(true))
+        clock.after(fault.ms, () => change(fault, 'END', () => end?.()))
+      }),
+    )
+  let isProbing = scenario.busy
+  every(probeMs, () => isProbing && probe())
+  every(checkMs, () => {
+    client.sendTraffic()
+    check()
+  })
+
+  const lastEnd = Math.max(0, ...scenario.faults.map(({ at, ms }) => at + ms))
+  await site.run(lastEnd + (scenario.holdDownMs ?? 0) + quietChecks * checkMs)
+  for (let ms = 0; deadlines.isPending && ms < deadlines.boundMs + maxOvertimeMs; ms += 1000)
+    await site.run(1000)
+  isProbing = false
+  probe()
+  await site.run(300)
+  for (const vip of vips) vip.checkConvergence()
+  return vips.flatMap(({ outagesMs }) => outagesMs)
+}
+
+/**
+ * Runs a scenario. An uncaught exception counts as its violation, so a thread must run only one scenario at a time.
+ *
+ * @param hasLogs adds the speakers' logs to the timeline
+ */
+export async function play(scenario: Scenario, hasLogs = false): Promise<Result> {
+  const cluster = new Cluster(scenario, hasLogs)
+  const { site, trace, nodes } = cluster
+  const failed = (error: unknown): readonly number[] => {
+    trace.violate('error', String((error as Error).stack))
+    return []
+  }
+  process.on('uncaughtException', failed)
+  const outagesMs = await cluster
+    .form()
+    .then(() => runFaults(cluster))
+    .catch(failed)
+  process.off('uncaughtException', failed)
+  for (const { type, because } of nodes.flatMap(({ instance }) => instance?.history() ?? []))
+    trace.states.add(because ? `${type}: ${because}` : type)
+  trace.add(`fingerprint ${(site.random() * 2 ** 32).toString(16)}`)
+  return {
+    violations: trace.violations,
+    timeline: trace.lines,
+    states: [...trace.states],
+    outagesMs,
+    simulatedMs: site.clock.now(),
+  }
+}

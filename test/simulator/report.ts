@@ -1,0 +1,46 @@
+import type { Result } from './play.ts'
+import { faultKinds, type Scenario } from './scenario.ts'
+
+export interface Outcome extends Omit<Result, 'timeline'> {
+  readonly scenario: Scenario
+}
+
+/** `name count` for each name, by the number of seeds that have it. */
+function tally(perSeed: readonly (readonly string[])[], expected: readonly string[] = []): string {
+  const counts = new Map(expected.map(name => [name, 0]))
+  for (const names of perSeed)
+    for (const name of new Set(names)) counts.set(name, (counts.get(name) ?? 0) + 1)
+  return (
+    [...counts]
+      .sort(([, a], [, b]) => b - a)
+      .map(entry => entry.join(' '))
+      .join(', ') || 'none'
+  )
+}
+
+function distribution(valuesMs: readonly number[]): string {
+  const sorted = valuesMs.toSorted((a, b) => a - b)
+  const at = (share: number): string => `${Math.round(sorted[Math.ceil(share * sorted.length) - 1] ?? 0)} ms`
+  return `${sorted.length} outages, median ${at(0.5)}, p90 ${at(0.9)}, p99 ${at(0.99)}, longest ${at(1)}`
+}
+
+/** The summary of a range of seeds. */
+export function report(outcomes: readonly Outcome[], cpuSeconds: number): readonly string[] {
+  const profileOf = ({ scenario }: Outcome): string => scenario.profile ?? 'fast'
+  const outagesWith = (profile: string): readonly number[] =>
+    outcomes.flatMap(outcome => (profileOf(outcome) === profile ? outcome.outagesMs : []))
+  const failed = outcomes.filter(({ violations }) => violations.length > 0)
+  const hours = outcomes.reduce((sum, { simulatedMs }) => sum + simulatedMs, 0) / 3_600_000
+  return [
+    `Faults      ${tally(
+      outcomes.map(({ scenario }) => scenario.faults.map(({ kind }) => kind)),
+      faultKinds,
+    )}`,
+    `States      ${tally(outcomes.map(({ states }) => states))}`,
+    ...[...new Set(outcomes.map(profileOf))]
+      .sort()
+      .map(profile => `Downtime    ${profile}: ${distribution(outagesWith(profile))}`),
+    `Violations  ${tally(failed.map(({ violations }) => violations.map(({ invariant }) => invariant)))}`,
+    `${failed.length} of ${outcomes.length} seeds failed; ${hours.toFixed(1)} simulated hours, ${(outcomes.length / cpuSeconds).toFixed(1)} seeds per CPU second`,
+  ]
+}

@@ -1,0 +1,89 @@
+import type { ProfileName } from '@carillon/gossip'
+import { type Segment, segments } from './site/site.ts'
+
+/** faults.ts describes each kind. */
+export const faultKinds = [
+  ...([
+    'crash',
+    'kill',
+    'stop',
+    'pause',
+    'freeze',
+    'blockMainThread',
+    'blockNetworkThread',
+    'overload',
+  ] as const),
+  ...([
+    'unplug',
+    'blockedPort',
+    'isolate',
+    'dropInbound',
+    'dropOutbound',
+    'blockGossip',
+    'blockInboundGossip',
+  ] as const),
+  ...(['cutPath', 'cutOneWay', 'partition', 'switchOutage', 'loss', 'delay', 'replay'] as const),
+  ...(['edit', 'unhealthy', 'drain'] as const),
+]
+
+export interface Fault {
+  readonly kind: (typeof faultKinds)[number]
+  /** Nodes are numbered from 1. */
+  readonly node: number
+  /** The second node of a path or a partition. */
+  readonly other?: number
+  /** The start, in milliseconds after the cluster has formed, and the duration. */
+  readonly at: number
+  readonly ms: number
+  /** The share of lost packets, or the milliseconds of a delay. */
+  readonly level?: number
+  /** Limits a fault of a link to one segment. */
+  readonly segment?: Segment
+}
+
+/** A cluster and its faults, as plain JSON. An absent option is off, or has Carillon's default. */
+export interface Scenario {
+  /** Chooses the timing of starts, packets and timers. */
+  readonly seed: number
+  readonly nodes: number
+  /** The layer 2 VIPs. Their subnets determine the segments. */
+  readonly vips: readonly string[]
+  readonly faults: readonly Fault[]
+  /** The nodes embed `createSpeaker`. Otherwise they run on manifests, with hooks. */
+  readonly embedded?: boolean
+  /** Another program accepts the traffic, as kube-proxy does. Only then does the network thread take over by itself. */
+  readonly noDelivery?: boolean
+  readonly profile?: ProfileName
+  /** The last node is a witness. */
+  readonly witness?: boolean
+  readonly sticky?: boolean
+  readonly spread?: boolean
+  readonly silent?: boolean
+  readonly holdDownMs?: number
+  readonly syncGroup?: boolean
+  readonly healthChecks?: boolean
+  readonly preferredNode?: number
+  /** The nodes also announce `routedVip` by BGP. */
+  readonly bgp?: boolean
+  readonly customAnnouncer?: boolean
+  /** A second client requests the VIPs twice a second, which changes what an isolated node does. */
+  readonly busy?: boolean
+  /** The nodes have the client in their neighbour tables, as they have a gateway. */
+  readonly gateway?: boolean
+}
+
+export const routedVip = '192.0.2.1'
+/** The VIP that the fault `edit` adds and removes. */
+export const extraVip = '10.9.1.199'
+
+export const segmentOf = (vip: string): Segment =>
+  vip.startsWith(segments.wan.ipv4) || vip.startsWith(segments.wan.ipv6) ? 'wan' : 'lan'
+
+export const segmentsOf = ({ vips }: Pick<Scenario, 'vips'>): readonly Segment[] =>
+  vips.some(vip => segmentOf(vip) === 'wan') ? ['lan', 'wan'] : ['lan']
+
+export const nameOf = (node: number): string => `n${node}`
+
+/** Omits the options that are off. */
+export const toJson = (scenario: Scenario): string =>
+  JSON.stringify(scenario, (key, value) => (value || key === 'at' || key === 'seed' ? value : undefined))

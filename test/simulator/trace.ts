@@ -1,0 +1,57 @@
+import type { Clock, Logger } from '@carillon/core'
+
+export interface Violation {
+  readonly invariant: string
+  /** Seconds after the cluster has formed. */
+  readonly at: number
+  readonly message: string
+}
+
+/** The timeline of a run, with its violations and the states that it reached. */
+export class Trace {
+  readonly lines: string[] = []
+  /** The first violation of each invariant. */
+  readonly violations: Violation[] = []
+  readonly states = new Set<string>()
+  readonly #clock: Clock
+  readonly #origin: number
+  readonly #hasLogs: boolean
+
+  constructor(clock: Clock, origin: number, hasLogs: boolean) {
+    this.#clock = clock
+    this.#origin = origin
+    this.#hasLogs = hasLogs
+  }
+
+  get #seconds(): number {
+    return Math.round(this.#clock.now() - this.#origin) / 1000
+  }
+
+  add(text: string): void {
+    this.lines.push(`${this.#seconds.toFixed(3).padStart(8)} ${text}`)
+  }
+
+  violate(invariant: string, message: string): void {
+    if (this.violations.some(known => known.invariant === invariant)) return
+    this.violations.push({ invariant, at: this.#seconds, message })
+    this.add(`VIOLATION ${invariant}: ${message}`)
+  }
+
+  /** The logger of a node. An error is a violation. */
+  logger(node: string): Logger {
+    const write = (fields: object, message: string): void => {
+      if (this.#hasLogs) this.add(`    ${node}: ${message} ${JSON.stringify(fields)}`)
+    }
+    const log = {
+      isLevelEnabled: (level: string) => level === 'info',
+      trace() {},
+      debug() {},
+      info: write,
+      warn: write,
+      error: ({ err }: { err?: Error }, message: string) =>
+        this.violate('error', `${node}: ${message}: ${err?.message}`),
+      child: () => log,
+    }
+    return log
+  }
+}
