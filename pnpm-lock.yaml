@@ -140,9 +140,6 @@ importers:
       '@carillon/core':
         specifier: ^0.1.0
         version: link:../core
-      '@carillon/dhcp':
-        specifier: ^0.1.0
-        version: link:../dhcp
       '@carillon/gossip':
         specifier: ^0.1.0
         version: link:../gossip

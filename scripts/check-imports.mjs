@@ -43,7 +43,6 @@ const siblings = {
     'arp',
     'bgp',
     'vrrp',
-    'dhcp',
     'sockets',
     'host',
     'kubernetes',
