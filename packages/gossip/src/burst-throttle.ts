@@ -1,4 +1,5 @@
 import type { Clock } from '@carillon/runtime'
+import { backOffMs } from '@carillon/runtime/unstable'
 
 const firstGapMs = 20
 /** The longest gap grows with the cluster, as the cost of a run does. */
@@ -48,7 +49,10 @@ export class BurstThrottle {
   get #gapMs(): number {
     const { freeRuns, members } = this.#options
     if (this.#runs < freeRuns) return 0
-    return Math.min(firstGapMs * 2 ** (this.#runs - freeRuns), maxGapPerMemberMs * members(), maxGapMs)
+    return backOffMs(
+      { firstMs: firstGapMs, maxMs: Math.min(maxGapPerMemberMs * members(), maxGapMs) },
+      this.#runs - freeRuns + 1,
+    )
   }
 
   #runNow(): void {

@@ -1,5 +1,6 @@
 import { isDeepStrictEqual } from 'node:util'
 import type { Clock } from '@carillon/runtime'
+import { backOffMs } from '@carillon/runtime/unstable'
 import { decodeDocument, emptyDocument, type MemberDocument } from './document.ts'
 import type { DocumentVersion } from './document-server.ts'
 import { applyPatch } from './text-patch.ts'
@@ -96,7 +97,7 @@ export class DocumentCache {
   #fetch(peer: Peer, attempts: number): void {
     const { clock, changed } = this.#options
     this.#sendRequest(peer)
-    const cancel = clock.after(Math.min(firstRetryMs * 2 ** (attempts - 1), maxRetryMs), () => {
+    const cancel = clock.after(backOffMs({ firstMs: firstRetryMs, maxMs: maxRetryMs }, attempts), () => {
       this.#fetch(peer, attempts + 1)
       if (attempts + 1 === attemptsUntilSettled) changed(peer.name)
     })

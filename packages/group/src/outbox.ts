@@ -1,4 +1,5 @@
 import type { Clock } from '@carillon/runtime'
+import { backOffMs } from '@carillon/runtime/unstable'
 import type { Transport } from './transport.ts'
 
 /** How long a batch is retransmitted before it counts as lost. */
@@ -134,7 +135,9 @@ export class Outbox {
       const attempt = (count: number): void => {
         const retry = (): void => {
           if (this.#settle === settle)
-            cancelRetry = clock.after(firstRetryMs * 2 ** count, () => attempt(count + 1))
+            cancelRetry = clock.after(backOffMs({ firstMs: firstRetryMs }, count + 1), () =>
+              attempt(count + 1),
+            )
         }
         if (count < datagramAttempts && this.#sendDatagram(frame)) retry()
         else

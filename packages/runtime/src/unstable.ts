@@ -6,7 +6,7 @@
 
 export { msUntilAligned, setAlignedInterval } from './aligned-interval.ts'
 export { sumWords } from './bytes.ts'
-export { cooldownFactor, Debounce } from './debounce.ts'
+export { coalesce, cooldownFactor, Debounce } from './debounce.ts'
 export { digestOf, headOf } from './election/digest.ts'
 export { checkKnownOptions, checkMisspelledOptions } from './known-options.ts'
 export { localAddressFor } from './local-address.ts'
@@ -39,7 +39,7 @@ export { forwardingTelemetry, minLogLevel, type Telemetry, writeTelemetry } from
 export { type ThreadConnector, threadConnector } from './thread/thread-connector.ts'
 export type { NetworkThreadHost, NetworkWorkerHost } from './thread/worker-module.ts'
 export { assertNoFieldsLeft } from './util/assert-no-fields-left.ts'
-export { type BackOffOptions, backOffMs } from './util/back-off.ts'
+export { type BackOffOptions, backOffMs, retryBackOff } from './util/back-off.ts'
 export { byName, type NamespacedName } from './util/by-name.ts'
 export { CompactMultiMap } from './util/compact-multi-map.ts'
 export { compareText } from './util/compare-text.ts'

@@ -13,6 +13,7 @@ import type {
   StandbyAddress,
 } from '@carillon/model'
 import { roleOf } from '@carillon/model/unstable'
+import { backOffMs, retryBackOff } from '@carillon/runtime/unstable'
 import { EventEmitter } from 'eventemitter3'
 
 /** Options of an announcer that is loaded on demand. */
@@ -26,9 +27,6 @@ export interface LazyOptions extends Pick<Announcer, 'name' | 'speakers' | 'adve
   needed(settings: AnnouncerSettings): boolean
   load(): Promise<AnnouncerFactory>
 }
-
-const firstRetryMs = 1000
-const maxRetryMs = 30_000
 
 const fullAbility: AnnouncerCapability = {}
 
@@ -55,7 +53,7 @@ class LazyAnnouncer implements Delegated {
   #ability = fullAbility
   /** The ability reported last. */
   #reported = fullAbility
-  #retryMs = firstRetryMs
+  #failures = 0
   #cancel: (() => void) | undefined
   #closed = false
 
@@ -137,10 +135,9 @@ class LazyAnnouncer implements Delegated {
       const why = error instanceof Error ? error.message : String(error)
       this.#ability = { unable: `the announcer ${this.name} cannot start: ${why}` }
       this.#reportAbility()
-      this.#cancel = this.#context.clock.after(this.#retryMs, () => {
+      this.#cancel = this.#context.clock.after(backOffMs(retryBackOff, ++this.#failures), () => {
         this.#loading ??= this.#load()
       })
-      this.#retryMs = Math.min(this.#retryMs * 2, maxRetryMs)
       return
     }
     if (this.#closed) return announcer[Symbol.asyncDispose]()

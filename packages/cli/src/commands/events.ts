@@ -1,5 +1,6 @@
 import type { SpeakerEvent } from '@carillon/core'
 import { CarillonError, type Clock } from '@carillon/runtime'
+import { backOffMs } from '@carillon/runtime/unstable'
 import { noService } from '../client.ts'
 import type { EventsOptions } from '../command-line/flags/queries.ts'
 import type { FollowEvents, StreamMessage } from '../follow-events.ts'
@@ -13,9 +14,7 @@ export interface FollowContext {
   readonly stopped: Promise<unknown>
 }
 
-/** Reconnect delay in milliseconds; it doubles up to `maxRetryMs`. */
-const minRetryMs = 250
-const maxRetryMs = 5000
+const reconnectBackOff = { firstMs: 250, maxMs: 5000 }
 
 /** Idle timeout of the stream, in milliseconds. A speaker sends a keepalive every 5 s. */
 const idleTimeoutMs = 15_000
@@ -68,7 +67,7 @@ class Follower {
   #last: string | undefined
   #node: string | undefined
   #disconnected = false
-  #retryMs = minRetryMs
+  #failures = 0
 
   constructor(options: EventsOptions, terminal: Printer, context: FollowContext) {
     this.#options = options
@@ -83,8 +82,7 @@ class Follower {
       if (why === stop) return 0
       if (!this.#disconnected) this.#terminal.warn(`carillon: ${why}; reconnecting`)
       this.#disconnected = true
-      const retryMs = this.#retryMs
-      this.#retryMs = Math.min(maxRetryMs, retryMs * 2)
+      const retryMs = backOffMs(reconnectBackOff, ++this.#failures)
       if ((await this.#within(retryMs, this.#stopped)) === stop) return 0
     }
   }
@@ -138,7 +136,7 @@ class Follower {
         this.#terminal.warn(`carillon: ${node === this.#node ? 'reconnected' : 'connected'} to ${node}`)
       this.#node = node
       this.#disconnected = false
-      this.#retryMs = minRetryMs
+      this.#failures = 0
     } else if (message.says === 'happened') {
       const missed = missing(this.#last, message.id)
       if (missed > 0)

@@ -1,4 +1,5 @@
 import type { Clock } from '@carillon/runtime'
+import { coalesce } from '@carillon/runtime/unstable'
 import { BurstThrottle } from '../burst-throttle.ts'
 import type { LocalMember } from '../local-member.ts'
 import type { ChangeBatch, SerializedEvent } from './protocol.ts'
@@ -21,7 +22,6 @@ export class ChangeBatcher {
   readonly #known = new Set<string>()
   readonly #changed = new Set<string>()
   #events: SerializedEvent[] = []
-  #scheduled = false
   #isUrgent = false
 
   constructor(clock: Clock, post: (changes: ChangeBatch) => void) {
@@ -60,15 +60,7 @@ export class ChangeBatcher {
     if (this.#member && this.#changed.size + this.#events.length > 0) this.#send(this.#member)
   }
 
-  #schedule(): void {
-    if (this.#scheduled || !this.#member) return
-    this.#scheduled = true
-    queueMicrotask(() => {
-      this.#scheduled = false
-      if (this.#isUrgent) this.flush()
-      else this.#throttle.request()
-    })
-  }
+  readonly #schedule = coalesce(() => (this.#isUrgent ? this.flush() : this.#throttle.request()))
 
   #send(member: LocalMember): void {
     this.#isUrgent = false

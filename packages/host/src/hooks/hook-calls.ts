@@ -1,4 +1,5 @@
 import type { Clock, Logger } from '@carillon/runtime'
+import { backOffMs } from '@carillon/runtime/unstable'
 import { type HookKind, HookOrder } from './hook-order.ts'
 
 /** The dependencies of a hook that is notified of `Event`s. */
@@ -9,8 +10,7 @@ export interface HookCallsOptions<Event> {
   readonly order?: HookOrder
 }
 
-const firstRetryMs = 1000
-const lastRetryMs = 60_000
+const hookBackOff = { firstMs: 1000, maxMs: 60_000 }
 /** Concurrency limit, because a host can acquire hundreds of VIPs at once. */
 const maxCalls = 8
 
@@ -44,7 +44,8 @@ export class HookCalls<Event extends { readonly address: string }> implements Di
     this.#pending.get(event.address)?.abort()
     this.#pending.set(event.address, controller)
     if (delayMs > 0) await this.#wait(delayMs, signal)
-    for (let waitMs = firstRetryMs; !signal.aborted; waitMs = Math.min(2 * waitMs, lastRetryMs)) {
+    for (let attempt = 1; !signal.aborted; attempt++) {
+      const waitMs = backOffMs(hookBackOff, attempt)
       try {
         await this.#order.run(this.#kind, event.address, signal, () => this.#call(event, signal))
         if (signal.aborted) return

@@ -1,6 +1,7 @@
 import type { Socket } from 'node:net'
 import type { ConnectionOptions } from 'node:tls'
 import { type Clock, systemClock } from '@carillon/runtime'
+import { backOffMs } from '@carillon/runtime/unstable'
 import type { Connect } from './proxy-connection.ts'
 
 /**
@@ -59,7 +60,7 @@ export class Connector {
         socket.off('error', failed)
         finish(null, socket)
       })
-      cancel = this.#clock.after(firstMs * 2 ** number, () => {
+      cancel = this.#clock.after(backOffMs({ firstMs }, number + 1), () => {
         if (number + 1 < maxAttempts) attempt(number + 1)
         else finish(Object.assign(new Error('connect ETIMEDOUT'), { code: 'ETIMEDOUT' }))
       })

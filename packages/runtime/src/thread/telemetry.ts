@@ -1,3 +1,4 @@
+import { coalesce } from '../debounce.ts'
 import { type Logger, type LogLevel, levels } from '../logger.ts'
 import type { Labels, Metrics } from '../metrics.ts'
 import { deserializeError, type SerializedError, serializeError } from './channel.ts'
@@ -37,17 +38,9 @@ export function forwardingTelemetry(
   least: LogLevel,
   post: (telemetry: Telemetry) => void,
 ): { readonly log: Logger; readonly metrics: Metrics } {
-  let logged: Telemetry['logged'][number][] = []
-  let counted: Telemetry['counted'][number][] = []
-  const schedule = (): void => {
-    if (logged.length + counted.length > 1) return
-    queueMicrotask(() => {
-      const telemetry = { logged, counted }
-      logged = []
-      counted = []
-      post(telemetry)
-    })
-  }
+  const logged: Telemetry['logged'][number][] = []
+  const counted: Telemetry['counted'][number][] = []
+  const schedule = coalesce(() => post({ logged: logged.splice(0), counted: counted.splice(0) }))
   const logger = (context: Fields): Logger => {
     const at = (level: LogLevel): Logger['info'] => {
       if (levels.indexOf(level) < levels.indexOf(least)) return () => {}

@@ -1,7 +1,7 @@
 import type { Clock } from '@carillon/runtime'
+import { backOffMs } from '@carillon/runtime/unstable'
 
-const minIntervalMs = 1000
-const maxIntervalMs = 16_000
+const scanBackOff = { firstMs: 1000, maxMs: 16_000 }
 /**
  * The shortest pause after a scan, for each conntrack entry: about twenty times the CPU time that an entry takes. The duration of
  * the scan would be no measure, because on a busy node it consists of waits, and late scans delay resets.
@@ -13,7 +13,7 @@ export class ScanSchedule implements Disposable {
   readonly #clock: Clock
   readonly #scan: () => Promise<number>
   readonly #done: () => void
-  #intervalMs = minIntervalMs
+  #scans = 0
   #pauseEndsAt = 0
   #next: { readonly at: number; readonly cancel: () => void } | undefined
   #isScanning = false
@@ -30,9 +30,9 @@ export class ScanSchedule implements Disposable {
 
   /** Schedules a scan, unless one is running or due earlier. */
   request(hasTableChanged: boolean): void {
-    if (hasTableChanged) this.#intervalMs = minIntervalMs
+    if (hasTableChanged) this.#scans = 0
     const now = this.#clock.now()
-    const at = Math.max(now + this.#intervalMs, this.#pauseEndsAt)
+    const at = Math.max(now + backOffMs(scanBackOff, this.#scans + 1), this.#pauseEndsAt)
     if (this.#isScanning || (this.#next && this.#next.at <= at)) return
     this.#next?.cancel()
     this.#next = { at, cancel: this.#clock.after(at - now, () => void this.#run()) }
@@ -40,7 +40,7 @@ export class ScanSchedule implements Disposable {
 
   async #run(): Promise<void> {
     this.#next = undefined
-    this.#intervalMs = Math.min(2 * this.#intervalMs, maxIntervalMs)
+    this.#scans++
     this.#isScanning = true
     const entries = await this.#scan()
     this.#isScanning = false

@@ -1,4 +1,5 @@
 import { type Clock, familyOf, type Link } from '@carillon/runtime'
+import { backOffMs } from '@carillon/runtime/unstable'
 
 export interface ReturnPathsOptions {
   readonly clock: Clock
@@ -96,9 +97,9 @@ export class ReturnPaths implements Disposable {
     // Without a witness, nothing has changed for a proven path: the neighbour table is empty while there is no traffic.
     if (responded !== undefined) path.misses = responded ? 0 : path.misses + 1
     path.isProven = responded === true || (wasProven && path.misses < maxMisses)
-    const retryMs = roundMs * 2 ** Math.max(0, path.misses - maxMisses)
+    const retryMs = backOffMs({ firstMs: roundMs, maxMs: maxBackOffMs }, path.misses - maxMisses + 1)
     const intervalMs = Math.max(recheckMs, paths * 1000)
-    path.dueAt = clock.now() + (responded === false ? Math.min(retryMs, maxBackOffMs) : intervalMs)
+    path.dueAt = clock.now() + (responded === false ? retryMs : intervalMs)
     if (path.isProven !== wasProven) changed()
   }
 

@@ -298,8 +298,7 @@ export class MemoryHost implements Network {
         carry(host.name, this.name, synRetryMs, () => {
           cancel()
           if (!listener) fail('ECONNREFUSED', 'no program listens there')
-          else if (!waiting) near.destroy()
-          else {
+          else if (waiting) {
             this.#connections.add(near)
             resolve(near)
           }

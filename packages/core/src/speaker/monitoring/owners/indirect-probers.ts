@@ -1,4 +1,5 @@
 import type { Clock } from '@carillon/runtime'
+import { backOffMs } from '@carillon/runtime/unstable'
 
 interface OwnerProbers {
   /** Nodes that have received a reply from the owner, least recent first. */
@@ -48,7 +49,8 @@ export class IndirectProbers {
     const all = candidates()
     const known = [...probers.reachedBy].filter(node => all.includes(node))
     const untried = all.filter(node => !probers.reachedBy.has(node))
-    const pauseMs = known.length > 0 ? refreshMs : Math.min(refreshMs, searchMs * 2 ** probers.searches++)
+    const pauseMs =
+      known.length > 0 ? refreshMs : backOffMs({ firstMs: searchMs, maxMs: refreshMs }, ++probers.searches)
     probers.dueAt = now + pauseMs
     const candidate = untried[Math.floor(this.#random() * untried.length)]
     return known.length < wantedProbers ? (candidate ?? known[0]) : known[0]

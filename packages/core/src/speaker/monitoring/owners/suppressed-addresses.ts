@@ -1,4 +1,5 @@
 import type { Clock } from '@carillon/runtime'
+import { backOffMs } from '@carillon/runtime/unstable'
 
 interface Suppression {
   readonly until: number
@@ -41,7 +42,7 @@ export class SuppressedAddresses implements Disposable {
       if (before && now < before.until) continue
       // The back-off resets once the range has stayed healthy for as long as its last suppression lasted.
       const isRecurrence = before !== undefined && now < before.until + before.ms
-      const ms = isRecurrence ? Math.min(maxMs, before.ms * 2) : initialMs
+      const ms = isRecurrence ? backOffMs({ firstMs: before.ms, maxMs }, 2) : initialMs
       this.#byRange.set(range, { until: now + ms, ms })
     }
     this.#update()
