@@ -11,6 +11,7 @@ export interface Result {
   readonly violations: readonly Violation[]
   /** Its last line depends on every packet of the run. */
   readonly timeline: readonly string[]
+  readonly exceptions: readonly string[]
   readonly states: readonly string[]
   readonly outagesMs: readonly number[]
   readonly simulatedMs: number
@@ -39,6 +40,7 @@ async function runFaults(cluster: Cluster): Promise<readonly number[]> {
   function check(hasChanged = false): void {
     if (hasChanged || nodes.some(({ phase }, i) => phase !== phases[i])) {
       situation = new Situation(cluster, active)
+      deadlines.setSituation(situation)
       phases = nodes.map(({ phase }) => phase)
     }
     for (const vip of vips) vip.check(situation)
@@ -120,6 +122,7 @@ export async function play(scenario: Scenario, hasLogs = false): Promise<Result>
   return {
     violations: trace.violations,
     timeline: trace.lines,
+    exceptions: [...trace.exceptions],
     states: [...trace.states],
     outagesMs,
     simulatedMs: site.clock.now(),

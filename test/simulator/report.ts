@@ -40,6 +40,7 @@ export function report(outcomes: readonly Outcome[], cpuSeconds: number): readon
     ...[...new Set(outcomes.map(profileOf))]
       .sort()
       .map(profile => `Downtime    ${profile}: ${distribution(outagesWith(profile))}`),
+    `Exceptions  ${tally(outcomes.map(({ exceptions }) => exceptions))}`,
     `Violations  ${tally(failed.map(({ violations }) => violations.map(({ invariant }) => invariant)))}`,
     `${failed.length} of ${outcomes.length} seeds failed; ${hours.toFixed(1)} simulated hours, ${(outcomes.length / cpuSeconds).toFixed(1)} seeds per CPU second`,
   ]

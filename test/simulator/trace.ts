@@ -12,6 +12,8 @@ export class Trace {
   readonly lines: string[] = []
   /** The first violation of each invariant. */
   readonly violations: Violation[] = []
+  /** The documented exceptions that explain a violated invariant. */
+  readonly exceptions = new Set<string>()
   readonly states = new Set<string>()
   readonly #clock: Clock
   readonly #origin: number
@@ -37,15 +39,20 @@ export class Trace {
     this.add(`VIOLATION ${invariant}: ${message}`)
   }
 
+  except(name: string, message: string): void {
+    if (!this.exceptions.has(name)) this.add(`EXCEPTION ${name}: ${message}`)
+    this.exceptions.add(name)
+  }
+
   /** The logger of a node. An error is a violation. */
   logger(node: string): Logger {
     const write = (fields: object, message: string): void => {
       if (this.#hasLogs) this.add(`    ${node}: ${message} ${JSON.stringify(fields)}`)
     }
     const log = {
-      isLevelEnabled: (level: string) => level === 'info',
+      isLevelEnabled: (level: string) => level === (this.#hasLogs ? 'debug' : 'info'),
       trace() {},
-      debug() {},
+      debug: write,
       info: write,
       warn: write,
       error: ({ err }: { err?: Error }, message: string) =>

@@ -1,4 +1,5 @@
-import type { AnnouncementStatus } from '@carillon/model'
+import type { AnnouncementStatus, VipStatus } from '@carillon/model'
+import { holdsVip } from '@carillon/model/unstable'
 import { CarillonError, type ErrorDetails } from '@carillon/runtime'
 import { sameList } from '@carillon/runtime/unstable'
 import type { ConflictTracker } from './conflicts/conflict-tracker.ts'
@@ -11,12 +12,13 @@ export interface StatusContext {
   readonly responders: Iterable<InterfaceResponder>
   readonly unusable: UnusableInterfaces
   readonly conflicts: ConflictTracker
+  readonly vip: VipStatus | undefined
 }
 
 /** Computes the status of an address: the interfaces that announce it, or the reason why none does. */
 export function announcementStatus(
   owned: OwnedAddress,
-  { responders, unusable, conflicts }: StatusContext,
+  { responders, unusable, conflicts, vip }: StatusContext,
 ): AnnouncementStatus {
   const address = owned.text
   const selected = [...responders].filter(responder => responder.entries.has(owned))
@@ -24,7 +26,9 @@ export function announcementStatus(
   const failure = selected.find(responder => responder.error)?.error
   if (via.length > 0) {
     const error = conflictError(conflicts, owned) ?? failure
-    return { address, state: 'announced', via: via.sort(), ...(error ? { error } : {}) }
+    const details = { ...(error && { error }), ...(vip && { vip }) }
+    if (vip && !holdsVip(vip)) return { address, state: 'pending', via: [], ...details }
+    return { address, state: 'announced', via: via.sort(), ...details }
   }
   if (failure) return { address, state: 'failed', via: [], error: failure }
   if (selected.length === 0)
@@ -79,6 +83,8 @@ function noInterface(address: string, why: readonly string[]): CarillonError {
 export function sameStatus(a: AnnouncementStatus, b: AnnouncementStatus): boolean {
   return (
     a.state === b.state &&
+    a.vip?.name === b.vip?.name &&
+    a.vip?.cause === b.vip?.cause &&
     sameList(a.via, b.via) &&
     a.error?.code === b.error?.code &&
     a.error?.message === b.error?.message

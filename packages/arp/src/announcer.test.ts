@@ -798,7 +798,8 @@ describe('probing before use (askFirst)', () => {
     expect(acquired).toEqual([])
     client.transmit('eth0', arpRequest('10.0.0.99'))
     expect(await listen(100)).toEqual([question, question, question, ...gratuitous('10.0.0.2')])
-    expect(acquired).toEqual(['10.0.0.2'])
+    // A node that cannot send would see the same.
+    expect(acquired).toEqual([])
   })
 
   it('probes again on a client request, since earlier probes may have been lost', async () => {
@@ -810,28 +811,36 @@ describe('probing before use (askFirst)', () => {
     expect(await listen(10)).toEqual([...gratuitous('10.0.0.2'), ...answer('10.0.0.2')])
   })
 
-  const probe = arpFrame(arpOperations.request, mac('02:00:00:00:00:bb'), '0.0.0.0', '10.0.0.1')
+  const probeFrom = (from: string, address = '10.0.0.1') =>
+    arpFrame(arpOperations.request, mac(from), '0.0.0.0', address)
 
   it('replies to a probe from another host for an address that it already held', async () => {
     const { client, listen, ask } = await prepare()
     expect(await ask('10.0.0.1')).toEqual([question])
-    client.transmit('eth0', probe)
+    client.transmit('eth0', probeFrom('02:00:00:00:00:aa'))
     expect(await listen()).toEqual(answer('10.0.0.1'))
   })
 
-  it('defers while another host probes for the same new address, then breaks the tie after a few seconds', async () => {
+  it.each([
+    ['a higher', '02:00:00:00:00:bb', 'announced'],
+    ['a lower', '02:00:00:00:00:00', 'pending'],
+  ])('breaks the tie with a probing host that has %s MAC address', async (_, from, state) => {
     const { announcer, client, listen } = await prepare()
-    announcer.announce([])
+    announcer.announce([advertise('10.0.0.2')])
+    client.transmit('eth0', probeFrom(from, '10.0.0.2'))
+    expect((await listen(200)).includes(gratuitous('10.0.0.2')[0] ?? '')).toBe(state === 'announced')
+    expect(announcer.status()).toMatchObject([{ state }])
+  })
+
+  it('keeps refreshing a held address, and announces it from a new MAC address', async () => {
+    const { announcer, listen, node } = await setUp({ refreshMs: 2000 })
+    await announcer.start()
     announcer.announce([advertise('10.0.0.1')])
-    const heard: string[] = []
-    for (let ms = 0; ms < 5000; ms += 20) {
-      client.transmit('eth0', arpRequest('10.0.0.1'))
-      client.transmit('eth0', probe)
-      const now = (await listen(20)).filter(text => text !== question)
-      if (ms < 3000) expect(now).toEqual([])
-      heard.push(...now)
-    }
-    expect(heard).toContain(answer('10.0.0.1')[0])
+    await listen(10_000)
+    announcer.askFirst?.(true)
+    expect((await listen(8000)).filter(text => text === gratuitous('10.0.0.1')[0])).toHaveLength(4)
+    node.setLink({ name: 'eth0', mac: mac('02:00:00:00:00:02') })
+    expect(await listen(100)).toContain('gratuitous reply 10.0.0.1 02:00:00:00:00:02')
   })
 })
 

@@ -7,7 +7,9 @@ import type {
   AnnouncerContext,
   AnnouncerEvents,
   ClosableAnnouncer,
+  VipStatus,
 } from '@carillon/model'
+import { holdsVip } from '@carillon/model/unstable'
 import { type Family, formatMac, type Link, type Links, type Logger } from '@carillon/runtime'
 import { EventEmitter } from 'eventemitter3'
 import { abilityOn, sameAbility, unable, unusableReasons } from './ability.ts'
@@ -16,8 +18,6 @@ import { BurstSender } from './burst-sender.ts'
 import { ConflictLog } from './conflicts/conflict-log.ts'
 import { ConflictTracker } from './conflicts/conflict-tracker.ts'
 import { IgnoredReplies } from './conflicts/ignored-replies.ts'
-import { ProbeGate } from './conflicts/probe-gate.ts'
-import { ReceptionCheck } from './conflicts/reception-check.ts'
 import { Counters } from './counters.ts'
 import { type DesiredAddress, readAdvertisement, sameInterfaces } from './desired.ts'
 import { unusable } from './eligibility.ts'
@@ -38,6 +38,7 @@ import { SharedSegments } from './shared-segments.ts'
 import { outranks } from './stacked-links.ts'
 import { isOnSubnet, Subnets } from './subnets.ts'
 import { UnusableInterfaces } from './unusable-interfaces.ts'
+import { VipMachines } from './vip/vip-machines.ts'
 
 /** Maximum time that a reply may be in flight or queued in a socket. */
 const lateReplyMs = 1000
@@ -61,7 +62,9 @@ export class Layer2Announcer implements ClosableAnnouncer {
   readonly #conflicts: ConflictTracker
   readonly #sender: BurstSender
   readonly #followUps: FollowUps
-  readonly #probeGate: ProbeGate
+  readonly #runQueueDelayMs: () => number
+  /** Present while this node probes before it announces. */
+  #machines: VipMachines | undefined
   readonly #responders = new Map<number, InterfaceResponder>()
   readonly #conflictLog: ConflictLog
   readonly #responderContext: InterfaceResponderContext
@@ -75,6 +78,8 @@ export class Layer2Announcer implements ClosableAnnouncer {
   #started = false
   #ability: AnnouncerCapability
   #preparing: Promise<void> | undefined
+  /** Whether `reannounce` was called since the last `prepare`, which then need not repeat it. */
+  #hasReannounced = false
   #disposed = false
   #isShuttingDown = false
 
@@ -106,40 +111,17 @@ export class Layer2Announcer implements ClosableAnnouncer {
       refreshMs: settings.refreshMs,
     })
     this.#followUps = new FollowUps(context.clock, settings.probe)
-    this.#probeGate = new ProbeGate({
-      clock: context.clock,
-      runQueueDelayMs,
-      probe: ({ responder, owned }) => responder.probe(owned),
-      unanswered: ({ owned }) => {
-        if (!this.#conflicts.of(owned)) return
-        this.#conflicts.release(owned)
-        this.#updateStatus([owned.text])
-      },
-      checkReception: responder => new ReceptionCheck(receptionContext, responder),
-      acquired: entry => {
-        if (this.#facesClients(entry)) this.events.emit('address:acquired', entry.owned.text)
-      },
-    })
-    const receptionContext = {
-      network: context.network,
-      clock: context.clock,
-      family: protocol.family,
-      isOwnMac: (frame: Uint8Array, at: number) => this.#ownMacs.has(frame, at),
-      received: (responder: InterfaceResponder) =>
-        this.#sender.trigger(this.#probeGate.onReceived(responder)),
-    }
+    this.#runQueueDelayMs = runQueueDelayMs
     const ignoredReplies = new IgnoredReplies(context.clock)
     this.#conflicts = new ConflictTracker(context.clock, settings.conflictGraceMs, {
       probe: (owned, name) => this.#entryOn(name, owned)?.responder.probe(owned),
       defend: (owned, name) => {
         const entry = this.#entryOn(name, owned)
-        if (!entry || !settings.defend) return
-        this.#probeGate.contest(entry)
-        entry.responder.announce(owned)
+        if (settings.defend) entry?.responder.announce(owned)
       },
       reported: (owned, { interface: name, ...claim }, isNew) => {
         const entry = this.#entryOn(name, owned)
-        const isLeft = entry !== undefined && this.#probeGate.defers(entry)
+        const isLeft = entry !== undefined && !this.#holds(entry)
         const conflict = { ...claim, interface: name, ...(isLeft && { isLeft }) }
         if (isNew) this.#conflictLog.record(conflict)
         this.#updateStatus([owned.text])
@@ -158,20 +140,19 @@ export class Layer2Announcer implements ClosableAnnouncer {
         owned.conflicts++
         this.#counters.count(owned)
         const entry = responder.entries.get(owned)
-        if (entry) this.#probeGate.onClaim(entry)
+        const holds = entry && this.#holds(entry)
+        const isFromDeafHost = entry && ignoredReplies.onClaim(entry, frame, at) && holds
+        if (entry && !isFromDeafHost) this.#machines?.handle(entry, 'claim')
         // After `prepareShutdown`, a claim comes from the next owner and is not a conflict.
         if (this.#isShuttingDown || this.#isLateReply(responder, owned, frame)) return
-        if (entry && ignoredReplies.onClaim(entry, frame, at) && settings.defend) responder.announce(owned)
+        if (isFromDeafHost && settings.defend && !isSilent()) responder.announceNow(owned)
         this.#conflicts.claim(owned, responder.link.name, () => formatMac(frame.subarray(at, at + 6)))
       },
       // After a process pause, the sockets hold stale requests that the new owner has already answered.
-      maySend: (entry, request) => !isSilent() && this.#probeGate.allow(entry, request),
+      maySend: (entry, request) => !isSilent() && (this.#machines?.allow(entry, request) ?? true),
       probed: (entry, frame, at) => {
         ignoredReplies.onProbe(entry, frame, at)
-        this.#probeGate.onProbe(
-          entry,
-          Buffer.compare(entry.responder.link.mac, frame.subarray(at, at + 6)) < 0,
-        )
+        this.#machines?.onProbe(entry, frame.subarray(at, at + 6))
       },
       changed: responder => {
         if (responder.state === 'open') {
@@ -301,8 +282,48 @@ export class Layer2Announcer implements ClosableAnnouncer {
   }
 
   askFirst(isNeeded: boolean): void {
+    if (isNeeded === (this.#machines !== undefined) || this.#disposed) return
+    const heldBack = this.#machines?.close() ?? []
     const held = [...this.#responders.values()].flatMap(({ entries }) => [...entries.values()])
-    this.#probeGate.setEnabled(isNeeded, held)
+    const context = {
+      ...this.#responderContext,
+      sender: this.#sender,
+      runQueueDelayMs: this.#runQueueDelayMs,
+      changed: this.#vipChanged,
+    }
+    this.#machines = isNeeded ? new VipMachines(context, held) : undefined
+    this.#sender.trigger(heldBack.flatMap(([entry, { state }]) => (state.owesAnnouncement ? entry : [])))
+    for (const [{ responder }, { requests }] of heldBack)
+      for (const request of requests) responder.receive(request)
+    this.#updateStatus(this.#desired.keys())
+  }
+
+  readonly #vipChanged = (entry: InterfaceAddress, { name, cause }: VipStatus): void => {
+    const { owned, responder } = entry
+    this.#log.debug({ address: owned.text, interface: responder.link.name, cause }, `the VIP is ${name}`)
+    if (name === 'active' && this.#conflicts.of(owned)) this.#conflicts.release(owned)
+    this.#updateStatus([owned.text])
+    if (cause === 'verified' && this.#facesClients(entry)) this.events.emit('address:acquired', owned.text)
+  }
+
+  #holds(entry: InterfaceAddress): boolean {
+    return !this.#machines || holdsVip(this.#machines.stateOf(entry))
+  }
+
+  /** The state of a VIP on the interfaces that face its clients. A claim on any of them counts. */
+  #vipOf(owned: OwnedAddress): VipStatus | undefined {
+    const machines = this.#machines
+    if (!machines) return undefined
+    const states = [...this.#responders.values()].flatMap(({ entries }) => {
+      const entry = entries.get(owned)
+      return entry && this.#facesClients(entry) ? machines.stateOf(entry) : []
+    })
+    const state =
+      states.find(({ name, cause }) => name === 'deferring' && cause === 'claimed') ??
+      states.find(({ cause }) => cause === 'verified') ??
+      states.find(holdsVip) ??
+      states[0]
+    return state && { name: state.name, cause: state.cause }
   }
 
   status(): readonly AnnouncementStatus[] {
@@ -315,14 +336,16 @@ export class Layer2Announcer implements ClosableAnnouncer {
    * meantime.
    */
   prepare(): Promise<void> {
+    this.#hasReannounced = false
     this.#preparing ??= this.#neighbours.resolve().finally(() => {
       this.#preparing = undefined
-      this.reannounce()
+      if (!this.#hasReannounced) this.reannounce()
     })
     return this.#preparing
   }
 
   reannounce(): void {
+    this.#hasReannounced = true
     for (const responder of this.#responders.values()) this.#sender.trigger(responder.entries.values())
   }
 
@@ -342,7 +365,7 @@ export class Layer2Announcer implements ClosableAnnouncer {
     this.#disposed = true
     this.#sender.stop()
     this.#followUps.stop()
-    this.#probeGate.close()
+    this.#machines?.close()
     this.#conflictLog[Symbol.dispose]()
     for (const { owned } of this.#desired.values()) if (owned) this.#conflicts.release(owned)
     for (const responder of this.#responders.values()) responder.close()
@@ -408,7 +431,7 @@ export class Layer2Announcer implements ClosableAnnouncer {
     const entry = responder.remove(owned)
     if (!entry) return
     this.#sender.cancel(entry)
-    this.#probeGate.forget(entry)
+    this.#machines?.forget(entry)
     changed.add(responder)
   }
 
@@ -430,11 +453,8 @@ export class Layer2Announcer implements ClosableAnnouncer {
       if (usable.get(index)?.name === responder.link.name) continue
       responder.close()
       this.#addresses.release(responder)
-      this.#probeGate.release(responder)
-      for (const entry of responder.entries.values()) {
-        this.#sender.cancel(entry)
-        this.#probeGate.forget(entry)
-      }
+      this.#machines?.reset(responder)
+      for (const entry of responder.entries.values()) this.#sender.cancel(entry)
       this.#responders.delete(index)
       this.#log.debug({ interface: responder.link.name }, 'responder stopped on interface')
     }
@@ -444,7 +464,7 @@ export class Layer2Announcer implements ClosableAnnouncer {
     for (const [index, link] of usable) {
       const responder = this.#responders.get(index)
       if (responder) {
-        if (!link.carrier) this.#probeGate.invalidate(responder)
+        if (!link.carrier) this.#machines?.reset(responder)
         if (responder.update(link)) {
           this.#sender.trigger(responder.entries.values())
           this.#followUps.linkUp(responder)
@@ -515,7 +535,12 @@ export class Layer2Announcer implements ClosableAnnouncer {
     if (rejection) return { address, state: 'failed', via: [], error: rejection }
     if (!owned || !this.#links) return { address, state: 'pending', via: [] }
     const responders = this.#responders.values()
-    return announcementStatus(owned, { responders, unusable: this.#unusable, conflicts: this.#conflicts })
+    return announcementStatus(owned, {
+      responders,
+      unusable: this.#unusable,
+      conflicts: this.#conflicts,
+      vip: this.#vipOf(owned),
+    })
   }
 }
 

@@ -1,4 +1,5 @@
 import type { Clock } from '@carillon/runtime'
+import { Debounce } from '@carillon/runtime/unstable'
 import type { InterfaceAddress } from './interface-responder.ts'
 import { type Rounds, Schedule } from './schedule.ts'
 
@@ -11,7 +12,7 @@ export class BurstSender {
   readonly #clock: Clock
   readonly #schedule: Schedule<InterfaceAddress>
   readonly #send: (entry: InterfaceAddress) => void
-  #cancelTimer: (() => void) | undefined
+  readonly #timer: Debounce
   #burstStart = Number.NEGATIVE_INFINITY
   #burstUsed = 0
   #stopped = false
@@ -23,6 +24,7 @@ export class BurstSender {
   ) {
     this.#clock = clock
     this.#send = send
+    this.#timer = new Debounce(clock, () => this.#sendDue())
     this.#schedule = new Schedule(rounds)
   }
 
@@ -33,6 +35,15 @@ export class BurstSender {
     this.#sendDue()
   }
 
+  /** Sends an announcement that probes have delayed, and schedules its repeats, or only its refreshes. */
+  sendNow(entry: InterfaceAddress, hasRepeats: boolean): void {
+    if (this.#stopped) return
+    const now = this.#clock.now()
+    entry.responder.announceNow(entry.owned)
+    const at = this.#schedule.sent(entry, now, hasRepeats)
+    if (at !== undefined) this.#timer.within(at - now)
+  }
+
   cancel(entry: InterfaceAddress): void {
     this.#schedule.cancel(entry)
   }
@@ -40,7 +51,7 @@ export class BurstSender {
   /** Stops sending permanently. */
   stop(): void {
     this.#stopped = true
-    this.#cancelTimer?.()
+    this.#timer.cancel()
   }
 
   #sendDue(): void {
@@ -53,11 +64,10 @@ export class BurstSender {
     const due = this.#schedule.takeDue(now, BURST - this.#burstUsed)
     this.#burstUsed += due.length
     for (const entry of due) this.#send(entry)
-    this.#cancelTimer?.()
-    this.#cancelTimer = undefined
+    this.#timer.cancel()
     const next = this.#schedule.next()
     if (next === undefined) return
     const at = next <= now ? this.#burstStart + BURST_EVERY_MS : next
-    this.#cancelTimer = this.#clock.after(at - now, () => this.#sendDue())
+    this.#timer.within(at - now)
   }
 }

@@ -1,13 +1,11 @@
 import type { AddressBytes, Clock, Frames, Link, Logger, Network } from '@carillon/runtime'
 import { CarillonError } from '@carillon/runtime'
-import { backOffMs } from '@carillon/runtime/unstable'
+import { backOffMs, retryBackOff } from '@carillon/runtime/unstable'
 import type { Counters } from './counters.ts'
 import { SolicitedNodeGroups } from './groups.ts'
 import { AddressTable, type OwnedAddress } from './owned.ts'
 import type { Protocol } from './protocol.ts'
 import type { Responder } from './responder.ts'
-
-const retryBackOff = { firstMs: 1000, maxMs: 30_000 }
 
 /** One address on one interface. */
 export interface InterfaceAddress {
@@ -30,7 +28,7 @@ export interface InterfaceResponderContext {
     frame: Uint8Array,
     at: number,
   ) => void
-  /** Whether this node may answer `request` or, without a request, announce the address now; see `ProbeGate`. */
+  /** Whether this node may answer `request` or, without a request, announce the address now; see `VipMachines`. */
   readonly maySend: (entry: InterfaceAddress, request?: Uint8Array) => boolean
   /** Another host probes for an owned address. Its MAC address is at offset `at` of the frame. */
   readonly probed: (entry: InterfaceAddress, frame: Uint8Array, at: number) => void

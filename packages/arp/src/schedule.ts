@@ -26,6 +26,15 @@ export class Schedule<Item> {
     this.#due.set(item, { at: now, remaining: this.#rounds.rounds })
   }
 
+  /** Starts over after a first round that was sent just now. Returns the next due time. */
+  sent(item: Item, now: number, hasRepeats: boolean): number | undefined {
+    const { rounds, intervalMs, refreshMs } = this.#rounds
+    this.#due.delete(item)
+    if (hasRepeats && rounds > 1) this.#due.set(item, { at: now + intervalMs, remaining: rounds - 1 })
+    else if (refreshMs > 0) this.#due.set(item, { at: now + refreshMs, remaining: 1 })
+    return this.#due.get(item)?.at
+  }
+
   cancel(item: Item): void {
     this.#due.delete(item)
   }

@@ -16,12 +16,14 @@ export const topics = {
   witness: 4096,
   /** The faults of addresses that a node has detected, pushed to every speaker: `speaker/monitoring/faults/fault-message.ts`. */
   faults: 1 << 20,
+  /** VIPs that the sender has released to the receiver: `speaker/announcers/overlaps.ts`. */
+  released: 4096,
   /** The hash buckets in which a node has connections, for direct server return. Handled in `@carillon/host`. */
   claims: 16 << 20,
-  /** Request and response for a node's state, shown on the dashboard. Handled in `@carillon/cli`. */
+  /** Request and response for a node's state, shown on the dashboard. Handled in `@carillon/speaker`. */
   ask: 65_536,
   report: 65_536,
-  /** Request and response for the current state of a few routes, for `status` and `explain`. Handled in `@carillon/cli`. */
+  /** Request and response for the current state of a few routes, for `status` and `explain`. Handled in `@carillon/speaker`. */
   failing: 65_536,
   failures: 65_536,
 } as const

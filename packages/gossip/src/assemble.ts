@@ -160,7 +160,7 @@ export function assemble(
     },
     needsPushPull: () => pushPull.syncLater(),
     nameConflict: (at, incarnation) => duplicateName.seenAt(at, incarnation),
-    allPeersSilent: () => failureDetector?.allPeersSilent ?? false,
+    allPeersSilent: () => failureDetector?.allPeersSilent ?? selfStatus.state === 'isolated',
     isIsolated: () => selfStatus.state === 'isolated',
     isHeard: name => failureDetector?.isHeard(name) ?? false,
   })

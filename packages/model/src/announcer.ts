@@ -91,7 +91,26 @@ export interface AnnouncementStatus {
   readonly error?: CarillonError
   /** The error of each entry in `failedVia`, if the errors can differ. */
   readonly failures?: readonly { readonly via: string; readonly error: CarillonError }[]
+  /** Only with `askFirst`: the result of probing. The speaker does an owner's work only while it is `unconfirmed` or `active`. */
+  readonly vip?: VipStatus
 }
+
+/** The state of a VIP for which this node is elected, and the cause of the last transition. docs/failover.md has the diagram. */
+export interface VipStatus {
+  readonly name: 'probing' | 'deferring' | 'unconfirmed' | 'active'
+  /**
+   * - `elected`: the election has given the VIP to this node.
+   * - `claimed`: another host answers or probes for the VIP.
+   * - `linkChanged`: this node has lost its peers, or has lost or regained its neighbours.
+   * - `noReception`: no host answers, but the interface receives nothing.
+   * - `unanswered`: no host answers, and the interface receives frames.
+   * - `verified`: no host answers, although a neighbour replies to this node's requests.
+   */
+  readonly cause: 'elected' | 'claimed' | 'linkChanged' | 'noReception' | 'unanswered' | 'verified'
+}
+
+/** Whether a node in this state does the work of the VIP's owner. */
+export const holdsVip = ({ name }: VipStatus): boolean => name === 'active' || name === 'unconfirmed'
 
 /** Another device uses an address that this node announces. */
 export interface AddressConflict {
@@ -108,7 +127,7 @@ export interface AnnouncerEvents {
   'announcement:changed': (status: AnnouncementStatus) => void
   'address:conflict': (conflict: AddressConflict) => void
   /**
-   * With `askFirst`: this node has taken the address over, because no other host answers for it although this
+   * With `askFirst`: this node has taken or kept the address, because no other host answers for it although this
    * node is connected to the segment. May be repeated.
    */
   'address:acquired': (address: string) => void

@@ -23,6 +23,7 @@ export type {
   PeerRoute,
   Shutdown,
   StandbyAddress,
+  VipStatus,
 } from './announcer.ts'
 export { collect } from './collect.ts'
 export { ActiveConfig } from './config/active-config.ts'

@@ -33,15 +33,11 @@ const announcing = (hosts: Hosts): readonly string[] => hosts.holders(address)
 describe(`a sticky pair (CARILLON_SEED=${seed})`, () => {
   const sticky: DaemonOptions = { sticky: true }
 
-  const title = 'an owner that was %s does not take the VIP back (client traffic: %s)'
-  it.each([['cut off', true]])(title, staysAway)
-  // Expected failures: the survivor's isolation briefly gives it the lowest priority.
-  it.fails.each([
+  it.each([
     ['paused', false],
     ['paused and cut off', false],
-  ])(title, staysAway)
-
-  async function staysAway(how: string, hasTraffic: boolean) {
+    ['cut off', true],
+  ])('an owner that was %s does not take the VIP back (client traffic: %s)', async (how, hasTraffic) => {
     const hosts = await start([first, second], sticky)
     const client = hosts.addClient([address])
     for (const [old, next] of [
@@ -56,7 +52,7 @@ describe(`a sticky pair (CARILLON_SEED=${seed})`, () => {
       await hosts.run(1500, () => expect(announcing(hosts)).toContain(next))
       expect(announcing(hosts)).toEqual([next])
     }
-  }
+  })
 
   it('any frame shows which host was connected, and a standby that was cut off gets no VIP', async () => {
     const hosts = await start([first, second], sticky)

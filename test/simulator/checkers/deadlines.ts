@@ -1,7 +1,9 @@
 import type { ProfileName } from '@carillon/gossip'
 import type { Cluster } from '../cluster.ts'
+import { exceptions } from './exceptions.ts'
+import type { Situation } from './situation.ts'
 
-/** The time after the last start or end of a fault by which the client must be served. */
+/** The time after the last start or end of a fault by which all invariants must hold. */
 const boundsMs: Readonly<Record<ProfileName, number>> = {
   fast: 5000,
   fastest: 5000,
@@ -17,6 +19,8 @@ export class Deadlines {
   changedAt: number
   readonly #cluster: Cluster
   readonly #since = new Map<string, Map<string, number>>()
+  /** When each exception ended; infinite while it applies. */
+  readonly #exceptedUntil = new Map<string, number>()
 
   constructor(cluster: Cluster) {
     this.#cluster = cluster
@@ -24,29 +28,51 @@ export class Deadlines {
     this.changedAt = cluster.site.clock.now()
   }
 
+  setSituation(situation: Situation): void {
+    const now = this.#cluster.site.clock.now()
+    for (const [name, { applies }] of Object.entries(exceptions)) {
+      const before = Math.min(now, this.#exceptedUntil.get(name) ?? Number.NEGATIVE_INFINITY)
+      this.#exceptedUntil.set(name, applies(situation, this.#cluster) ? Number.POSITIVE_INFINITY : before)
+    }
+  }
+
+  /** Reports a condition that began at `since`, as a violation or as a documented exception. */
+  violate(invariant: string, message: string, since: number): void {
+    const [exception] =
+      Object.entries(exceptions).find(([name, { during, after }]) => {
+        const until = this.#exceptedUntil.get(name) ?? Number.NEGATIVE_INFINITY
+        return after?.includes(invariant)
+          ? until + this.boundMs > since
+          : during?.includes(invariant) && until === Number.POSITIVE_INFINITY
+      }) ?? []
+    const { trace } = this.#cluster
+    if (exception) trace.except(exception, `${invariant}: ${message}`)
+    else trace.violate(invariant, message)
+  }
+
   /** Whether a condition holds that may yet become a violation, or is one. */
   get isPending(): boolean {
     return [...this.#since.values()].some(({ size }) => size > 0)
   }
 
-  /** Returns a function that records whether a condition holds for this subject. */
+  /** Returns a function that records whether a condition holds for this subject. Invariants with the same `key` share a deadline. */
   for(
     subject: string,
     describe: () => string,
-  ): (invariant: string, isViolated: unknown, limitMs?: number) => void {
-    const { site, trace } = this.#cluster
+  ): (invariant: string, isViolated: unknown, limitMs?: number, key?: string) => void {
+    const { site } = this.#cluster
     const open = new Map<string, number>()
     this.#since.set(subject, open)
-    return (invariant, isViolated, limitMs = this.boundMs) => {
+    return (invariant, isViolated, limitMs = this.boundMs, key = invariant) => {
       if (!isViolated) {
-        if (open.size > 0) open.delete(invariant)
+        if (open.size > 0) open.delete(key)
         return
       }
       const now = site.clock.now()
-      const since = open.get(invariant) ?? now
-      open.set(invariant, since)
+      const since = open.get(key) ?? now
+      open.set(key, since)
       if (now - Math.max(since, this.changedAt) >= limitMs)
-        trace.violate(invariant, `${subject}: ${describe()}`)
+        this.violate(invariant, `${subject}: ${describe()}`, since)
     }
   }
 }

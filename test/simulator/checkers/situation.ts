@@ -48,8 +48,13 @@ export class Situation {
     return !this.#cluster.site.network.pathOf(from, to, { segment, port }).cut
   }
 
-  #gossips({ name: a }: ClusterNode, { name: b }: ClusterNode): boolean {
-    return this.#passes(a, b, 'lan', gossipPort) && this.#passes(b, a, 'lan', gossipPort)
+  /** Whether two hosts exchange frames, or packets for this port. */
+  connects({ name: a }: ClusterNode, { name: b }: ClusterNode, port?: number): boolean {
+    return this.#passes(a, b, 'lan', port) && this.#passes(b, a, 'lan', port)
+  }
+
+  #gossips(a: ClusterNode, b: ClusterNode): boolean {
+    return this.connects(a, b, gossipPort)
   }
 
   #isMesh(nodes: readonly ClusterNode[]): boolean {

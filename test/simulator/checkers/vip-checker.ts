@@ -4,6 +4,8 @@ import type { Segment } from '../site/site.ts'
 import type { Deadlines } from './deadlines.ts'
 import type { Situation } from './situation.ts'
 
+/** The guarantee of the default profile. */
+const failoverMs = 2000
 /** This many moves of the client's entry during a steady fault are flapping. */
 const flappingMoves = 6
 /** Failure detection needs this long if heartbeats are replayed. */
@@ -102,8 +104,13 @@ export class VipChecker {
     if (holders.length !== 1)
       trace.states.add(holders.length > 1 ? 'several reachable holders' : 'no reachable holder')
     this.#measure(isLost)
-    lasting('unowned', isLost && holders.length === 0, limitMs)
-    lasting('staleCache', isLost && holders.length > 0, limitMs)
+    const isPrompt = scenario.profile === undefined && !situation.isNoisy && !situation.has('replay')
+    lasting(
+      holders.length === 0 ? 'unowned' : 'staleCache',
+      isLost,
+      isPrompt ? failoverMs : limitMs,
+      'outage',
+    )
     lasting('twoOwners', isMeshed && holders.length > 1, limitMs)
     lasting(
       'unhealthyOwner',
@@ -193,7 +200,8 @@ export class VipChecker {
 
   /** After all faults, exactly one node must answer and hold the VIP, and the client must have that node. */
   checkConvergence(): void {
-    const { nodes, trace } = this.#cluster
+    const { nodes, site } = this.#cluster
+    const since = this.#lostAt ?? site.clock.now()
     this.#measure(false)
     this.collectReplies()
     const expected = this.#cached?.name
@@ -201,6 +209,6 @@ export class VipChecker {
       names(this.#answering) !== expected ||
       names(nodes.filter(node => node.holds(this.address))) !== expected
     )
-      trace.violate('neverConverges', `${this.address}: ${this.#describe()}`)
+      this.#deadlines.violate('neverConverges', `${this.address}: ${this.#describe()}`, since)
   }
 }

@@ -36,7 +36,7 @@ export interface SerializedChange {
 }
 
 /** Addresses with the same status. */
-export interface SerializedStatus extends Pick<AnnouncementStatus, 'state' | 'via'> {
+export interface SerializedStatus extends Pick<AnnouncementStatus, 'state' | 'via' | 'vip'> {
   readonly error: SerializedError | undefined
   readonly addresses: string
 }

@@ -196,11 +196,11 @@ export class RemoteAnnouncer implements ForwardedAnnouncer {
   }
 
   #announced(statuses: readonly SerializedStatus[]): void {
-    for (const { addresses, state, via, error } of statuses) {
+    for (const { addresses, error, ...rest } of statuses) {
       const cause = error && (deserializeError(error) as CarillonError)
       for (const address of addresses.split(' ')) {
-        const status: AnnouncementStatus = { address, state, via, ...(cause && { error: cause }) }
-        this.#statuses.set(address, status)
+        const status: AnnouncementStatus = { address, ...rest, ...(cause && { error: cause }) }
+        if (this.#addresses.has(address) || this.#standby.has(address)) this.#statuses.set(address, status)
         if (this.#addresses.has(address)) this.events.emit('announcement:changed', status)
       }
     }

@@ -2,6 +2,7 @@
 import type { Advertisement, AnnouncementStatus } from '@carillon/model'
 import {
   Channel,
+  coalesce,
   forwardingTelemetry,
   type NetworkThreadHost,
   serializeError,
@@ -34,13 +35,17 @@ export function serve(port: ThreadPort, host: NetworkThreadHost): void {
   const failover = new FastFailover()
   let announcer: Layer2Announcer | undefined
   let unwatchMembers = (): void => {}
-  let statuses: AnnouncementStatus[] = []
+  const statuses: AnnouncementStatus[] = []
   /** The last `askFirst` value from the main thread. */
   let probesFirst = false
   /** Whether gossip reports this node as isolated. The worker learns this slightly before the main thread. */
   let isIsolated = (): boolean => false
 
-  const queue = new ChangeQueue(({ set, removed }) => announcer?.change(set, removed), host.defer)
+  const queue = new ChangeQueue(({ set, removed }) => {
+    announcer?.change(set, removed)
+    // The main thread caches the status of standby addresses too.
+    for (const address of removed) statusChanged({ address, state: 'pending', via: [] })
+  }, host.defer)
   const apply = (change: AnnouncerChange): void => queue.add(change)
 
   const updateProbing = (): void => announcer?.askFirst(probesFirst || isIsolated())
@@ -51,13 +56,10 @@ export function serve(port: ThreadPort, host: NetworkThreadHost): void {
     apply(failover.setAliveMembers(alive))
   }
 
+  const sendStatuses = coalesce(() => mainThread.tell('announced', grouped(statuses.splice(0))))
   const statusChanged = (status: AnnouncementStatus): void => {
-    if (statuses.push(status) > 1) return
-    queueMicrotask(() => {
-      const changed = statuses
-      statuses = []
-      mainThread.tell('announced', grouped(changed))
-    })
+    statuses.push(status)
+    sendStatuses()
   }
 
   const procedures: AnnouncerProcedures = {
@@ -129,15 +131,16 @@ export function serve(port: ThreadPort, host: NetworkThreadHost): void {
 /** Groups addresses by status to keep the message small: most addresses have the same status. */
 function grouped(statuses: readonly AnnouncementStatus[]): readonly SerializedStatus[] {
   const groups = new Map<string, { status: AnnouncementStatus; addresses: string[] }>()
-  for (const status of statuses) {
-    const { state, via, error, address } = status
+  for (const status of new Map(statuses.map(latest => [latest.address, latest])).values()) {
+    const { state, via, vip, error, address } = status
     // Errors are specific to an address, so they are not grouped.
-    const key = error ? address : `${state} ${via.join()}`
+    const key = error ? address : `${state} ${via.join()} ${vip?.name} ${vip?.cause}`
     const group = groups.get(key)
     if (group) group.addresses.push(address)
     else groups.set(key, { status, addresses: [address] })
   }
-  return Array.from(groups.values(), ({ status: { state, via, error }, addresses }) => ({
+  return Array.from(groups.values(), ({ status: { state, via, vip, error }, addresses }) => ({
+    ...(vip && { vip }),
     state,
     via,
     error: error && serializeError(error),

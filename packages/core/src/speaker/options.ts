@@ -121,14 +121,11 @@ export interface SpeakerEvents {
   /** A new plan was applied. */
   'plan:changed': (plan: Plan) => void
   /**
-   * This node has re-announced its addresses, because another node may have announced them during a network
-   * partition or a pause. Listeners that publish the owner to an external system must publish it again.
+   * This node has re-announced its addresses, because another node may have announced them: after a network partition, a pause, a
+   * refuted suspicion or the join of a peer. Listeners that publish the owner to an external system must publish it again.
    */
   'addresses:affirmed': () => void
-  /**
-   * Another node may have announced this node's addresses, even briefly. Accompanies `addresses:affirmed`, and also follows the
-   * join of a peer and a refuted suspicion.
-   */
+  /** Accompanies `addresses:affirmed`. */
   'addresses:contested': () => void
   /** `Speaker.announcements` has changed. */
   'announcements:changed': () => void

@@ -246,12 +246,11 @@ export class Reconciler implements Disposable {
     return !this.#options.membership?.alive() || this.#vrrpFlag?.update() !== false
   }
 
-  /** Returns the current owner of each address if ownership is sticky. A rejoining or paused node first drops its own claims. */
+  /** Returns the current owner of each address if ownership is sticky. A rejoining or paused node first releases its own claims. */
   #incumbents(): Pick<PlanInputs, 'incumbents'> {
     const owners = this.#stickyOwners
     if (!owners || !this.#stickyFlag) return {}
-    const { lowestPriority, isPaused, isIsolated } = this.#context.rejoin.policy
-    owners.setIsolated(isIsolated)
+    const { lowestPriority, isPaused } = this.#context.rejoin.policy
     if (lowestPriority || isPaused) owners.release()
     owners.setEnabled(this.#stickyFlag.update())
     return { incumbents: owners.byAddress }
@@ -269,11 +268,11 @@ export class Reconciler implements Disposable {
     return { ...snapshot, endpointSlices }
   }
 
-  /** With sticky ownership, claims the addresses that the plan assigns to this node. */
-  claim(plan: Plan): void {
-    const { isConverged, lowestPriority } = this.#context.rejoin.policy
-    if (isConverged) this.#stickyOwners?.claim(plan)
-    else if (!lowestPriority) this.#stickyOwners?.claimIsolated(plan)
+  /** With sticky ownership, claims the addresses that this node holds. */
+  claim(plan: Plan, isWithheld: (address: string) => boolean): void {
+    const { isConverged, isIsolated, isPaused, lowestPriority } = this.#context.rejoin.policy
+    if (!isPaused && (isConverged || (isIsolated && !lowestPriority)))
+      this.#stickyOwners?.claim(plan, isIsolated, isWithheld)
   }
 
   [Symbol.dispose](): void {

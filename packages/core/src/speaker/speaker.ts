@@ -18,6 +18,7 @@ import { EventEmitter } from 'eventemitter3'
 import { announcementProblems } from './announcement-problems.ts'
 import { type Announcement, announcementsOf } from './announcers/announcement.ts'
 import { AnnouncerSet } from './announcers/announcer-set.ts'
+import { Overlaps } from './announcers/overlaps.ts'
 import { StandbyNotifier } from './announcers/standby-notifier.ts'
 import { ConfigTracker } from './config-tracker.ts'
 import { AliveNodes } from './eligibility/alive-nodes.ts'
@@ -83,6 +84,7 @@ export class Speaker implements AsyncDisposable {
   readonly #classes: ClassOptions
   readonly #announcers: AnnouncerSet
   readonly #rejoin: Rejoin
+  readonly #overlaps: Overlaps
   readonly #aliveNodes: AliveNodes
   readonly #reconciler: Reconciler
   readonly #monitor: FaultMonitor
@@ -149,8 +151,10 @@ export class Speaker implements AsyncDisposable {
     const prepare = (): Promise<void> => announcers.prepare()
     const reclaim = (): void => {
       if (this.#isShuttingDown) return
+      void prepare()
       announcers.reannounce()
       this.events.emit('addresses:contested')
+      this.events.emit('addresses:affirmed')
     }
     const peers = new Peers(node, membership)
     const rejoin = new Rejoin({
@@ -166,14 +170,17 @@ export class Speaker implements AsyncDisposable {
       report,
       prepare,
       changed: replan,
-      reannounce: () => void prepare(),
       reclaim,
-      notifyReannounced: () => {
-        reclaim()
-        this.events.emit('addresses:affirmed')
-      },
+      isServing: () => announcers.vips.isServing,
     })
     this.#rejoin = rejoin
+    this.#overlaps = new Overlaps({ node, clock, membership, peers, ended: rejoin.contested })
+    // A held VIP that is verified late in an isolation was cut off meanwhile, so a peer may have taken it over.
+    for (const { announcer } of announcers.vips.probers)
+      announcer.events.on(
+        'address:acquired',
+        address => rejoin.policy.isSoleSurvivor && !this.withholds(address) && rejoin.contested(),
+      )
     this.#aliveNodes = new AliveNodes({
       node,
       clock,
@@ -307,6 +314,7 @@ export class Speaker implements AsyncDisposable {
     const took = clock.now() - startedAt
     this.#cooldownUntil = clock.now() + cooldownFactor * took
     this.#metrics.planned(took)
+    this.#rejoin.checkService()
   }
 
   #replan(): void {
@@ -330,7 +338,8 @@ export class Speaker implements AsyncDisposable {
     const { standsBy } = this.#reconciler
     this.#announcers.apply(plan, { config, labels }, { isPaused, probesFirst, standsBy })
     this.#standbyNotifier.update(isPaused)
-    if (!isPaused) this.#reconciler.claim(plan)
+    this.#overlaps.update(plan, this.#announcers.vips.held)
+    this.#reconciler.claim(plan, address => this.withholds(address))
     // Causes are reported before the moves that they lead to.
     this.#nodeReport.update(liveness.alive, plan)
     this.#healthReport.update(plan, liveness.alive)
@@ -442,6 +451,11 @@ export class Speaker implements AsyncDisposable {
   /** Returns the desired advertisements of one protocol, with the state that their announcers report. */
   announcements(protocol: Protocol): readonly Announcement[] {
     return announcementsOf(this.#announcers.runners, protocol)
+  }
+
+  /** Whether this node is elected for a layer 2 address but does not hold it, because it is paused, probes, or defers to another host. */
+  withholds(address: string): boolean {
+    return this.#announcers.vips.withholds(address)
   }
 
   get announcers(): readonly Announcer[] {

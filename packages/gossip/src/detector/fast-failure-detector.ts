@@ -332,16 +332,17 @@ export class FastFailureDetector {
   /**
    * Marks this node as isolated if it once had peers, receives nothing, and is either cut off or its last peer failed.
    *
-   * After a pause, the liveness check decides whether this node is cut off. Without a live peer, however, that
-   * check takes seconds to time out, and the last survivor would announce no VIP meanwhile.
+   * After a pause, the liveness check gets `startupMs` to reach a live peer. It takes seconds to time out, and the
+   * last survivor would announce no VIP meanwhile.
    */
   #checkIsolation(now: number): void {
     const { isVerifying, resumedAt } = this.#selfStatus
+    const isUndecided = isVerifying && now - resumedAt < this.#lag.stretch(startupMs)
     const isIsolated =
       this.#list.hadPeers &&
       !this.#swim.isLastMember &&
       now - Math.max(this.#lastReceivedAt, resumedAt) >= this.#settings.accuseMs &&
-      ((this.#cutOff && !isVerifying) || this.#swim.livePeers().length === 0)
+      ((this.#cutOff && !isUndecided) || this.#swim.livePeers().length === 0)
     if (isIsolated) this.#selfStatus.setState('isolated')
   }
 

@@ -37,8 +37,11 @@ export class IsolationDetector {
 
   /** Called when a peer joins, or responds to a request of this node. A node that never had a peer is not isolated. */
   onContact(): void {
-    const { selfStatus } = this.#options
-    if (selfStatus.state === 'isolated') selfStatus.onPeerHeard()
+    const { swim, selfStatus } = this.#options
+    if (selfStatus.state === 'isolated') {
+      swim.withdrawVerdicts()
+      selfStatus.onPeerHeard()
+    }
     this.#restartTimer()
   }
 

@@ -339,8 +339,10 @@ export class Swim {
     }
     this.#cancelSuspicion(message.node)
     if (!supersedes.dead({ type: 'dead', incarnation: message.incarnation }, known)) return false
-    this.dissemination.queue(message, message.node === this.name ? this.#onLeaveSent : undefined)
     const left = message.node === message.from
+    // The verdict of an isolated node would depose healthy owners once its packets get through.
+    if (left || message.from !== this.name || !this.#listener.isIsolated())
+      this.dissemination.queue(message, message.node === this.name ? this.#onLeaveSent : undefined)
     if (message.node !== this.name && isLive(known)) this.#lastPeerLeft = left
     if (message.from === this.name && !left && this.#listener.allPeersSilent())
       this.#unconfirmedDead.add(message.node)

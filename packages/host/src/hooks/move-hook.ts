@@ -50,14 +50,20 @@ export class MoveHook implements Disposable {
     this.#calls = new HookCalls('move', options)
   }
 
-  update({ addresses }: Pick<Plan, 'addresses'>): void {
+  /** @param isWithheld see `Speaker.withholds` */
+  update(
+    { addresses }: Pick<Plan, 'addresses'>,
+    isWithheld: (address: string) => boolean = () => false,
+  ): void {
     const { node } = this.#options
     const owners = new Map<string, Owned>()
-    for (const { address, node: owner, services } of addresses.values()) {
+    for (const { address, node: elected, services } of addresses.values()) {
+      const from = this.#owners.get(address)?.owner
+      // Until this host holds the VIP, the previous holder counts as its owner.
+      const owner = !isWithheld(address) ? elected : from === node ? undefined : from
       if (owner === undefined) continue
       const [service = ''] = services
       owners.set(address, { owner, service })
-      const from = this.#owners.get(address)?.owner
       if (owner !== node || from === node) continue
       this.#notify({ address, service, from: from ?? null, to: node })
     }

@@ -44,14 +44,19 @@ export class ReleaseHook implements Disposable {
     })
   }
 
-  update({ addresses }: Pick<Plan, 'addresses'>): void {
+  /** @param isWithheld see `Speaker.withholds` */
+  update(
+    { addresses }: Pick<Plan, 'addresses'>,
+    isWithheld: (address: string) => boolean = () => false,
+  ): void {
     const held = new Map<string, string>()
     for (const { address, node, services } of addresses.values())
-      if (node === this.#node) held.set(address, services[0] ?? '')
+      if (node === this.#node && !isWithheld(address)) held.set(address, services[0] ?? '')
     this.#calls.cancel(address => held.has(address))
     for (const [address, service] of this.#held) {
       if (held.has(address)) continue
-      const release = { address, service, from: this.#node, to: addresses.get(address)?.node ?? null }
+      const to = isWithheld(address) ? null : (addresses.get(address)?.node ?? null)
+      const release = { address, service, from: this.#node, to }
       const done: Promise<void> = this.#calls.start(release).then(() => void this.#pending.delete(done))
       this.#pending.add(done)
     }

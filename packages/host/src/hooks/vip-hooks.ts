@@ -27,7 +27,7 @@ export class VipHooks implements Disposable {
   #releases: readonly ReleaseHook[]
 
   constructor(
-    speaker: Pick<Speaker, 'events' | 'node'>,
+    speaker: Pick<Speaker, 'events' | 'node'> & Partial<Pick<Speaker, 'withholds'>>,
     { onMove, onRelease }: Notifiers,
     context: HookContext,
   ) {
@@ -37,7 +37,8 @@ export class VipHooks implements Disposable {
     this.#releases = onRelease.map(tell => new ReleaseHook({ ...common, tell }))
     this.releaseTimeoutMs = onRelease.length > 0 ? releaseTimeoutMs : 0
     speaker.events.on('plan:changed', plan => {
-      for (const hook of [...this.#moves, ...this.#releases]) hook.update(plan)
+      for (const hook of [...this.#moves, ...this.#releases])
+        hook.update(plan, address => speaker.withholds?.(address) ?? false)
     })
     speaker.events.on('addresses:affirmed', () => {
       for (const hook of this.#moves) hook.affirm()
@@ -71,7 +72,7 @@ export class VipHooks implements Disposable {
 
 /** Calls each hook for every VIP that the speaker acquires, until the result is disposed of. */
 export function notifyMoves(
-  speaker: Pick<Speaker, 'events' | 'node'>,
+  speaker: Pick<Speaker, 'events' | 'node'> & Partial<Pick<Speaker, 'withholds'>>,
   hooks: readonly MoveNotifier[],
   { clock, log }: HookContext,
 ): Disposable {

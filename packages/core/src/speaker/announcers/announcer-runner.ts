@@ -11,7 +11,7 @@ import type {
   StandbyAddress,
 } from '@carillon/model'
 import { type CarillonError, type Clock, familyOf, type Logger } from '@carillon/runtime'
-import { backOffMs } from '@carillon/runtime/unstable'
+import { backOffMs, retryBackOff } from '@carillon/runtime/unstable'
 import type { SpeakerEvent } from '../history.ts'
 
 interface RunnerContext {
@@ -29,8 +29,6 @@ function sameAdvertisements(a: readonly Advertisement[], b: readonly Advertiseme
   if (a === b) return true
   return a[0]?.options.elected !== undefined && JSON.stringify(a) === JSON.stringify(b)
 }
-
-const retryBackOff = { firstMs: 1000, maxMs: 30_000 }
 
 /**
  * Runs one announcer and isolates its failures from the speaker. A failed start is retried with exponential

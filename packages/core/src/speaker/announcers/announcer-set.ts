@@ -1,10 +1,11 @@
 import type { Advertisement, Announcer, AnnouncerSettings, NodeFacts, Plan, Shutdown } from '@carillon/model'
-import { isForThisNode, isStandingBy, roleOf } from '@carillon/model/unstable'
+import { answersLocally, isForThisNode, isStandingBy, roleOf } from '@carillon/model/unstable'
 import type { FailoverLog } from '../failover-log.ts'
 import type { SpeakerEvent } from '../history.ts'
 import type { SpeakerOptions } from '../options.ts'
 import type { AnnouncePolicy } from '../rejoin/policy.ts'
 import { AnnouncerRunner } from './announcer-runner.ts'
+import { HeldVips } from './held-vips.ts'
 import { hasRoutes, RouteDrain } from './route-drain.ts'
 import { RouteGate } from './route-gate.ts'
 
@@ -49,6 +50,9 @@ const isExcluded = (facts: NodeFacts | undefined): boolean =>
 /** Runs all announcers of a speaker and passes each its part of the plan. A failing announcer does not affect the rest. */
 export class AnnouncerSet implements AsyncDisposable {
   readonly runners: readonly AnnouncerRunner[]
+  readonly vips: HeldVips
+  readonly #delivering: readonly AnnouncerRunner[]
+  #probesFirst = false
   readonly #options: SpeakerOptions
   readonly #context: AnnouncerSetContext
   /** `runners` with the delivery first: the host must accept an address before clients are directed to it. */
@@ -76,6 +80,10 @@ export class AnnouncerSet implements AsyncDisposable {
     const delivering = options.announcers.flatMap((factory, i) =>
       delivery?.announcers.includes(factory) ? (this.runners[i] ?? []) : [],
     )
+    this.#delivering = delivering
+    this.vips = new HeldVips(this.runners)
+    for (const { announcer } of this.vips.probers)
+      announcer.events.on('announcement:changed', () => this.#probesFirst && context.schedule())
     this.#applyOrder = [...new Set([...delivering, ...this.runners])]
     this.#routers = this.runners.filter(({ announcer }) => sendsRoutes(announcer))
     this.#gate = delivery && new RouteGate(delivery, context.schedule)
@@ -114,6 +122,8 @@ export class AnnouncerSet implements AsyncDisposable {
 
   apply(plan: Plan, settings: AnnouncerSettings, { isPaused, probesFirst, standsBy }: ApplyOptions): void {
     const { failoverLog, changed } = this.#context
+    this.#probesFirst = probesFirst
+    this.vips.update(plan.advertisementsFor(this.#options.node, 'one'), { isPaused, probesFirst })
     // Order matters: enable conflict detection before adding addresses, and disable it only after withdrawing
     // the addresses that peers own.
     if (probesFirst) for (const runner of this.runners) runner.setProbesFirst(true)
@@ -124,7 +134,7 @@ export class AnnouncerSet implements AsyncDisposable {
       // Only single-owner protocols are paused. With BGP, several nodes announce an address by design.
       const isMuted = isPaused && role.speakers === 'one'
       const before = runner.desired
-      const planned = isMuted ? noAdvertisements : plan.advertisementsFor(this.#options.node, role)
+      const planned = isMuted ? noAdvertisements : this.#plannedFor(runner, plan)
       const own = this.#routers.includes(runner) ? routes : planned
       const advertisements = isStandingBy(role) && !standsBy ? own.map(withoutStandby) : own
       runner.apply(advertisements, settings)
@@ -135,6 +145,13 @@ export class AnnouncerSet implements AsyncDisposable {
     }
     if (!probesFirst) for (const runner of this.runners) runner.setProbesFirst(false)
     if (isChanged) changed()
+  }
+
+  #plannedFor(runner: AnnouncerRunner, plan: Plan): readonly Advertisement[] {
+    const { vips } = this
+    if (!answersLocally(runner.announcer) || vips.probers.includes(runner))
+      return plan.advertisementsFor(this.#options.node, roleOf(runner.announcer))
+    return this.#delivering.includes(runner) ? vips.accepted : vips.held
   }
 
   /** The routes for BGP peers: the planned routes whose traffic this host accepts, or the routes that it is draining. */

@@ -10,11 +10,10 @@ import type {
 } from '@carillon/model'
 import { roleOf } from '@carillon/model/unstable'
 import { CarillonError, canonicalAddress, type Family } from '@carillon/runtime'
-import { backOffMs } from '@carillon/runtime/unstable'
+import { backOffMs, retryBackOff } from '@carillon/runtime/unstable'
 import { EventEmitter } from 'eventemitter3'
 import { type AnnouncerDefinition, checkDefinition } from './announcer-definition.ts'
 
-const retryBackOff = { firstMs: 1000, maxMs: 30_000 }
 const firstRefreshMs = 2000
 const refreshFactor = 4
 

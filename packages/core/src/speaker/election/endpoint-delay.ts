@@ -2,9 +2,7 @@ import type { ServiceEndpoint as Endpoint, EndpointSlice } from '@carillon/model
 import { canServe } from '@carillon/model/unstable'
 import type { Clock } from '@carillon/runtime'
 import { diffLists, objectKey } from '@carillon/runtime/unstable'
-
-/** kube-proxy syncs at most once a second, and then needs time to write its rules. */
-const kubeProxySyncMs = 2000
+import { kubeProxySyncMs } from '../timeouts.ts'
 
 const keyOf = ({ metadata }: EndpointSlice): string => objectKey(metadata)
 

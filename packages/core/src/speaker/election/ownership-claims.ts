@@ -5,14 +5,14 @@ export interface OwnershipClaim {
   /** In canonical form. */
   readonly address: string
   readonly node: string
-  /** One higher than the term of the claim that it replaces. The highest term wins. */
+  /** Normally one higher than the term of the claim that it replaces. The highest term wins. */
   readonly term: number
   /** Wall-clock time of the claim in milliseconds. Breaks ties between equal terms: the earlier claim wins. */
   readonly since: number
 }
 
 /** The planned owner of an address. */
-interface PlannedOwner {
+export interface PlannedOwner {
   readonly address: string
   readonly node: string | undefined
 }
@@ -58,6 +58,9 @@ export function decodeClaims(bytes: Uint8Array): readonly OwnershipClaim[] {
  */
 const keepMs = 600_000
 
+/** A renewal outweighs this many failovers on the other side of a partition, even if the wall clock is behind. */
+const minRenewal = 1000
+
 /**
  * The replicated table behind sticky ownership. Each owner claims the addresses that it was elected for,
  * every node stores the winning claim per address, and the election prefers the claimant for as long as it is
@@ -71,8 +74,8 @@ export class OwnershipClaims {
   readonly #claims = new Map<string, OwnershipClaim>()
   /** Expiry time of each claim whose address is not in the plan. */
   readonly #unplanned = new Map<string, number>()
-  /** The provisional claims of this node; see `claimIsolated`. */
-  readonly #provisional = new WeakSet<OwnershipClaim>()
+  /** See `release`. */
+  readonly #released = new WeakSet<OwnershipClaim>()
   #planned: ReadonlyMap<string, unknown> = new Map()
   #incumbents: ReadonlyMap<string, string> = new Map()
 
@@ -90,7 +93,9 @@ export class OwnershipClaims {
    * Services would circulate forever.
    */
   all(): readonly OwnershipClaim[] {
-    return [...this.#claims.values()].filter(({ address }) => this.#planned.has(address))
+    return [...this.#claims.values()].filter(
+      claim => this.#planned.has(claim.address) && !this.#released.has(claim),
+    )
   }
 
   /** Merges claims received from a peer. Returns whether any address changed its owner. */
@@ -107,27 +112,42 @@ export class OwnershipClaims {
     return changed
   }
 
-  /** Removes the claims of one node, or all claims. */
-  forget(of?: string): void {
-    const { size } = this.#claims
-    for (const [address, { node }] of this.#claims)
-      if (of === undefined || node === of) this.#claims.delete(address)
-    if (this.#claims.size !== size) this.#refresh()
+  /** Removes all claims. */
+  clear(): void {
+    this.#claims.clear()
+    this.#refresh()
   }
 
-  /** Returns the claims of `self` that beat the received claims, which shows that the sender has missed them. */
+  /** Stops asserting the claims of `self`, because peers may have taken over. If they have not, the claims stay in effect. */
+  release(self: string): void {
+    for (const claim of this.#claims.values()) if (claim.node === self) this.#released.add(claim)
+  }
+
+  /**
+   * Returns the replies to received claims that lose to a claim of `self`. The sender has missed that claim, so it is repeated.
+   * If it is released and the sender has taken over, the sender gets a higher term instead, so that all nodes agree.
+   */
   corrections(claims: readonly OwnershipClaim[], self: string): readonly OwnershipClaim[] {
     return claims.flatMap(claim => {
       const known = this.#claims.get(claim.address)
-      return known?.node === self && claim.node !== self && beats(known, claim) ? known : []
+      if (known?.node !== self || claim.node === self || !beats(known, claim)) return []
+      const isTakeover = this.#released.has(known) && claim.since > known.since
+      return isTakeover ? { ...claim, term: known.term + 1 } : known
     })
   }
 
   /**
    * Claims the addresses that the plan newly assigns to `self`, and returns the new claims for broadcast.
    * Also expires claims whose address has been absent from the plan for `keepMs`.
+   *
+   * @param isProvisional `self` is isolated and may be cut off. Its claim then keeps the term, and so loses to the previous
+   * claim unless that is released, or `self` renews its claim.
    */
-  claim(plannedOwners: ReadonlyMap<string, PlannedOwner>, self: string): readonly OwnershipClaim[] {
+  claim(
+    plannedOwners: ReadonlyMap<string, PlannedOwner>,
+    self: string,
+    isProvisional = false,
+  ): readonly OwnershipClaim[] {
     const made: OwnershipClaim[] = []
     const [now, since] = [this.#clock.now(), this.#clock.date().getTime()]
     let forgotten = false
@@ -144,8 +164,12 @@ export class OwnershipClaims {
     }
     for (const { address, node } of plannedOwners.values()) {
       const known = this.#claims.get(address)
-      if (node !== self || known?.node === self) continue
-      const claim = { address, node: self, term: (known?.term ?? 0) + 1, since }
+      if (node !== self || (known?.node === self && !this.#released.has(known))) continue
+      const term = known && isProvisional ? known.term : (known?.term ?? 0) + 1
+      const claim =
+        known?.node === self
+          ? { ...known }
+          : { address, node, term, since: Math.max(since, (known?.since ?? 0) + 1) }
       this.#claims.set(address, claim)
       made.push(claim)
     }
@@ -154,29 +178,19 @@ export class OwnershipClaims {
   }
 
   /**
-   * Claims the addresses that `self` has taken over from its only peer. `self` cannot tell which of the two
-   * nodes is cut off, so a claim is provisional at first: it keeps the term, and so loses to the peer's claim
-   * unless the peer has released that claim. The term is raised once the address is in `acquired`.
+   * Raises the terms of claims of `self`, which has evidence that it is on the clients' side of a partition. The new terms beat
+   * all claims that the other side derives from earlier claims. They come from the wall clock, so that they also beat claims
+   * that `self` has never seen, or has lost in a restart.
    */
-  claimIsolated(
-    plannedOwners: ReadonlyMap<string, PlannedOwner>,
-    self: string,
-    acquired: ReadonlySet<string>,
-  ): void {
+  renew(self: string, addresses: Iterable<string> = this.#claims.keys()): readonly OwnershipClaim[] {
     const now = this.#clock.date().getTime()
-    let hasChanged = false
-    for (const { address, node } of plannedOwners.values()) {
-      let claim = this.#claims.get(address)
-      if (node !== self || !claim) continue
-      if (claim.node !== self) {
-        claim = { ...claim, node, since: Math.max(now, claim.since + 1) }
-        this.#provisional.add(claim)
-        hasChanged = true
-      }
-      if (this.#provisional.has(claim) && acquired.has(address)) claim = { ...claim, term: claim.term + 1 }
+    return [...addresses].flatMap(address => {
+      const known = this.#claims.get(address)
+      if (known?.node !== self || this.#released.has(known)) return []
+      const claim = { ...known, term: Math.max(known.term + minRenewal, now) }
       this.#claims.set(address, claim)
-    }
-    if (hasChanged) this.#refresh()
+      return claim
+    })
   }
 
   #refresh(): void {

@@ -4,6 +4,7 @@ import type { Clock, Logger, Membership } from '@carillon/runtime'
 import { listed } from '@carillon/runtime/unstable'
 import type { SpeakerEvent } from '../history.ts'
 import type { Peers } from '../peers.ts'
+import { rolloutMs } from '../timeouts.ts'
 
 /** An option that changes the election, and so takes effect only if all speakers have it. */
 interface Flag {
@@ -52,9 +53,6 @@ export interface SharedFlagContext {
   /** Whether to assume the flag for these peers, which do not publish it. */
   readonly isImplied?: (names: readonly string[]) => boolean
 }
-
-/** How long speakers may disagree before a warning, to allow for a rolling update. */
-const rolloutMs = 5000
 
 /** Maximum number of nodes listed in a message. */
 const maxNodes = 8

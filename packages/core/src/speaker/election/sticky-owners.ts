@@ -2,7 +2,13 @@ import type { Plan } from '@carillon/model'
 import type { Clock, Membership } from '@carillon/runtime'
 import { type ClusterChannel, clusterChannel } from '../../cluster-channel.ts'
 import type { Blackboard } from '../../deprecated.ts'
-import { decodeClaims, encodeClaims, type OwnershipClaim, OwnershipClaims } from './ownership-claims.ts'
+import {
+  decodeClaims,
+  encodeClaims,
+  type OwnershipClaim,
+  OwnershipClaims,
+  type PlannedOwner,
+} from './ownership-claims.ts'
 
 interface StickyOwnersContext {
   readonly node: string
@@ -20,12 +26,20 @@ const maxClaims = 12
  * Returns the planned owners by address. An address with a dynamic prefix is also listed under its host part,
  * which is the election key and survives a prefix change.
  */
-function plannedOwnersOf({ addresses, services }: Plan): Plan['addresses'] {
-  const all = new Map(addresses)
+function plannedOwnersOf(
+  { addresses, services }: Plan,
+  isWithheld: (address: string) => boolean,
+): ReadonlyMap<string, PlannedOwner & { readonly vip: string }> {
+  const all = new Map(
+    Array.from(addresses.values(), ({ address, node }) => [
+      address,
+      { address, vip: address, node: isWithheld(address) ? undefined : node },
+    ]),
+  )
   for (const { addresses: own, poolAddresses = [] } of services.values())
     for (const [i, address] of poolAddresses.entries()) {
-      const plan = addresses.get(own[i] ?? '')
-      if (plan) all.set(address, { ...plan, address })
+      const owner = all.get(own[i] ?? '')
+      if (owner) all.set(address, { ...owner, address })
     }
   return all
 }
@@ -46,8 +60,13 @@ export class StickyOwners {
   /** Whether peers that do not publish the sticky flag are assumed to have it. */
   #areLegacyPeersSticky: boolean
   #isEnabled = true
-  /** Set while this node is isolated. */
-  #isolation: { readonly isPair: boolean; readonly acquired: Set<string> } | undefined
+  #wasIsolated = false
+  /** The addresses that the announcers have verified since the last plan. */
+  readonly #verified = new Set<string>()
+  /** The peers that have failed since a peer last joined. */
+  #lost = 0
+  /** Peers whose claims have beaten this node's before gossip reported them alive. This node must not outbid them. */
+  readonly #returning = new Set<string>()
 
   constructor(context: StickyOwnersContext) {
     this.#context = context
@@ -59,9 +78,20 @@ export class StickyOwners {
       const claims = decodeClaims(message)
       for (const { node } of claims) this.#claimants.add(node)
       if (!this.#isEnabled) return
-      if (this.#claims.merge(claims)) context.changed()
-      // A longer list is a peer's push/pull state. That peer receives this node's state in the same exchange.
-      if (claims.length <= maxClaims) this.#broadcast(this.#claims.corrections(claims, context.node))
+      // A peer's state can arrive just before the event of its return.
+      if (claims.length > 0) this.#membersChanged()
+      const corrections = this.#claims.corrections(claims, context.node)
+      const before = this.byAddress
+      if (this.#claims.merge([...claims, ...corrections])) context.changed()
+      for (const { address, node } of claims)
+        if (
+          before.get(address) === context.node &&
+          this.byAddress.get(address) === node &&
+          !this.#alive.has(node)
+        )
+          this.#returning.add(node)
+      // A longer list is a peer's push/pull state. That peer receives this node's claims in the same exchange.
+      this.#broadcast(corrections.filter(({ node }) => claims.length <= maxClaims || node !== context.node))
     })
     context.membership?.events.on('membership:changed', this.#membersChanged)
   }
@@ -72,7 +102,13 @@ export class StickyOwners {
     const before = this.#alive
     this.#alive = new Set(membership?.alive())
     const joined = [...this.#alive].filter(name => name !== node && !before.has(name))
-    const own = joined.length > 0 ? this.#claims.all().filter(claim => claim.node === node) : []
+    this.#lost += [...before].filter(name => !this.#alive.has(name)).length
+    if (joined.length === 0) return
+    for (const name of joined) this.#returning.delete(name)
+    // The larger side of a partition keeps its VIPs. A single node shows by probes whether it has served.
+    if (this.#lost > 1 && before.size > this.#lost) this.#broadcast(this.#claims.renew(node))
+    this.#lost = 0
+    const own = this.#ownClaims()
     if (own.length > 0) for (const name of joined) void this.#channel.send?.(name, encodeClaims(own))
   }
 
@@ -94,44 +130,46 @@ export class StickyOwners {
   setEnabled(isEnabled: boolean): void {
     if (isEnabled === this.#isEnabled) return
     this.#isEnabled = isEnabled
-    if (!isEnabled) this.#claims.forget()
+    if (!isEnabled) this.#claims.clear()
   }
 
-  /** Drops this node's claims locally, because peers may have taken over. If they have not, they still hold the claims. */
+  /** See `OwnershipClaims.release`. */
   release(): void {
-    this.#claims.forget(this.#context.node)
+    this.#claims.release(this.#context.node)
   }
 
-  /** Claims the addresses that the plan assigns to this node. */
-  claim(plan: Plan): void {
-    if (this.#isEnabled) this.#broadcast(this.#claims.claim(plannedOwnersOf(plan), this.#context.node))
-  }
-
-  /** Call before each plan. */
-  setIsolated(isIsolated: boolean): void {
-    if (!isIsolated) this.#isolation = undefined
-    else
-      this.#isolation ??= { isPair: (this.#context.membership?.alive()?.size ?? 0) <= 2, acquired: new Set() }
+  /** Claims the addresses that this node holds. The peers of an isolated node receive its claims when it rejoins. */
+  claim(plan: Plan, isIsolated = false, isWithheld: (address: string) => boolean = () => false): void {
+    const { node } = this.#context
+    if (!this.#isEnabled) return
+    const before = this.byAddress
+    const owners = plannedOwnersOf(
+      plan,
+      address => isWithheld(address) || (!isIsolated && this.#returning.has(before.get(address) ?? '')),
+    )
+    const claims = this.#claims.claim(owners, node, isIsolated)
+    if (isIsolated)
+      this.#claims.renew(
+        node,
+        [...owners.values()].flatMap(({ address, vip }) => (this.#verified.has(vip) ? address : [])),
+      )
+    else this.#broadcast(this.#wasIsolated ? this.#ownClaims() : claims)
+    // A previous owner that missed the broadcast would take the address back.
+    for (const name of new Set(claims.map(({ address }) => before.get(address) ?? node)))
+      if (name !== node && !isIsolated && this.#alive.has(name))
+        void this.#channel.send?.(name, encodeClaims(claims))
+    this.#wasIsolated = isIsolated
+    this.#verified.clear()
   }
 
   /** Handles the announcer event `address:acquired`. */
   readonly onAcquired = (address: string): void => {
-    const isolation = this.#isolation
-    if (!isolation?.isPair || isolation.acquired.has(address)) return
-    isolation.acquired.add(address)
+    this.#verified.add(address)
     this.#context.changed()
   }
 
-  /**
-   * Claims the addresses of the only peer while this node is isolated. The peer receives the claims when it
-   * rejoins. A node that lost several peers at once claims nothing, because those peers form the majority.
-   */
-  claimIsolated(plan: Plan): void {
-    if (!this.#isEnabled || !this.#isolation?.isPair) return
-    const acquired = new Set(this.#isolation.acquired)
-    for (const { addresses, poolAddresses = [] } of plan.services.values())
-      for (const [i, key] of poolAddresses.entries()) if (acquired.has(addresses[i] ?? '')) acquired.add(key)
-    this.#claims.claimIsolated(plannedOwnersOf(plan), this.#context.node, acquired)
+  #ownClaims(): readonly OwnershipClaim[] {
+    return this.#claims.all().filter(({ node }) => node === this.#context.node)
   }
 
   #broadcast(claims: readonly OwnershipClaim[]): void {

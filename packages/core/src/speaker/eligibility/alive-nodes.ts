@@ -8,6 +8,9 @@ import type { Rejoin } from '../rejoin/rejoin.ts'
 /** How long the hold-down of peers that started together with this node is ignored. */
 const coldStartMs = 3000
 
+/** If more nodes fall silent together, this node is most likely cut off or overloaded, and must not probe for all their VIPs. */
+const maxSmallCluster = 5
+
 interface AliveNodesContext {
   readonly node: string
   readonly clock: Clock
@@ -44,8 +47,10 @@ export class AliveNodes implements Disposable {
 
   /** The alive gossip members. Without gossip: the healthy Kubernetes Nodes, or all nodes of the manifests. */
   alive(): ReadonlySet<string> | undefined {
-    const { membership, standalone, source, node } = this.#context
+    const { membership, standalone, source, node, rejoin } = this.#context
     const alive = membership?.alive()
+    if (alive?.has(node) && rejoin.policy.isSoleSurvivor && alive.size <= maxSmallCluster)
+      return new Set([node])
     if (alive) return alive
     const { nodes } = source.current()
     return standalone ? new Set([node, ...nodes.map(({ metadata }) => metadata.name)]) : healthyNodes(nodes)

@@ -4,6 +4,7 @@ import { listed } from '@carillon/runtime/unstable'
 import { isEmptyConfig } from '../election/election-config.ts'
 import type { SpeakerEvent } from '../history.ts'
 import type { Peers } from '../peers.ts'
+import { rolloutMs } from '../timeouts.ts'
 import { formatRange, type IneligibleReason, ineligibleReasonsOf } from './ineligible-reason.ts'
 import { hasNoAvailableRole, type NodeRoles, nodeRolesOf } from './node-roles.ts'
 
@@ -28,9 +29,6 @@ export interface PlanContext {
   /** Nodes whose election config differs from this node's. */
   readonly divergentNodes: ReadonlySet<string>
 }
-
-/** How long election configs may differ before a warning, because manifests are rolled out host by host. */
-const rolloutMs = 5000
 
 /** Maximum number of hosts listed in a log line. */
 const maxHosts = 8

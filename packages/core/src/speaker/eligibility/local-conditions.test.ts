@@ -67,6 +67,8 @@ it('counts layer 2 announcers that run on every node, such as VRRP', () => {
 const member: AnnouncePolicy = {
   lowestPriority: false,
   isIsolated: false,
+  isSoleSurvivor: false,
+  isUnconfirmed: false,
   probesFirst: false,
   isConverged: true,
   ineligibleReason: undefined,
@@ -163,7 +165,7 @@ describe('the subnets of a node', () => {
 describe('a rejoining node', () => {
   it('publishes the lowest priority while isolated, and applies it locally once it was declared dead', () => {
     const { ability, become } = setup(new FakeAnnouncer('arp', [4, 6]))
-    become({ isIsolated: true })
+    become({ isIsolated: true, isUnconfirmed: true })
     expect([ability.own.last, ability.published.last]).toEqual([undefined, true])
     become({ lowestPriority: true })
     expect([ability.own.last, ability.published.last]).toEqual([true, true])

@@ -126,7 +126,7 @@ export class LocalConditions {
       // Not before joining: with `last` set, this node would leave gossip in case there are MetalLB peers.
       ...(policy.lowestPriority && hasJoined && { last: true }),
     }
-    const published: NodeConditions = policy.isIsolated ? { ...own, last: true } : own
+    const published: NodeConditions = policy.isUnconfirmed ? { ...own, last: true } : own
     if (!sameInability(own, this.#own)) this.#own = own
     if (!sameInability(published, this.#published)) this.#published = published
   }

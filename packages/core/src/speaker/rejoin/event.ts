@@ -14,15 +14,10 @@ export type RejoinEvent =
   | { readonly type: 'refreshed' }
   /** The positive result of the output `probeSource`. */
   | { readonly type: 'sourceReachable' }
-  /** A peer that was declared dead is alive again. It may have announced this node's addresses meanwhile. */
-  | { readonly type: 'peerRevived' }
-  /**
-   * A peer may have claimed this node's addresses without this node declaring it dead: the peer ran alone
-   * before it joined, or it took over while this node was cut off.
-   */
+  /** A peer may have announced this node's addresses. */
   | { readonly type: 'contested' }
 
-export type RejoinTimer = 'settled' | 'peersConfirmed' | 'listen' | 'holdDown' | 'reannounce' | 'reclaim'
+export type RejoinTimer = 'settled' | 'peersConfirmed' | 'listen' | 'holdDown' | 'survivor' | 'reclaim'
 
 /** A `RejoinEvent`, or the expiry of a timer. */
 export type RejoinInput = RejoinEvent | { readonly type: 'timer'; readonly timer: RejoinTimer }
@@ -32,7 +27,6 @@ export type RejoinInput = RejoinEvent | { readonly type: 'timer'; readonly timer
  * - `prepare`: have the announcers resolve their neighbours.
  * - `refresh`: bring the source up to date.
  * - `probeSource`: check whether the API server is reachable.
- * - `reannounce`: as `prepare` and `reclaim` together, and notify the hooks.
- * - `reclaim`: call `Announcer.reannounce`, to correct ARP caches and external systems.
+ * - `reclaim`: announce this node's addresses again, to correct ARP caches and external systems.
  */
-export type RejoinOutput = 'policyChanged' | 'prepare' | 'refresh' | 'probeSource' | 'reannounce' | 'reclaim'
+export type RejoinOutput = 'policyChanged' | 'prepare' | 'refresh' | 'probeSource' | 'reclaim'

@@ -43,7 +43,6 @@ function setup({ answers }: { readonly answers?: () => Promise<boolean> } = {}) 
   const log = new RecordingLogger()
   const membership = new Members('a')
   const refreshes: (() => void)[] = []
-  const calls = { reannounced: 0, notified: 0 }
   const reclaims: number[] = []
   const rejoin = new Rejoin({
     node: 'a',
@@ -61,12 +60,11 @@ function setup({ answers }: { readonly answers?: () => Promise<boolean> } = {}) 
     report: () => {},
     prepare: async () => {},
     changed: () => {},
-    reannounce: () => calls.reannounced++,
     reclaim: () => reclaims.push(clock.now()),
-    notifyReannounced: () => calls.notified++,
+    isServing: () => false,
   })
   const isCatchingUp = (): boolean => rejoin.policy.probesFirst && !rejoin.policy.isIsolated
-  return { clock, membership, rejoin, refreshes, isCatchingUp, calls, reclaims }
+  return { clock, membership, rejoin, refreshes, isCatchingUp, reclaims }
 }
 
 describe('Rejoin after a partition', () => {
@@ -112,19 +110,19 @@ it.each([
 })
 
 it.each([
-  ['was dead', 'dead', 1],
-  ['was dead, and is forgotten', undefined, 1],
-  ['had left', 'left', 0],
-] as const)('decides whether to re-announce when a peer comes back that %s', async (_, away, times) => {
-  const { clock, membership, calls } = setup()
+  ['was dead', 'dead'],
+  ['was dead, and is forgotten', undefined],
+  ['had left', 'left'],
+] as const)('re-announces when a peer comes back that %s', async (_, away) => {
+  const { clock, membership, rejoin, reclaims } = setup()
   membership.become('a', 'b')
+  rejoin.join()
   if (away) membership.mark('b', away)
   else membership.become('a')
   await clock.advanceAsync(60_000)
-  expect(calls).toEqual({ reannounced: 0, notified: 0 })
   membership.mark('b', 'alive')
   await clock.advanceAsync(1000)
-  expect(calls).toEqual({ reannounced: times, notified: times })
+  expect(reclaims).toEqual([60_300])
 })
 
 it('a member may claim addresses again once a joining peer is confirmed', async () => {
@@ -140,17 +138,22 @@ it('a member may claim addresses again once a joining peer is confirmed', async 
   expect(rejoin.policy.isConverged).toBe(true)
 })
 
-it('re-announces when a dead peer comes back in hold-down, because it may have announced while isolated', async () => {
-  const { clock, membership, calls } = setup()
-  membership.become('a', 'b')
-  membership.mark('b', 'dead')
-  membership.inHoldDown = ['b']
-  membership.mark('b', 'alive')
-  await clock.advanceAsync(1000)
-  expect(calls).toEqual({ reannounced: 1, notified: 1 })
-})
-
 it.each([
+  [
+    'a dead peer comes back in hold-down',
+    (membership: Members) => {
+      membership.mark('b', 'dead')
+      membership.inHoldDown = ['b']
+      membership.mark('b', 'alive')
+    },
+  ],
+  [
+    'a pause ends',
+    (membership: Members) => {
+      membership.stand('paused')
+      membership.stand('confirmed')
+    },
+  ],
   ['a new peer joins', (membership: Members) => membership.become('a', 'b', 'c')],
   ['this node refutes a suspicion', (membership: Members) => membership.events.emit('refuted')],
   [
@@ -160,8 +163,8 @@ it.each([
       membership.stand('confirmed')
     },
   ],
-])('reclaims its addresses 300 ms after %s, without notifying listeners', async (_, cause) => {
-  const { clock, membership, rejoin, calls, reclaims } = setup()
+])('reclaims its addresses 300 ms after %s', async (_, cause) => {
+  const { clock, membership, rejoin, reclaims } = setup()
   membership.become('a', 'b')
   rejoin.join()
   await clock.advanceAsync(5000)
@@ -169,16 +172,4 @@ it.each([
   cause(membership)
   await clock.advanceAsync(5000)
   expect(reclaims).toEqual([since + 300])
-  expect(calls).toEqual({ reannounced: 0, notified: 0 })
-})
-
-it('notifies listeners after a pause, in which a peer may have published itself as the owner', async () => {
-  const { clock, membership, calls } = setup()
-  membership.stand('paused')
-  await clock.advanceAsync(5000)
-  expect(calls.notified).toBe(0)
-  membership.stand('confirmed')
-  await clock.advanceAsync(1000)
-  // No re-announcement is needed: the next plan announces the addresses.
-  expect(calls).toEqual({ reannounced: 0, notified: 1 })
 })

@@ -1,5 +1,6 @@
+import type { NodeMetadata } from '@carillon/model'
 import type { Clock, Logger } from '@carillon/runtime'
-import { drive, isAliveMember, type Machine, type Membership } from '@carillon/runtime'
+import { drive, type Machine, type Membership } from '@carillon/runtime'
 import type { Source } from '../../source/source.ts'
 import type { SpeakerEvent } from '../history.ts'
 import type { Peers } from '../peers.ts'
@@ -21,12 +22,10 @@ interface RejoinContext extends Omit<RejoinSettings, 'takeoverMs'> {
   readonly prepare: () => Promise<unknown>
   /** Called when `policy` has changed. */
   readonly changed: () => void
-  /** Announces this node's addresses again, because clients may have cached a peer's MAC address for them. */
-  readonly reannounce: () => void
   /** Repeats this node's addresses to ARP caches and external systems; see `Announcer.reannounce`. */
   readonly reclaim: () => void
-  /** Notifies listeners that a peer may have published itself as the owner of this node's addresses. */
-  readonly notifyReannounced: () => void
+  /** See `PeerSummary.isServing`. */
+  readonly isServing: () => boolean
 }
 
 /** Timeout for refreshing the source. The API server may be down, so the node then uses its cached state. */
@@ -38,6 +37,8 @@ const refreshTimeoutMs = 10_000
  */
 const maxTakeoverMs = 200
 
+const isUnconfirmed = (peer: NodeMetadata | undefined): boolean => peer?.last === true && !peer.held
+
 /**
  * Runs the rejoin state machine for this node: translates membership events into its inputs, and executes its
  * outputs. `RejoinState` has the table of states.
@@ -47,9 +48,7 @@ export class Rejoin implements Disposable {
   readonly #machine: Machine<RejoinState, RejoinEvent>
   #policy: AnnouncePolicy
   #canAnswer = true
-  #alive: ReadonlySet<string> = new Set()
-  /** Peers that were declared dead and have not come back. */
-  readonly #dead = new Set<string>()
+  #alive: ReadonlySet<string> | undefined
   /** Identifies the latest refresh. An earlier refresh predates the latest outage, so its result is ignored. */
   #refreshId = 0
   #cancelRefresh: (() => void) | undefined
@@ -67,13 +66,13 @@ export class Rejoin implements Disposable {
     })
     membership?.events.on('standing:changed', this.#membershipStateChanged)
     membership?.events.on('membership:changed', this.#observe)
-    membership?.events.on('meta:changed', this.#metaChanged)
+    membership?.events.on('meta:changed', this.#observe)
     membership?.events.on('refuted', this.#refuted)
   }
 
   /** Call when the initial gossip join has finished. */
   join(): void {
-    this.#machine.handle({ type: 'observed', peers: this.#summarizePeers() })
+    this.#observe()
     this.#machine.handle({ type: 'joined' })
   }
 
@@ -82,6 +81,15 @@ export class Rejoin implements Disposable {
     if (canAnswer === this.#canAnswer) return
     this.#canAnswer = canAnswer
     this.#observe()
+  }
+
+  /** Call when the result of `isServing` may have changed. */
+  checkService(): void {
+    if (this.#isServing() !== this.#machine.state.peers.isServing) this.#observe()
+  }
+
+  #isServing(): boolean {
+    return this.#policy.isIsolated && this.#context.isServing()
   }
 
   get policy(): AnnouncePolicy {
@@ -100,61 +108,40 @@ export class Rejoin implements Disposable {
       membership: membership?.standing() ?? 'confirmed',
       isSeeking: membership?.isSeeking === true,
       hasEstablishedPeers: metadata.some(peer => !peer?.held && !peer?.last),
-      hasUnconfirmedPeers: metadata.some(peer => peer?.last && !peer.held),
+      hasUnconfirmedPeers: metadata.some(isUnconfirmed),
       hasPeersInHoldDown: metadata.some(peer => peer?.held),
       isPair: metadata.length === 1,
       hasMetalLbPeers: metadata.length > 0 && peers.isCompatibilityMode,
       canAnswer: this.#canAnswer,
+      isServing: this.#isServing(),
     }
   }
+
+  /** Call when a peer may have announced this node's addresses. */
+  readonly contested = (): void => this.#machine.handle({ type: 'contested' })
 
   readonly #observe = (): void => {
-    this.#trackDeadPeers()
+    const before = this.#alive
+    this.#alive = this.#context.membership?.alive()
+    // A peer may have run alone before it joined.
+    if (this.hasJoined && [...(this.#alive ?? [])].some(name => !before?.has(name))) this.contested()
     this.#machine.handle({ type: 'observed', peers: this.#summarizePeers() })
-  }
-
-  /** In the state `member`, the peers' metadata matters only while sticky claims wait for a peer to be confirmed. */
-  readonly #metaChanged = (): void => {
-    if (this.#machine.state.name !== 'member' || !this.#policy.isConverged) this.#observe()
-  }
-
-  /** Detects peers that join or come back. A peer that left gracefully is not dead: it withdrew its addresses. */
-  #trackDeadPeers(): void {
-    const { node, membership, peers } = this.#context
-    const alive = membership?.alive()
-    if (!alive || alive === this.#alive) return
-    const departed = [...this.#alive].filter(name => name !== node && !alive.has(name))
-    const hasNewPeer = [...alive].some(name => name !== node && !this.#alive.has(name))
-    this.#alive = alive
-    if (departed.length > 0) {
-      const known = new Map(membership?.members().map(member => [member.name, member]))
-      for (const name of departed) {
-        const member = known.get(name)
-        if (member?.liveness !== 'left' && !(member && isAliveMember(member))) this.#dead.add(name)
-      }
-    }
-    // A peer in hold-down counts too: it may have announced while isolated, and noticed the reconnection first.
-    const revived = peers.others().filter(({ name }) => this.#dead.delete(name))
-    if (revived.length > 0) this.#machine.handle({ type: 'peerRevived' })
-    else if (hasNewPeer && this.hasJoined) this.#machine.handle({ type: 'contested' })
   }
 
   readonly #membershipStateChanged = (): void => {
     const before = this.#machine.state.peers.membership
     this.#observe()
-    // No `reannounce` is needed: the next plan announces the addresses that were withdrawn during the pause.
-    if (before === 'paused') this.#context.notifyReannounced()
     // No refutation need follow: this node's new metadata alone revives it at the peers that declared it dead.
-    if (before === 'isolated') this.#machine.handle({ type: 'contested' })
+    if (before !== 'confirmed') this.contested()
   }
 
   readonly #refuted = (): void => {
     this.#machine.handle({ type: 'refuted' })
-    this.#machine.handle({ type: 'contested' })
+    this.contested()
   }
 
   #execute(output: RejoinOutput): void {
-    const { prepare, reannounce, notifyReannounced } = this.#context
+    const { prepare } = this.#context
     switch (output) {
       case 'policyChanged':
         this.#updatePolicy()
@@ -170,17 +157,13 @@ export class Rejoin implements Disposable {
         break
       case 'reclaim':
         this.#context.reclaim()
-        break
-      case 'reannounce':
-        reannounce()
-        notifyReannounced()
     }
   }
 
   #updatePolicy(): void {
-    const { whenIsolated, changed } = this.#context
+    const { whenIsolated, hasKubeProxy, changed } = this.#context
     const before = this.#silenceReason
-    this.#policy = announcePolicyOf(this.#machine.state, whenIsolated)
+    this.#policy = announcePolicyOf(this.#machine.state, whenIsolated, hasKubeProxy)
     if (this.#silenceReason !== before) this.#reportSilence()
     changed()
   }
@@ -231,7 +214,7 @@ export class Rejoin implements Disposable {
     this.#machine.stop()
     membership?.events.off('standing:changed', this.#membershipStateChanged)
     membership?.events.off('membership:changed', this.#observe)
-    membership?.events.off('meta:changed', this.#metaChanged)
+    membership?.events.off('meta:changed', this.#observe)
     membership?.events.off('refuted', this.#refuted)
   }
 }

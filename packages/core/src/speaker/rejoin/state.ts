@@ -22,7 +22,7 @@ import type { MembershipState } from '@carillon/runtime'
  * 2. With the lowest priority while `rejoinReason` is set. `catchingUp` also lasts at least `settleMs`.
  * 3. Longer if kube-proxy has to catch up, and skipped alongside MetalLB peers.
  *
- * `policy.ts` has the exact rules for announcing, and `timeouts.ts` has the durations. The transitions are:
+ * `policy.ts` has the exact rules for announcing, and `../timeouts.ts` has the durations. The transitions are:
  *
  * - `starting`: to `alone` without peers. Otherwise to `catchingUp` if peers may hold addresses, else `member`.
  * - `alone`, `listening`: on contact with a peer to `catchingUp`, or straight to `member` if this node was
@@ -30,9 +30,11 @@ import type { MembershipState } from '@carillon/runtime'
  * - `catchingUp`: once connected and done, to `holdDown` if there is a `rejoinReason`, else to `member`.
  * - `holdDown`: times out to `member`.
  *
- * Three more apply in every state except `starting`:
+ * More apply in every state except `starting`:
  *
- * - Losing the connection to all peers leads to `alone`.
+ * - Losing the connection to all peers leads to `alone`. A node that serves its VIPs meanwhile has not been replaced: it drops
+ *   its `rejoinReason`, and ignores refutations.
+ * - The end of a pause leads to `catchingUp` with the reason `paused`, if a peer is unconfirmed.
  * - Recovering from a link failure of at least `takeoverMs` leads to `catchingUp`, or to `listening` if
  *   disconnected, with the reason `linkDown`.
  * - A refutation in `alone` or `listening`, or within `refutationMs` of regaining contact, leads to
@@ -58,15 +60,18 @@ export interface RejoinState {
    * kube-proxy lags behind. Cleared if the API server responds during the isolation: then nothing was missed.
    */
   readonly awaySince: number | undefined
+  /** The isolation has lasted `survivorMs`. */
+  readonly isSoleSurvivor: boolean
 }
 
 /**
  * - `started`: the speaker has just started.
  * - `linkDown`: this node could not answer ARP or NDP for long enough that peers may have taken over.
  * - `declaredDead`: peers declared this node dead, and so have taken over.
+ * - `paused`: a peer was isolated while this node was paused, and so has taken over.
  * - `partitioned`: in a two-node cluster, this node reached neither its peer nor the API server.
  */
-export type RejoinReason = 'started' | 'linkDown' | 'declaredDead' | 'partitioned'
+export type RejoinReason = 'started' | 'linkDown' | 'declaredDead' | 'paused' | 'partitioned'
 
 /**
  * - `settled`: `settleMs` has passed.
@@ -94,6 +99,8 @@ export interface PeerSummary {
   readonly hasMetalLbPeers: boolean
   /** This node can answer ARP or NDP for at least one address family. */
   readonly canAnswer: boolean
+  /** This node is isolated, but its link works and no other host answers for a VIP that it holds. So its peers are cut off or down. */
+  readonly isServing: boolean
 }
 
 export const initialState: RejoinState = {
@@ -109,10 +116,12 @@ export const initialState: RejoinState = {
     isPair: false,
     hasMetalLbPeers: false,
     canAnswer: true,
+    isServing: false,
   },
   regainedContactAt: undefined,
   linkDownSince: undefined,
   awaySince: undefined,
+  isSoleSurvivor: false,
 }
 
 /** Whether this node is neither isolated nor seeking. A node without seeds or peers counts as connected. */
@@ -121,3 +130,9 @@ export const isConnected = ({ membership, isSeeking }: PeerSummary): boolean =>
 
 export const hasPeers = (peers: PeerSummary): boolean =>
   peers.hasEstablishedPeers || peers.hasUnconfirmedPeers || peers.hasPeersInHoldDown
+
+/** Whether an isolated node serves its VIPs, and has missed no update that kube-proxy needs. */
+export const keepsServing = (
+  { peers, awaySince }: RejoinState,
+  { hasKubeProxy }: { readonly hasKubeProxy: boolean },
+): boolean => peers.isServing && !(hasKubeProxy && awaySince !== undefined)

@@ -227,13 +227,13 @@ describe('a node after a link failure', () => {
     expect(summary()).toBe('member')
   })
 
-  it('listens for three seconds, and then is alone', () => {
+  it('listens for 1.5 s, and then is alone', () => {
     const { summary, observe, run } = member()
     observe({ canAnswer: false })
     observe(isolated)
     run(1000)
     observe({ canAnswer: true })
-    run(2999)
+    run(1499)
     expect(summary()).toBe('listening isolated probes ineligible')
     run(1)
     expect(summary()).toBe('alone isolated probes')
@@ -374,11 +374,11 @@ describe('with kube-proxy', () => {
   })
 })
 
-it('re-announces its addresses 300 ms after a dead peer comes back', () => {
+it('re-announces its addresses 300 ms after they were contested', () => {
   const { send, run, outputs } = member()
-  send('peerRevived')
+  send('contested')
   run(299)
   expect(outputs).toEqual([])
   run(1)
-  expect(outputs).toEqual(['reannounce'])
+  expect(outputs).toEqual(['reclaim'])
 })

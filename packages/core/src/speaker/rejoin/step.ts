@@ -1,8 +1,15 @@
 import type { TimerEvent } from '@carillon/runtime'
+import { reannounceMs } from '../timeouts.ts'
 import type { RejoinEvent, RejoinInput } from './event.ts'
 import { announcePolicyOf } from './policy.ts'
-import { type CatchUpTask, hasPeers, isConnected, type PeerSummary, type RejoinState } from './state.ts'
-import { reannounceMs } from './timeouts.ts'
+import {
+  type CatchUpTask,
+  hasPeers,
+  isConnected,
+  keepsServing,
+  type PeerSummary,
+  type RejoinState,
+} from './state.ts'
 import {
   arm,
   becomeMember,
@@ -26,7 +33,7 @@ export function rejoinStep(
   settings: RejoinSettings,
 ): (state: RejoinState, event: RejoinEvent | TimerEvent, now: number) => RejoinStep {
   const policyOf = (state: RejoinState): string =>
-    JSON.stringify(announcePolicyOf(state, settings.whenIsolated))
+    JSON.stringify(announcePolicyOf(state, settings.whenIsolated, settings.hasKubeProxy))
   return (state, event, now) => {
     // Only timers of `RejoinTimer` are armed.
     const step = react({ settings, now }, state, event as RejoinInput)
@@ -39,10 +46,10 @@ const states = { starting, alone, listening, catchingUp, holdDown, member }
 
 function react(context: Context, state: RejoinState, event: RejoinInput): RejoinStep {
   // Re-announcing after a peer's return is independent of this node's own state.
-  if (event.type === 'peerRevived') return [state, arm('reannounce', reannounceMs)]
-  if (event.type === 'timer' && event.timer === 'reannounce') return [state, emit('reannounce')]
   if (event.type === 'contested') return [state, arm('reclaim', reannounceMs)]
   if (event.type === 'timer' && event.timer === 'reclaim') return [state, emit('reclaim')]
+  if (event.type === 'timer' && event.timer === 'survivor')
+    return [{ ...state, isSoleSurvivor: !isConnected(state.peers) }]
   return states[state.name](context, state, event)
 }
 
@@ -69,7 +76,7 @@ function alone(context: Context, state: RejoinState, event: RejoinInput): Rejoin
       return interrupt(context, state, next) ?? regainContact(context, state, next)
     }
     case 'refuted':
-      return catchUp(state, reasonAfterRefutation(state))
+      return keepsServing(state, context.settings) ? [state] : catchUp(state, reasonAfterRefutation(state))
     case 'sourceReachable':
       return [{ ...state, awaySince: undefined }]
     default:

@@ -1,13 +1,4 @@
 import type { Effect, Step } from '@carillon/runtime'
-import type { RejoinOutput, RejoinTimer } from './event.ts'
-import {
-  type CatchUpTask,
-  hasPeers,
-  isConnected,
-  type PeerSummary,
-  type RejoinReason,
-  type RejoinState,
-} from './state.ts'
 import {
   kubeProxySyncMs,
   listenMs,
@@ -15,7 +6,18 @@ import {
   peerConfirmationMs,
   refutationMs,
   settleMs,
-} from './timeouts.ts'
+  survivorMs,
+} from '../timeouts.ts'
+import type { RejoinOutput, RejoinTimer } from './event.ts'
+import {
+  type CatchUpTask,
+  hasPeers,
+  isConnected,
+  keepsServing,
+  type PeerSummary,
+  type RejoinReason,
+  type RejoinState,
+} from './state.ts'
 
 export interface RejoinSettings {
   /** See `SpeakerOptions.whenIsolated`. */
@@ -43,6 +45,7 @@ const disarm = (timer: RejoinTimer): Effect<RejoinOutput> => ({ do: 'disarm', ti
 export const record = ({ now }: Context, state: RejoinState, peers: PeerSummary): RejoinState => ({
   ...state,
   peers,
+  isSoleSurvivor: state.isSoleSurvivor && !isConnected(peers),
   linkDownSince: peers.canAnswer ? undefined : (state.linkDownSince ?? now),
 })
 
@@ -75,8 +78,8 @@ function partitionReason({ settings }: Context, { peers, awaySince }: RejoinStat
 }
 
 /**
- * Handles the two observations that override the current state: the end of a link failure, and the loss of all
- * peers. Returns undefined for any other observation.
+ * Handles the observations that override the current state; `RejoinState` lists them.
+ * Returns undefined for any other observation.
  *
  * @param before the state before the observation
  * @param state the state with the observation stored
@@ -90,7 +93,15 @@ export function interrupt(context: Context, before: RejoinState, state: RejoinSt
     return [{ ...state, name: 'listening', rejoinReason: 'linkDown' }, arm('listen', listenMs)]
   }
   if (isConnected(before.peers) && !isConnected(peers))
-    return [{ ...state, name: 'alone' }, ...(settings.hasKubeProxy ? [emit('probeSource')] : [])]
+    return [
+      { ...state, name: 'alone' },
+      arm('survivor', survivorMs),
+      ...(settings.hasKubeProxy ? [emit('probeSource')] : []),
+    ]
+  if (!isConnected(peers) && keepsServing(state, settings))
+    return [{ ...state, name: 'alone', rejoinReason: undefined }]
+  if (before.peers.membership === 'paused' && peers.membership === 'confirmed' && peers.hasUnconfirmedPeers)
+    return catchUp({ ...state, awaySince: undefined }, 'paused')
   return undefined
 }
 
@@ -103,7 +114,11 @@ export function regainContact(context: Context, before: RejoinState, state: Rejo
   // This node was the whole cluster until a peer joined it, so it has missed nothing.
   if (isConnected(before.peers)) return becomeMember(state)
   // It was isolated, and may yet learn from a refutation that the peers replaced it.
-  return catchUp(state, undefined, peers.hasEstablishedPeers ? context.now : undefined)
+  return catchUp(
+    state,
+    undefined,
+    peers.hasEstablishedPeers && !keepsServing(before, context.settings) ? context.now : undefined,
+  )
 }
 
 /**

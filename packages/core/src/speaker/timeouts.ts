@@ -8,7 +8,7 @@ export const settleMs = 100
 export const peerConfirmationMs = 3000
 
 /** How long a node waits for peers after its links came back, before it assumes that it is the only node. */
-export const listenMs = 3000
+export const listenMs = 1500
 
 /** Time after regaining contact in which a refutation still refers to the isolation that has just ended. */
 export const refutationMs = 1000
@@ -25,3 +25,12 @@ export const kubeProxySyncMs = 2000
 
 /** Upper bound for the wait for kube-proxy. By then it has abandoned the stalled connection and reconnected. */
 export const maxKubeProxyWaitMs = 60_000
+
+/** How long a node of a small cluster is isolated before it assumes that all its peers have failed together. */
+export const survivorMs = 700
+
+/** In a clean handover, the previous owner releases a VIP within this time of its takeover. */
+export const handoverMs = 50
+
+/** How long flags or election configs may differ before a warning, because they are rolled out host by host. */
+export const rolloutMs = 5000

@@ -1,0 +1,129 @@
+import type { VipStatus } from '@carillon/model'
+import { holdsVip } from '@carillon/model/unstable'
+import type { Reception } from './link-monitor.ts'
+import { timeouts } from './timeouts.ts'
+
+/**
+ * The state of one VIP on one interface. A connected node trusts the election, and its VIPs are simply `active`. An isolated node
+ * cannot tell whether its peers are down or only gossip is blocked, so it probes (RFC 5227) and lets the segment decide.
+ *
+ * ```text
+ * standby ──elected──> probing ─────────no reply─────────> active
+ *                       │   │                              ^ │  ^
+ *                 reply │   └─no reply, quiet segment─┐    │ │  │
+ *                       v                             v    │ │  │ no reply
+ *                   deferring <────────reply───── unconfirmed<┘  │ for a second
+ *                       └───────────────────────────────────────┘
+ * ```
+ *
+ * `active` becomes `unconfirmed` when the node is isolated, its link changes, or another host announces the VIP. Probes then
+ * decide again. Losing the election leads to standby from every state, and reaching a peer leads to `active`.
+ *
+ * Invariants:
+ *
+ * - Only `active` answers clients. The other states queue their requests, and probe.
+ * - Only `active` and `unconfirmed` do the owner's work: hooks, events, claims and custom announcers.
+ * - A node that does not hold the VIP owes an announcement, so a takeover always updates the clients.
+ */
+export interface VipState extends VipStatus {
+  /** The number of probes in the running series; 0 if none runs. */
+  readonly probes: number
+  /** A timer runs that will start a series. */
+  readonly isWaiting: boolean
+  /** Clients may map the VIP to another host. */
+  readonly owesAnnouncement: boolean
+}
+
+export type VipEvent =
+  /** An announcement is due, or a client has sent the first request that is not answered yet. */
+  | 'announce'
+  | 'request'
+  /** Another host has announced the VIP, or has replied for it. */
+  | 'claim'
+  /** A host with a lower MAC address probes for the VIP too. */
+  | 'lostTie'
+  /** `Reception` has changed. */
+  | 'link'
+  | 'timeout'
+
+export interface VipStep {
+  readonly state: VipState
+  /** `announcement` has the usual repeats, and `singleAnnouncement` has none. */
+  readonly send?: 'probe' | 'announcement' | 'singleAnnouncement'
+  /** Replaces the timer. */
+  readonly timerMs?: number
+}
+
+const idle = { probes: 0, isWaiting: false } as const
+
+/** A VIP that a node gets while it is isolated, and a VIP that it held before. */
+export const elected: VipState = { ...idle, name: 'probing', cause: 'elected', owesAnnouncement: true }
+export const isolated: VipState = {
+  ...idle,
+  name: 'unconfirmed',
+  cause: 'linkChanged',
+  owesAnnouncement: false,
+}
+
+/** A node that has served the VIP keeps it against a node that only probes. */
+export const answersProbes = (state: VipState): boolean => holdsVip(state) && state.cause !== 'noReception'
+
+/** The transition function. */
+export function vipStep(state: VipState, event: VipEvent, reception: Reception): VipStep {
+  const { name, probes, isWaiting } = state
+  const isIdle = probes === 0 && !isWaiting
+  // Earlier probes may have been lost while the segment was cut off.
+  const restarted = { ...state, probes: Math.min(probes, 1) }
+  switch (event) {
+    case 'announce': {
+      if (name === 'active') return { state }
+      const owing = { ...state, owesAnnouncement: true }
+      return isIdle ? probe(owing, reception) : { state: owing }
+    }
+    case 'request':
+      return isIdle && name !== 'active'
+        ? probe(state, reception)
+        : { state: name === 'deferring' ? state : restarted }
+    case 'link':
+      if (name !== 'active') return { state: restarted }
+      return {
+        state: reception === 'receiving' ? state : { ...state, name: 'unconfirmed', cause: 'linkChanged' },
+      }
+    case 'claim':
+      if (isWaiting) return { state }
+      if (probes > 0 || !holdsVip(state)) return defer()
+      return { state: { ...state, isWaiting: true, owesAnnouncement: true }, timerMs: timeouts.contestMs }
+    case 'lostTie':
+      return name === 'probing' ? defer() : { state }
+    case 'timeout':
+      return probe(name === 'active' ? { ...state, name: 'unconfirmed', cause: 'claimed' } : state, reception)
+  }
+}
+
+const defer = (): VipStep => ({
+  state: { name: 'deferring', cause: 'claimed', probes: 0, isWaiting: true, owesAnnouncement: true },
+  timerMs: timeouts.deferMs,
+})
+
+const activate = ({ owesAnnouncement }: VipState, reception: Reception): VipStep => ({
+  state: {
+    ...idle,
+    name: 'active',
+    cause: reception === 'connected' ? 'verified' : 'unanswered',
+    owesAnnouncement: false,
+  },
+  ...(owesAnnouncement && { send: 'announcement' }),
+})
+
+/** Sends the next probe of a series, or concludes the series. Silence proves something only if a reply could have arrived. */
+function probe(state: VipState, reception: Reception): VipStep {
+  const isRetry = state.name === 'deferring' && state.cause === 'claimed'
+  const timerMs = (isRetry ? timeouts.retriesMs : timeouts.probesMs)[state.probes]
+  if (timerMs !== undefined)
+    return { state: { ...state, probes: state.probes + 1, isWaiting: false }, send: 'probe', timerMs }
+  if (reception === 'connected' || reception === 'receiving') return activate(state, reception)
+  const name = reception === 'failed' ? 'deferring' : 'unconfirmed'
+  const next: VipState = { ...state, ...idle, ...(!holdsVip(state) && { name, cause: 'noReception' }) }
+  // On a quiet segment, only an announcement makes clients send to this node. A healthy owner corrects it; see `IgnoredReplies`.
+  return reception === 'failed' ? { state: next } : { state: next, send: 'singleAnnouncement' }
+}

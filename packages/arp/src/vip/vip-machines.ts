@@ -1,0 +1,149 @@
+import assert from 'node:assert'
+import { holdsVip } from '@carillon/model/unstable'
+import { formatAddress } from '@carillon/runtime'
+import type { BurstSender } from '../burst-sender.ts'
+import type { InterfaceAddress, InterfaceResponder } from '../interface-responder.ts'
+import { LinkMonitor, type LinkMonitorContext } from './link-monitor.ts'
+import { answersProbes, elected, isolated, type VipEvent, type VipState, vipStep } from './step.ts'
+
+/** Offset between the retries of deferred addresses, so that their probes are not sent all at once. */
+const staggerMs = 3
+
+/** Maximum number of client requests queued per address. The oldest are dropped. */
+const maxQueuedRequests = 16
+
+/**
+ * The additional deferral on an overloaded node. Only the main thread can end the probing, and every probe wakes the
+ * real-time thread of each host that claims the address.
+ */
+const overloadDelayMs = (runQueueDelayMs: number): number => Math.min(10_000, 30 * runQueueDelayMs)
+
+/** Where an ARP or IPv6 frame has the sender's IP, which is unspecified in a probe. */
+const senderAt = { 4: [28, 32], 6: [22, 38] } as const
+
+interface Machine {
+  state: VipState
+  readonly requests: Uint8Array[]
+  cancel?: () => void
+}
+
+interface VipMachinesContext extends LinkMonitorContext {
+  readonly sender: BurstSender
+  /** Returns `RunQueueDelay.ms`. */
+  readonly runQueueDelayMs: () => number
+  /** The name or the cause of a state has changed. */
+  readonly changed: (entry: InterfaceAddress, state: VipState) => void
+}
+
+/** Runs `vipStep` for each VIP and interface, with its timers and frames, for the duration of one isolation. */
+export class VipMachines {
+  readonly #context: VipMachinesContext
+  readonly #machines = new Map<InterfaceAddress, Machine>()
+  readonly #links = new Map<InterfaceResponder, LinkMonitor>()
+  #staggerSlot = 0
+
+  /** @param held the addresses that this node has served until now */
+  constructor(context: VipMachinesContext, held: Iterable<InterfaceAddress>) {
+    this.#context = context
+    for (const entry of held) {
+      this.#machines.set(entry, { state: isolated, requests: [] })
+      this.#linkOf(entry.responder)
+    }
+  }
+
+  stateOf(entry: InterfaceAddress): VipState {
+    return this.#machines.get(entry)?.state ?? elected
+  }
+
+  /** Whether this node may answer `request` now or, without a request, announce the address. If not, that may follow the probes. */
+  allow(entry: InterfaceAddress, request?: Uint8Array): boolean {
+    const sender = request?.subarray(...senderAt[this.#context.protocol.family])
+    const isProbe = sender?.every(byte => byte === 0)
+    if (sender) this.#linkOf(entry.responder).onRequest(isProbe ? undefined : formatAddress(sender))
+    const { state, requests } = this.#machineOf(entry)
+    if (isProbe && answersProbes(state)) return true
+    if (state.name === 'active') return request !== undefined || !state.isWaiting
+    if (request && requests.push(request.slice()) > maxQueuedRequests) requests.shift()
+    if (!request || requests.length === 1) this.handle(entry, request ? 'request' : 'announce')
+    return false
+  }
+
+  /** Another host probes for the VIP. */
+  onProbe(entry: InterfaceAddress, mac: Uint8Array): void {
+    if (Buffer.compare(mac, entry.responder.link.mac) < 0) this.handle(entry, 'lostTie')
+  }
+
+  handle(entry: InterfaceAddress, event: VipEvent): void {
+    const { clock, sender, changed } = this.#context
+    const { responder, owned } = entry
+    const machine = this.#machineOf(entry)
+    const before = machine.state
+    const { state, send, timerMs } = vipStep(before, event, this.#linkOf(responder).reception)
+    assert(
+      holdsVip(state) || (state.owesAnnouncement && (send ?? 'probe') === 'probe'),
+      'only a holder announces',
+    )
+    machine.state = state
+    if (timerMs !== undefined || (state.probes === 0 && !state.isWaiting)) machine.cancel?.()
+    if (timerMs !== undefined) {
+      const isDeferral = state.name === 'deferring' && state.isWaiting
+      if (isDeferral) machine.requests.length = 0
+      machine.cancel = clock.after(timerMs + (isDeferral ? this.#extraDeferralMs() : 0), () =>
+        this.handle(entry, 'timeout'),
+      )
+    }
+    if (send === 'probe') responder.probe(owned)
+    else if (send) sender.sendNow(entry, send === 'announcement')
+    if (state.name === 'active') for (const request of machine.requests.splice(0)) responder.receive(request)
+    if (state.name !== before.name || state.cause !== before.cause) changed(entry, state)
+  }
+
+  #extraDeferralMs(): number {
+    this.#staggerSlot = (this.#staggerSlot + 1) % this.#machines.size
+    return staggerMs * this.#staggerSlot + overloadDelayMs(this.#context.runQueueDelayMs())
+  }
+
+  #machineOf(entry: InterfaceAddress): Machine {
+    const machine = this.#machines.get(entry) ?? { state: elected, requests: [] }
+    this.#machines.set(entry, machine)
+    return machine
+  }
+
+  #linkOf(responder: InterfaceResponder): LinkMonitor {
+    const monitor =
+      this.#links.get(responder) ??
+      new LinkMonitor(this.#context, responder, () => this.#linkChanged(responder))
+    this.#links.set(responder, monitor)
+    return monitor
+  }
+
+  /** Announcements may have been lost before the link worked. The sender paces the probes that precede their repetition. */
+  #linkChanged(responder: InterfaceResponder): void {
+    const { reception } = this.#linkOf(responder)
+    const entries = [...responder.entries.values()]
+    for (const entry of entries) this.handle(entry, 'link')
+    const isDue = (entry: InterfaceAddress): boolean =>
+      reception === 'connected' || (reception === 'receiving' && this.stateOf(entry).owesAnnouncement)
+    this.#context.sender.trigger(entries.filter(isDue))
+  }
+
+  /** Drops the state of an address that was withdrawn from the interface. */
+  forget(entry: InterfaceAddress): void {
+    this.#machines.get(entry)?.cancel?.()
+    this.#machines.delete(entry)
+  }
+
+  /** Discards all results for an interface that is down or removed. */
+  reset(responder: InterfaceResponder): void {
+    this.#links.get(responder)?.close()
+    this.#links.delete(responder)
+    for (const entry of responder.entries.values()) this.forget(entry)
+  }
+
+  /** Stops probing. Returns the replies and announcements that were held back. */
+  close(): readonly (readonly [InterfaceAddress, Machine])[] {
+    const machines = [...this.#machines]
+    for (const responder of this.#links.keys()) this.reset(responder)
+    return machines
+  }
+}

@@ -1,0 +1,56 @@
+import type { Advertisement } from '@carillon/model'
+import { answersLocally, holdsVip } from '@carillon/model/unstable'
+import { familyOf } from '@carillon/runtime'
+import type { AnnouncePolicy } from '../rejoin/policy.ts'
+import type { AnnouncerRunner } from './announcer-runner.ts'
+
+/**
+ * Decides for which of its elected VIPs this node does the owner's work. While the node probes first, that follows the VIP state
+ * machines of ARP and NDP, so that `lo`, hooks, events, claims and custom announcers agree with the wire.
+ */
+export class HeldVips {
+  /** The announcers that probe. They get all elected VIPs, and the other layer 2 announcers follow their results. */
+  readonly probers: readonly AnnouncerRunner[]
+  /** The VIPs that this node holds. Without probing, this is the planner's list itself. */
+  held: readonly Advertisement[] = []
+  /** `held`, and the VIPs in their first probes: the host must accept a VIP before its first announcement. */
+  accepted: readonly Advertisement[] = []
+  #withheld: ReadonlySet<string> = new Set()
+
+  constructor(runners: readonly AnnouncerRunner[]) {
+    this.probers = runners.filter(({ announcer }) => announcer.askFirst && answersLocally(announcer))
+  }
+
+  /** Whether this node is elected for the VIP, but is paused, probing or deferring. */
+  withholds(address: string): boolean {
+    return this.#withheld.has(address)
+  }
+
+  /** Whether this node, although isolated, is known to serve a VIP on a working link. */
+  get isServing(): boolean {
+    return this.probers.some(runner => runner.status().some(({ vip }) => vip?.cause === 'verified'))
+  }
+
+  update(
+    elected: readonly Advertisement[],
+    { isPaused, probesFirst }: Pick<AnnouncePolicy, 'isPaused' | 'probesFirst'>,
+  ): void {
+    const withheld = new Set(isPaused ? elected.map(({ address }) => address) : [])
+    const refused = new Set(withheld)
+    const wasHeld = new Set(probesFirst ? this.held.map(({ address }) => address) : [])
+    for (const runner of probesFirst ? this.probers : []) {
+      const statuses = new Map(runner.status().map(status => [status.address, status]))
+      for (const { address } of elected) {
+        if (!runner.announcer.families.includes(familyOf(address))) continue
+        const { vip, state } = statuses.get(address) ?? {}
+        if (!(vip ? holdsVip(vip) : state === 'announced' || wasHeld.has(address))) withheld.add(address)
+        if (vip?.name === 'deferring') refused.add(address)
+      }
+    }
+    const without = (addresses: ReadonlySet<string>): readonly Advertisement[] =>
+      addresses.size === 0 ? elected : elected.filter(({ address }) => !addresses.has(address))
+    this.#withheld = withheld
+    this.held = without(withheld)
+    this.accepted = without(refused)
+  }
+}
