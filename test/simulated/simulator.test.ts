@@ -30,7 +30,8 @@ it('300 seeds have only the expected failures, replay identically, and reach eve
 it.each(readdirSync(path('../simulator/scenarios')))(
   'the scenario %s has only the expected failures',
   async name => {
-    const { violations, timeline } = await play(read(`../simulator/scenarios/${name}`))
+    const { violations, exceptions, timeline } = await play(read(`../simulator/scenarios/${name}`))
+    expect(exceptions).toEqual([])
     expect(
       violations.map(({ invariant }) => invariant),
       timeline.join('\n'),

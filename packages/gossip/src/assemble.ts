@@ -131,7 +131,7 @@ export function assemble(
     failoverMs: () => lag.stretch(failoverMs()),
     hasPeers: () => swim.members.size > 1 && !swim.isLastMember,
     check,
-    mayBeMute: () => failureDetector?.mayBeMute ?? false,
+    mayBeMute: () => swim.members.liveCount < 2 || (failureDetector?.mayBeMute ?? false),
     changed: (now, before) => {
       notifier.stateChanged(now)
       if (before === 'isolated' && now === 'confirmed') void pushPull.catchUp()

@@ -16,7 +16,7 @@ import { timeouts } from './timeouts.ts'
  *                       └───────────────────────────────────────┘
  * ```
  *
- * `active` becomes `unconfirmed` when the node is isolated, its link changes, or another host announces the VIP. Probes then
+ * `active` becomes `unconfirmed` when the node is isolated, its link fails, or another host announces the VIP. Probes then
  * decide again. Losing the election leads to standby from every state, and reaching a peer leads to `active`.
  *
  * Invariants:
@@ -35,7 +35,7 @@ export interface VipState extends VipStatus {
 }
 
 export type VipEvent =
-  /** An announcement is due, or a client has sent the first request that is not answered yet. */
+  /** An announcement needs probes, or a client has sent the first request that is not answered yet. */
   | 'announce'
   | 'request'
   /** Another host has announced the VIP, or has replied for it. */
@@ -68,15 +68,20 @@ export const isolated: VipState = {
 /** A node that has served the VIP keeps it against a node that only probes. */
 export const answersProbes = (state: VipState): boolean => holdsVip(state) && state.cause !== 'noReception'
 
+/** Whether an announcement needs no probes. Probes must be repeated once the link is known to have carried them. */
+export const mayAnnounce = ({ name, cause, probes, isWaiting }: VipState, reception: Reception): boolean =>
+  name === 'active' && probes === 0 && !isWaiting && (cause === 'verified' || reception !== 'connected')
+
+const receives = (reception: Reception): boolean => reception === 'connected' || reception === 'receiving'
+
 /** The transition function. */
 export function vipStep(state: VipState, event: VipEvent, reception: Reception): VipStep {
   const { name, probes, isWaiting } = state
   const isIdle = probes === 0 && !isWaiting
-  // Earlier probes may have been lost while the segment was cut off.
-  const restarted = { ...state, probes: Math.min(probes, 1) }
+  // Earlier probes may have been lost while the segment was cut off, so at least two more follow.
+  const restarted = { ...state, probes: Math.min(probes, seriesOf(state).length - 2) }
   switch (event) {
     case 'announce': {
-      if (name === 'active') return { state }
       const owing = { ...state, owesAnnouncement: true }
       return isIdle ? probe(owing, reception) : { state: owing }
     }
@@ -85,9 +90,11 @@ export function vipStep(state: VipState, event: VipEvent, reception: Reception):
         ? probe(state, reception)
         : { state: name === 'deferring' ? state : restarted }
     case 'link':
-      if (name !== 'active') return { state: restarted }
       return {
-        state: reception === 'receiving' ? state : { ...state, name: 'unconfirmed', cause: 'linkChanged' },
+        state:
+          name === 'active' && !receives(reception)
+            ? { ...restarted, name: 'unconfirmed', cause: 'linkChanged' }
+            : restarted,
       }
     case 'claim':
       if (isWaiting) return { state }
@@ -96,9 +103,15 @@ export function vipStep(state: VipState, event: VipEvent, reception: Reception):
     case 'lostTie':
       return name === 'probing' ? defer() : { state }
     case 'timeout':
-      return probe(name === 'active' ? { ...state, name: 'unconfirmed', cause: 'claimed' } : state, reception)
+      return probe(
+        name === 'active' && isWaiting ? { ...state, name: 'unconfirmed', cause: 'claimed' } : state,
+        reception,
+      )
   }
 }
+
+const seriesOf = ({ name, cause }: VipState): readonly number[] =>
+  name === 'deferring' && cause === 'claimed' ? timeouts.retriesMs : timeouts.probesMs
 
 const defer = (): VipStep => ({
   state: { name: 'deferring', cause: 'claimed', probes: 0, isWaiting: true, owesAnnouncement: true },
@@ -117,11 +130,10 @@ const activate = ({ owesAnnouncement }: VipState, reception: Reception): VipStep
 
 /** Sends the next probe of a series, or concludes the series. Silence proves something only if a reply could have arrived. */
 function probe(state: VipState, reception: Reception): VipStep {
-  const isRetry = state.name === 'deferring' && state.cause === 'claimed'
-  const timerMs = (isRetry ? timeouts.retriesMs : timeouts.probesMs)[state.probes]
+  const timerMs = seriesOf(state)[state.probes]
   if (timerMs !== undefined)
     return { state: { ...state, probes: state.probes + 1, isWaiting: false }, send: 'probe', timerMs }
-  if (reception === 'connected' || reception === 'receiving') return activate(state, reception)
+  if (receives(reception)) return activate(state, reception)
   const name = reception === 'failed' ? 'deferring' : 'unconfirmed'
   const next: VipState = { ...state, ...idle, ...(!holdsVip(state) && { name, cause: 'noReception' }) }
   // On a quiet segment, only an announcement makes clients send to this node. A healthy owner corrects it; see `IgnoredReplies`.

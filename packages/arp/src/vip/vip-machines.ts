@@ -4,7 +4,15 @@ import { formatAddress } from '@carillon/runtime'
 import type { BurstSender } from '../burst-sender.ts'
 import type { InterfaceAddress, InterfaceResponder } from '../interface-responder.ts'
 import { LinkMonitor, type LinkMonitorContext } from './link-monitor.ts'
-import { answersProbes, elected, isolated, type VipEvent, type VipState, vipStep } from './step.ts'
+import {
+  answersProbes,
+  elected,
+  isolated,
+  mayAnnounce,
+  type VipEvent,
+  type VipState,
+  vipStep,
+} from './step.ts'
 
 /** Offset between the retries of deferred addresses, so that their probes are not sent all at once. */
 const staggerMs = 3
@@ -62,7 +70,8 @@ export class VipMachines {
     if (sender) this.#linkOf(entry.responder).onRequest(isProbe ? undefined : formatAddress(sender))
     const { state, requests } = this.#machineOf(entry)
     if (isProbe && answersProbes(state)) return true
-    if (state.name === 'active') return request !== undefined || !state.isWaiting
+    if (request ? state.name === 'active' : mayAnnounce(state, this.#linkOf(entry.responder).reception))
+      return true
     if (request && requests.push(request.slice()) > maxQueuedRequests) requests.shift()
     if (!request || requests.length === 1) this.handle(entry, request ? 'request' : 'announce')
     return false

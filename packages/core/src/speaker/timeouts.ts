@@ -5,7 +5,7 @@ export const settleMs = 100
  * Timeout for unconfirmed peers to confirm their membership. A peer that never does is isolated, so clients
  * cannot reach it either.
  */
-export const peerConfirmationMs = 3000
+export const peerConfirmationMs = 1500
 
 /** How long a node waits for peers after its links came back, before it assumes that it is the only node. */
 export const listenMs = 1500

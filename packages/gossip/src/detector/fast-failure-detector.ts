@@ -64,6 +64,7 @@ export class FastFailureDetector {
   readonly #heartbeats: HeartbeatExchange
   #lastReceivedAt = 0
   #wokeAt = 0
+  #repeatOwnAt = 0
   /** All watched members went silent at once, which suggests that this node has lost its connectivity. */
   #cutOff = false
   /** This node was suspected, and has had no ack since. Its own packets may be lost, so a missing ack is no sign of a replay. */
@@ -343,7 +344,13 @@ export class FastFailureDetector {
       !this.#swim.isLastMember &&
       now - Math.max(this.#lastReceivedAt, resumedAt) >= this.#settings.accuseMs &&
       ((this.#cutOff && !isUndecided) || this.#swim.livePeers().length === 0)
-    if (isIsolated) this.#selfStatus.setState('isolated')
+    if (!isIsolated) return
+    this.#selfStatus.setState('isolated')
+    // Peers may still hear this node, and then only its metadata tells them that it is isolated.
+    const own = now >= this.#repeatOwnAt ? this.#swim.own.message() : undefined
+    if (own?.type !== 'alive') return
+    this.#repeatOwnAt = now + this.#lag.stretch(startupMs)
+    this.#dissemination.sendTo(own, this.#list.ownWatchers)
   }
 
   /** Runs the escalation steps that are due for a watched member. Returns the time of the next step. */

@@ -17,7 +17,7 @@ interface SelfStatusOptions {
   /** Whether the member table has any peer. */
   readonly hasPeers: () => boolean
   readonly check: () => Promise<LivenessCheck>
-  /** Whether peers have suspected this node, and answered none of its pings since. */
+  /** Whether no peer is live, or peers have suspected this node and answered none of its pings since. */
   readonly mayBeMute?: () => boolean
   readonly changed: (state: MembershipState, before: MembershipState) => void
 }

@@ -164,6 +164,8 @@ export class OwnershipClaims {
     }
     for (const { address, node } of plannedOwners.values()) {
       const known = this.#claims.get(address)
+      // An isolated node that gives an address up has probably been replaced.
+      if (isProvisional && node !== self && known?.node === self) this.#released.add(known)
       if (node !== self || (known?.node === self && !this.#released.has(known))) continue
       const term = known && isProvisional ? known.term : (known?.term ?? 0) + 1
       const claim =

@@ -65,7 +65,7 @@ export class StickyOwners {
   readonly #verified = new Set<string>()
   /** The peers that have failed since a peer last joined. */
   #lost = 0
-  /** Peers whose claims have beaten this node's before gossip reported them alive. This node must not outbid them. */
+  /** Claimants that gossip may be about to report alive, because a partition is healing. This node must not outbid them. */
   readonly #returning = new Set<string>()
 
   constructor(context: StickyOwnersContext) {
@@ -85,7 +85,7 @@ export class StickyOwners {
       if (this.#claims.merge([...claims, ...corrections])) context.changed()
       for (const { address, node } of claims)
         if (
-          before.get(address) === context.node &&
+          this.#alive.has(before.get(address) ?? '') &&
           this.byAddress.get(address) === node &&
           !this.#alive.has(node)
         )
@@ -143,6 +143,8 @@ export class StickyOwners {
     const { node } = this.#context
     if (!this.#isEnabled) return
     const before = this.byAddress
+    if (this.#wasIsolated && !isIsolated)
+      for (const name of before.values()) if (!this.#alive.has(name)) this.#returning.add(name)
     const owners = plannedOwnersOf(
       plan,
       address => isWithheld(address) || (!isIsolated && this.#returning.has(before.get(address) ?? '')),
