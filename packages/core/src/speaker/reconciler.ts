@@ -117,10 +117,9 @@ export class Reconciler implements Disposable {
     })
     const agreement = { node, clock, log, membership, peers, report }
     this.#spreadFlag = spread ? new SharedFlag(spreadFlag, agreement) : undefined
-    const stickyOwners = sticky && new StickyOwners({ node, clock, membership, channel: sticky, changed })
+    const stickyOwners =
+      sticky && new StickyOwners({ node, clock, membership, channel: sticky, rejoin, changed })
     this.#stickyOwners = stickyOwners
-    if (stickyOwners)
-      for (const { announcer } of runners) announcer.events.on('address:acquired', stickyOwners.onAcquired)
     this.#stickyFlag =
       stickyOwners &&
       new SharedFlag(stickyFlag, {
@@ -246,12 +245,10 @@ export class Reconciler implements Disposable {
     return !this.#options.membership?.alive() || this.#vrrpFlag?.update() !== false
   }
 
-  /** Returns the current owner of each address if ownership is sticky. A rejoining or paused node first releases its own claims. */
+  /** Returns the current owner of each address if ownership is sticky. */
   #incumbents(): Pick<PlanInputs, 'incumbents'> {
     const owners = this.#stickyOwners
     if (!owners || !this.#stickyFlag) return {}
-    const { lowestPriority, isPaused } = this.#context.rejoin.policy
-    if (lowestPriority || isPaused) owners.release()
     owners.setEnabled(this.#stickyFlag.update())
     return { incumbents: owners.byAddress }
   }
@@ -270,9 +267,7 @@ export class Reconciler implements Disposable {
 
   /** With sticky ownership, claims the addresses that this node holds. */
   claim(plan: Plan, isWithheld: (address: string) => boolean): void {
-    const { isConverged, isIsolated, isPaused, lowestPriority } = this.#context.rejoin.policy
-    if (!isPaused && (isConverged || (isIsolated && !lowestPriority)))
-      this.#stickyOwners?.claim(plan, isIsolated, isWithheld)
+    this.#stickyOwners?.update(plan, isWithheld)
   }
 
   [Symbol.dispose](): void {

@@ -13,6 +13,9 @@ export const listenMs = 1500
 /** Time after regaining contact in which a refutation still refers to the isolation that has just ended. */
 export const refutationMs = 1000
 
+/** Time after a partition or a suspicion in which a sticky owner defends its addresses against a takeover. */
+export const defenceMs = 3000
+
 /** Time for a peer that was declared dead to withdraw this node's addresses, before this node re-announces. */
 export const reannounceMs = 300
 

@@ -4,6 +4,7 @@ import { describe, expect, it } from 'vitest'
 import { decodeClaims, encodeClaims, type OwnershipClaim, OwnershipClaims } from './ownership-claims.ts'
 
 const address = '192.168.1.240'
+const alive = new Set(['a', 'b', 'c'])
 const planned = (
   node: string | undefined,
 ): ReadonlyMap<string, { address: string; node: string | undefined }> =>
@@ -27,17 +28,19 @@ describe('OwnershipClaims', () => {
 
   it('yields to a later owner, but not to a rejoining node with an old claim', () => {
     const { clock, claims } = setup()
-    claims.merge([{ address, node: 'a', term: 1, since: 1000 }])
+    claims.merge([{ address, node: 'a', term: 1, since: 1000 }], 'b', alive)
     const since = clock.date().getTime()
     expect(claims.claim(planned('b'), 'b')).toEqual([{ address, node: 'b', term: 2, since }])
-    expect(claims.merge([{ address, node: 'a', term: 1, since: 1000 }])).toBe(false)
+    claims.merge([{ address, node: 'a', term: 1, since: 1000 }], 'b', alive)
+    claims.settle('b', alive, 'none')
     expect(claims.stickyOwners.get(address)).toBe('b')
   })
 
   it('prefers the claims of the cluster to the claims of an isolated node', () => {
     const { claims } = setup()
     claims.claim(planned('c'), 'c')
-    expect(claims.merge([{ address, node: 'a', term: 1, since: 1000 }])).toBe(true)
+    claims.merge([{ address, node: 'a', term: 1, since: 1000 }], 'c', alive)
+    claims.settle('c', alive, 'none')
     expect(claims.stickyOwners.get(address)).toBe('a')
   })
 
@@ -45,10 +48,49 @@ describe('OwnershipClaims', () => {
     const { claims } = setup()
     const [own] = claims.claim(planned('a'), 'a')
     const late = { address, node: 'b', term: 1, since: (own?.since ?? 0) + 1 }
-    expect(claims.merge([late])).toBe(false)
-    expect(claims.corrections([late], 'a')).toEqual([own])
-    expect(claims.corrections([late], 'c')).toEqual([])
-    expect(claims.corrections([{ ...late, node: 'a' }], 'a')).toEqual([])
+    expect(claims.merge([late], 'a', alive)).toEqual([own])
+    expect(claims.merge([late], 'c', alive)).toEqual([])
+    expect(claims.merge([{ ...late, node: 'a' }], 'a', alive)).toEqual([])
+    expect(claims.all()).toEqual([own])
+  })
+
+  it('concedes a released address to a takeover with a lower term', () => {
+    const { claims } = setup()
+    const [own] = claims.claim(planned('a'), 'a')
+    claims.release('a', () => false)
+    expect(claims.all()).toEqual([])
+    const takeover = { address, node: 'b', term: 1, since: (own?.since ?? 0) + 1 }
+    expect(claims.merge([takeover], 'a', alive)).toEqual([{ ...takeover, term: 2 }])
+    expect(claims.stickyOwners.get(address)).toBe('b')
+  })
+
+  it.each([
+    ['none', 2, 'b'],
+    ['connected', 2, 'a'],
+    ['connected', 1000, 'b'],
+    ['serving', 1000, 'a'],
+  ] as const)(
+    'with the evidence %s, a challenge with the term %i leaves the address with %s',
+    (evidence, term, owner) => {
+      const { claims } = setup()
+      claims.claim(planned('a'), 'a')
+      claims.merge([{ address, node: 'b', term, since: 1 }], 'a', alive)
+      expect(claims.stickyOwners.get(address)).toBe('a')
+      const defences = claims.settle('a', alive, evidence)
+      expect(claims.stickyOwners.get(address)).toBe(owner)
+      expect(defences.map(defence => defence.term > term)).toEqual(owner === 'a' ? [true] : [])
+    },
+  )
+
+  it('displaces a live owner only once the challenger is alive', () => {
+    const { claims } = setup()
+    const withoutB = new Set(['a', 'c'])
+    claims.merge([{ address, node: 'a', term: 1, since: 1 }], 'c', withoutB)
+    claims.merge([{ address, node: 'b', term: 2, since: 2 }], 'c', withoutB)
+    claims.settle('c', withoutB, 'connected')
+    expect(claims.stickyOwners.get(address)).toBe('a')
+    claims.settle('c', alive, 'connected')
+    expect(claims.stickyOwners.get(address)).toBe('b')
   })
 
   it('keeps the claim of an unplanned address for ten minutes without passing it on', () => {
@@ -56,7 +98,7 @@ describe('OwnershipClaims', () => {
     const early = [{ address, node: 'b', term: 1, since: 1000 }]
     claims.claim(new Map(), 'a')
     for (let i = 0; i < 2; i++) {
-      claims.merge(early)
+      claims.merge(early, 'a', alive)
       clock.advance(599_999)
       claims.claim(new Map(), 'a')
       expect(claims.stickyOwners.get(address)).toBe('b')
@@ -85,9 +127,9 @@ describe('OwnershipClaims', () => {
     fc.assert(
       fc.property(fc.array(claim), fc.array(claim), (first, second) => {
         const [one, other] = [setup().claims, setup().claims]
-        one.merge(first)
-        one.merge(second)
-        other.merge([...second, ...first].reverse())
+        one.merge(first, 'd', alive)
+        one.merge(second, 'd', alive)
+        other.merge([...second, ...first].reverse(), 'd', alive)
         expect(new Map(one.stickyOwners)).toEqual(new Map(other.stickyOwners))
         const addresses = new Map(
           [...one.stickyOwners.keys()].map(known => [known, { address: known, node: undefined }]),

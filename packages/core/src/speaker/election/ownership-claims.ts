@@ -58,8 +58,18 @@ export function decodeClaims(bytes: Uint8Array): readonly OwnershipClaim[] {
  */
 const keepMs = 600_000
 
-/** A renewal outweighs this many failovers on the other side of a partition, even if the wall clock is behind. */
-const minRenewal = 1000
+/** A defence raises the term to the next multiple of this number, by which the other claimant recognizes it. */
+const epochTerms = 1000
+const epochOf = ({ term }: OwnershipClaim): number => Math.floor(term / epochTerms)
+
+/**
+ * The evidence that a node has been on the clients' side of a partition:
+ *
+ * - `serving`: it was isolated, but its neighbours replied and no other host answered for its VIPs.
+ * - `connected`: it has not lost most of its peers.
+ * - `none`: it was isolated, on the smaller side, paused or down.
+ */
+export type Evidence = 'serving' | 'connected' | 'none'
 
 /**
  * The replicated table behind sticky ownership. Each owner claims the addresses that it was elected for,
@@ -67,14 +77,16 @@ const minRenewal = 1000
  * eligible.
  *
  * Claims are totally ordered by term, time and node name, so all nodes converge on the same table regardless
- * of delivery order.
+ * of delivery order. The term cannot show which side of a partition had the clients, so a claim that would displace a live
+ * owner is a challenge at first, and `settle` decides it.
  */
 export class OwnershipClaims {
   readonly #clock: Clock
   readonly #claims = new Map<string, OwnershipClaim>()
   /** Expiry time of each claim whose address is not in the plan. */
   readonly #unplanned = new Map<string, number>()
-  /** See `release`. */
+  readonly #challenges = new Map<string, OwnershipClaim>()
+  /** The claims of this node for addresses that it has stopped holding. They are not shared, and yield to any takeover. */
   readonly #released = new WeakSet<OwnershipClaim>()
   #planned: ReadonlyMap<string, unknown> = new Map()
   #incumbents: ReadonlyMap<string, string> = new Map()
@@ -98,42 +110,82 @@ export class OwnershipClaims {
     )
   }
 
-  /** Merges claims received from a peer. Returns whether any address changed its owner. */
-  merge(claims: readonly OwnershipClaim[]): boolean {
-    let changed = false
+  /** The nodes whose claims wait for `settle`. */
+  get challengers(): ReadonlySet<string> {
+    return new Set(Array.from(this.#challenges.values(), ({ node }) => node))
+  }
+
+  /**
+   * Merges claims received from a peer, and returns the replies. If a claim loses to a claim of `self`, the sender has missed that
+   * claim, so it is repeated. If it is released and the sender has taken over, the sender gets a higher term instead.
+   */
+  merge(
+    claims: readonly OwnershipClaim[],
+    self: string,
+    alive: ReadonlySet<string>,
+  ): readonly OwnershipClaim[] {
+    const replies: OwnershipClaim[] = []
     for (const claim of claims) {
-      const known = this.#claims.get(claim.address)
-      if (!this.#planned.has(claim.address)) this.#unplanned.set(claim.address, this.#clock.now() + keepMs)
-      if (known && !beats(claim, known)) continue
-      this.#claims.set(claim.address, claim)
-      if (known?.node !== claim.node) changed = true
+      const { address, node } = claim
+      const known = this.#claims.get(address)
+      if (!this.#planned.has(address)) this.#unplanned.set(address, this.#clock.now() + keepMs)
+      if (!known || beats(claim, known)) {
+        const isChallenge = known && known.node !== node && this.#isContested(known, claim, self, alive)
+        const table = isChallenge ? this.#challenges : this.#claims
+        if (!beats(table.get(address) ?? claim, claim)) table.set(address, claim)
+      } else if (known.node === self && node !== self) {
+        const isTakeover = this.#released.has(known) && claim.since > known.since
+        replies.push(isTakeover ? this.#set({ ...claim, term: known.term + 1 }) : known)
+      }
     }
-    if (changed) this.#refresh()
-    return changed
+    this.#refresh()
+    return replies
+  }
+
+  /** A node that seems to be down may be on the other side of a partition that is healing, or may have failed there. */
+  #isContested(
+    known: OwnershipClaim,
+    claim: OwnershipClaim,
+    self: string,
+    alive: ReadonlySet<string>,
+  ): boolean {
+    return known.node === self ? !this.#released.has(known) : alive.has(known.node) && !alive.has(claim.node)
+  }
+
+  /**
+   * Decides the challenges of live nodes, and returns the claims with which `self` defends its addresses. A `connected` node
+   * accepts a defence, so the earlier owner keeps an address if both nodes were connected.
+   */
+  settle(self: string, alive: ReadonlySet<string>, evidence: Evidence): readonly OwnershipClaim[] {
+    const defences: OwnershipClaim[] = []
+    for (const [address, claim] of this.#challenges) {
+      const known = this.#claims.get(address)
+      if (known && beats(claim, known)) {
+        const isContested = this.#isContested(known, claim, self, alive)
+        if (isContested && !alive.has(claim.node)) continue
+        const defends =
+          evidence === 'serving' || (evidence === 'connected' && epochOf(claim) === epochOf(known))
+        if (isContested && defends)
+          defences.push(this.#set({ ...known, term: (epochOf(claim) + 1) * epochTerms }))
+        else this.#set(claim)
+      }
+      this.#challenges.delete(address)
+    }
+    this.#refresh()
+    return defences
   }
 
   /** Removes all claims. */
   clear(): void {
     this.#claims.clear()
+    this.#challenges.clear()
     this.#refresh()
   }
 
-  /** Stops asserting the claims of `self`, because peers may have taken over. If they have not, the claims stay in effect. */
-  release(self: string): void {
-    for (const claim of this.#claims.values()) if (claim.node === self) this.#released.add(claim)
-  }
-
-  /**
-   * Returns the replies to received claims that lose to a claim of `self`. The sender has missed that claim, so it is repeated.
-   * If it is released and the sender has taken over, the sender gets a higher term instead, so that all nodes agree.
-   */
-  corrections(claims: readonly OwnershipClaim[], self: string): readonly OwnershipClaim[] {
-    return claims.flatMap(claim => {
-      const known = this.#claims.get(claim.address)
-      if (known?.node !== self || claim.node === self || !beats(known, claim)) return []
-      const isTakeover = this.#released.has(known) && claim.since > known.since
-      return isTakeover ? { ...claim, term: known.term + 1 } : known
-    })
+  /** Releases the claims of `self` for the addresses that it does not hold. If no peer takes over, they stay in effect. */
+  release(self: string, holds: (address: string) => boolean): void {
+    for (const claim of this.#claims.values())
+      if (claim.node === self && !holds(claim.address)) this.#released.add(claim)
   }
 
   /**
@@ -141,7 +193,7 @@ export class OwnershipClaims {
    * Also expires claims whose address has been absent from the plan for `keepMs`.
    *
    * @param isProvisional `self` is isolated and may be cut off. Its claim then keeps the term, and so loses to the previous
-   * claim unless that is released, or `self` renews its claim.
+   * claim unless that is released, or `self` defends its claim.
    */
   claim(
     plannedOwners: ReadonlyMap<string, PlannedOwner>,
@@ -150,7 +202,6 @@ export class OwnershipClaims {
   ): readonly OwnershipClaim[] {
     const made: OwnershipClaim[] = []
     const [now, since] = [this.#clock.now(), this.#clock.date().getTime()]
-    let forgotten = false
     this.#planned = plannedOwners
     for (const address of this.#claims.keys()) {
       const until = this.#unplanned.get(address)
@@ -159,43 +210,30 @@ export class OwnershipClaims {
       else if (now >= until) {
         this.#unplanned.delete(address)
         this.#claims.delete(address)
-        forgotten = true
       }
     }
     for (const { address, node } of plannedOwners.values()) {
       const known = this.#claims.get(address)
-      // An isolated node that gives an address up has probably been replaced.
-      if (isProvisional && node !== self && known?.node === self) this.#released.add(known)
       if (node !== self || (known?.node === self && !this.#released.has(known))) continue
       const term = known && isProvisional ? known.term : (known?.term ?? 0) + 1
       const claim =
         known?.node === self
           ? { ...known }
           : { address, node, term, since: Math.max(since, (known?.since ?? 0) + 1) }
-      this.#claims.set(address, claim)
-      made.push(claim)
+      made.push(this.#set(claim))
     }
-    if (forgotten || made.length > 0) this.#refresh()
+    this.#refresh()
     return made
   }
 
-  /**
-   * Raises the terms of claims of `self`, which has evidence that it is on the clients' side of a partition. The new terms beat
-   * all claims that the other side derives from earlier claims. They come from the wall clock, so that they also beat claims
-   * that `self` has never seen, or has lost in a restart.
-   */
-  renew(self: string, addresses: Iterable<string> = this.#claims.keys()): readonly OwnershipClaim[] {
-    const now = this.#clock.date().getTime()
-    return [...addresses].flatMap(address => {
-      const known = this.#claims.get(address)
-      if (known?.node !== self || this.#released.has(known)) return []
-      const claim = { ...known, term: Math.max(known.term + minRenewal, now) }
-      this.#claims.set(address, claim)
-      return claim
-    })
+  #set(claim: OwnershipClaim): OwnershipClaim {
+    this.#claims.set(claim.address, claim)
+    return claim
   }
 
   #refresh(): void {
-    this.#incumbents = new Map([...this.#claims].map(([address, { node }]) => [address, node]))
+    const [claims, before] = [[...this.#claims.values()], this.#incumbents]
+    if (claims.length !== before.size || claims.some(({ address, node }) => before.get(address) !== node))
+      this.#incumbents = new Map(claims.map(({ address, node }) => [address, node]))
   }
 }

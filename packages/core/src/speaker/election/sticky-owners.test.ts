@@ -3,6 +3,8 @@ import { FakeClock, MemoryMembership } from '@carillon/runtime/testing'
 import { expect, it } from 'vitest'
 import { inputs } from '../../../../model/src/test-support/plan-fixtures.ts'
 import type { ClusterChannel } from '../../cluster-channel.ts'
+import type { AnnouncePolicy } from '../rejoin/policy.ts'
+import { settleMs } from '../timeouts.ts'
 import { StickyOwners } from './sticky-owners.ts'
 
 it('nodes that both claimed an address during a partition agree on one owner afterwards', () => {
@@ -19,8 +21,9 @@ it('nodes that both claimed an address during a partition agree on one owner aft
         return true
       },
     }
-    const owners = new StickyOwners({ node, clock, membership, channel, changed: () => {} })
-    const claim = (): void => owners.claim(plan(inputs({ alive: [node] })))
+    const rejoin = { policy: { isConverged: true } as AnnouncePolicy, contestedAt: Number.NEGATIVE_INFINITY }
+    const owners = new StickyOwners({ node, clock, membership, channel, rejoin, changed: () => {} })
+    const claim = (): void => owners.update(plan(inputs({ alive: [node] })), () => false)
     return { membership, owners, claim }
   }
   const both = ['node-a', 'node-b'].map(start)
@@ -31,5 +34,6 @@ it('nodes that both claimed an address during a partition agree on one owner aft
   const known = () => both.map(({ owners }) => owners.byAddress.get('192.168.1.240'))
   expect(known()).toEqual(['node-a', 'node-b'])
   for (const { membership } of both) membership.become('node-a', 'node-b')
+  clock.advance(settleMs)
   expect(known()).toEqual(['node-a', 'node-a'])
 })

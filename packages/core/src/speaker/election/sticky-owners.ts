@@ -1,9 +1,13 @@
 import type { Plan } from '@carillon/model'
 import type { Clock, Membership } from '@carillon/runtime'
+import { Debounce } from '@carillon/runtime/unstable'
 import { type ClusterChannel, clusterChannel } from '../../cluster-channel.ts'
 import type { Blackboard } from '../../deprecated.ts'
+import type { Rejoin } from '../rejoin/rejoin.ts'
+import { defenceMs, settleMs } from '../timeouts.ts'
 import {
   decodeClaims,
+  type Evidence,
   encodeClaims,
   type OwnershipClaim,
   OwnershipClaims,
@@ -15,6 +19,7 @@ interface StickyOwnersContext {
   readonly clock: Clock
   readonly membership: Membership | undefined
   readonly channel: ClusterChannel | Blackboard
+  readonly rejoin: Pick<Rejoin, 'policy' | 'contestedAt'>
   /** Called when a peer's claim changes the owner of an address. */
   readonly changed: () => void
 }
@@ -29,11 +34,11 @@ const maxClaims = 12
 function plannedOwnersOf(
   { addresses, services }: Plan,
   isWithheld: (address: string) => boolean,
-): ReadonlyMap<string, PlannedOwner & { readonly vip: string }> {
+): ReadonlyMap<string, PlannedOwner> {
   const all = new Map(
     Array.from(addresses.values(), ({ address, node }) => [
       address,
-      { address, vip: address, node: isWithheld(address) ? undefined : node },
+      { address, node: isWithheld(address) ? undefined : node },
     ]),
   )
   for (const { addresses: own, poolAddresses = [] } of services.values())
@@ -61,12 +66,12 @@ export class StickyOwners {
   #areLegacyPeersSticky: boolean
   #isEnabled = true
   #wasIsolated = false
-  /** The addresses that the announcers have verified since the last plan. */
-  readonly #verified = new Set<string>()
-  /** The peers that have failed since a peer last joined. */
-  #lost = 0
-  /** Claimants that gossip may be about to report alive, because a partition is healing. This node must not outbid them. */
-  readonly #returning = new Set<string>()
+  /** The peers that have failed and not returned. */
+  readonly #lost = new Set<string>()
+  /** The evidence from the latest outage of this node or of most peers, and the time at which it expires. */
+  #outage: { readonly evidence: Evidence; readonly until: number } | undefined
+  /** Gives a challenger that has released its claim the time to concede, and this node the time to learn that it was replaced. */
+  readonly #settling: Debounce
 
   constructor(context: StickyOwnersContext) {
     this.#context = context
@@ -74,42 +79,58 @@ export class StickyOwners {
     this.#areLegacyPeersSticky = context.membership?.publish === undefined
     this.#channel = clusterChannel(context.channel)
     this.#channel.provideState(() => encodeClaims(this.#claims.all()))
-    this.#channel.onMessage(message => {
-      const claims = decodeClaims(message)
-      for (const { node } of claims) this.#claimants.add(node)
-      if (!this.#isEnabled) return
-      // A peer's state can arrive just before the event of its return.
-      if (claims.length > 0) this.#membersChanged()
-      const corrections = this.#claims.corrections(claims, context.node)
-      const before = this.byAddress
-      if (this.#claims.merge([...claims, ...corrections])) context.changed()
-      for (const { address, node } of claims)
-        if (
-          this.#alive.has(before.get(address) ?? '') &&
-          this.byAddress.get(address) === node &&
-          !this.#alive.has(node)
-        )
-          this.#returning.add(node)
-      // A longer list is a peer's push/pull state. That peer receives this node's claims in the same exchange.
-      this.#broadcast(corrections.filter(({ node }) => claims.length <= maxClaims || node !== context.node))
-    })
+    this.#settling = new Debounce(context.clock, () => this.#settle())
+    this.#channel.onMessage(message => this.#receive(decodeClaims(message)))
     context.membership?.events.on('membership:changed', this.#membersChanged)
+  }
+
+  #receive(claims: readonly OwnershipClaim[]): void {
+    const { node: self, changed } = this.#context
+    for (const { node } of claims) this.#claimants.add(node)
+    if (!this.#isEnabled || claims.length === 0) return
+    const before = this.byAddress
+    const replies = this.#claims.merge(claims, self, this.#alive)
+    // A longer list is a peer's push/pull state. That peer receives this node's claims in the same exchange.
+    this.#broadcast(replies.filter(({ node }) => claims.length <= maxClaims || node !== self))
+    this.#send(new Set(replies.map(({ node }) => node)), replies)
+    if (this.#claims.challengers.size > 0) this.#settling.within(settleMs)
+    if (this.byAddress !== before) changed()
+  }
+
+  #settle(): void {
+    const { node, clock, rejoin, changed } = this.#context
+    const now = clock.now()
+    const { evidence } =
+      this.#outage && now < this.#outage.until ? this.#outage : { evidence: 'connected' as const }
+    // Without a recent outage, the challenger has another reason for its takeover, such as newer endpoints.
+    const isRecent = now - rejoin.contestedAt < defenceMs
+    const { stickyOwners: before, challengers } = this.#claims
+    const defences = this.#claims.settle(node, this.#alive, isRecent ? evidence : 'none')
+    this.#broadcast(defences)
+    this.#send(challengers, defences)
+    if (this.byAddress !== before) changed()
   }
 
   /** Sends this node's claims to members that have joined, which may have claimed the same addresses during a partition. */
   readonly #membersChanged = (): void => {
-    const { node, membership } = this.#context
     const before = this.#alive
-    this.#alive = new Set(membership?.alive())
-    const joined = [...this.#alive].filter(name => name !== node && !before.has(name))
-    this.#lost += [...before].filter(name => !this.#alive.has(name)).length
-    if (joined.length === 0) return
-    for (const name of joined) this.#returning.delete(name)
-    // The larger side of a partition keeps its VIPs. A single node shows by probes whether it has served.
-    if (this.#lost > 1 && before.size > this.#lost) this.#broadcast(this.#claims.renew(node))
-    this.#lost = 0
-    const own = this.#ownClaims()
-    if (own.length > 0) for (const name of joined) void this.#channel.send?.(name, encodeClaims(own))
+    this.#alive = new Set(this.#context.membership?.alive())
+    const joined = [...this.#alive].filter(name => !before.has(name))
+    if (this.#lost.size > before.size && !this.#wasIsolated) this.#noteOutage()
+    for (const name of before) if (this.#context.membership?.silentMs?.(name) !== 0) this.#lost.add(name)
+    // A new node counts as the replacement of the node that failed first.
+    for (const name of this.#alive)
+      if (!this.#lost.delete(name) && !before.has(name)) this.#lost.delete([...this.#lost][0] ?? '')
+    this.#send(joined, joined.length > 0 ? this.#ownClaims() : [])
+    if (this.#claims.challengers.size > 0) this.#settling.within(settleMs)
+  }
+
+  /** Records that an outage has lasted until now. Without new evidence, that of the same outage remains. */
+  #noteOutage(evidence?: Evidence): void {
+    const now = this.#context.clock.now()
+    const known =
+      this.#outage && (now < this.#outage.until || this.#wasIsolated) ? this.#outage.evidence : 'none'
+    this.#outage = { evidence: evidence ?? known, until: now + defenceMs }
   }
 
   /** The owner of each address; a new map after each change. */
@@ -133,45 +154,35 @@ export class StickyOwners {
     if (!isEnabled) this.#claims.clear()
   }
 
-  /** See `OwnershipClaims.release`. */
-  release(): void {
-    this.#claims.release(this.#context.node)
-  }
-
-  /** Claims the addresses that this node holds. The peers of an isolated node receive its claims when it rejoins. */
-  claim(plan: Plan, isIsolated = false, isWithheld: (address: string) => boolean = () => false): void {
-    const { node } = this.#context
+  /** Claims the addresses that this node holds, and releases the others. The peers of an isolated node receive its claims when it rejoins. */
+  update(plan: Plan, isWithheld: (address: string) => boolean): void {
+    const { node, rejoin } = this.#context
     if (!this.#isEnabled) return
+    const { isConverged, isIsolated, isUnconfirmed, isPaused, lowestPriority } = rejoin.policy
+    const isAway = isPaused || lowestPriority
+    if (isAway || isIsolated) this.#noteOutage(isAway || isUnconfirmed ? 'none' : 'serving')
+    else if (this.#wasIsolated) this.#noteOutage()
     const before = this.byAddress
-    if (this.#wasIsolated && !isIsolated)
-      for (const name of before.values()) if (!this.#alive.has(name)) this.#returning.add(name)
-    const owners = plannedOwnersOf(
-      plan,
-      address => isWithheld(address) || (!isIsolated && this.#returning.has(before.get(address) ?? '')),
-    )
-    const claims = this.#claims.claim(owners, node, isIsolated)
-    if (isIsolated)
-      this.#claims.renew(
-        node,
-        [...owners.values()].flatMap(({ address, vip }) => (this.#verified.has(vip) ? address : [])),
-      )
-    else this.#broadcast(this.#wasIsolated ? this.#ownClaims() : claims)
-    // A previous owner that missed the broadcast would take the address back.
-    for (const name of new Set(claims.map(({ address }) => before.get(address) ?? node)))
-      if (name !== node && !isIsolated && this.#alive.has(name))
-        void this.#channel.send?.(name, encodeClaims(claims))
+    const owners = plannedOwnersOf(plan, isWithheld)
+    this.#claims.release(node, address => !isAway && owners.get(address)?.node === node)
+    const mayClaim = !isPaused && (isConverged || (isIsolated && !lowestPriority))
+    const claims = mayClaim ? this.#claims.claim(owners, node, isIsolated) : []
+    if (!isIsolated) {
+      this.#broadcast(this.#wasIsolated ? this.#ownClaims() : claims)
+      // A previous owner that missed the broadcast would take the address back.
+      this.#send(new Set(claims.map(({ address }) => before.get(address) ?? node)), claims)
+    }
     this.#wasIsolated = isIsolated
-    this.#verified.clear()
-  }
-
-  /** Handles the announcer event `address:acquired`. */
-  readonly onAcquired = (address: string): void => {
-    this.#verified.add(address)
-    this.#context.changed()
   }
 
   #ownClaims(): readonly OwnershipClaim[] {
     return this.#claims.all().filter(({ node }) => node === this.#context.node)
+  }
+
+  #send(names: Iterable<string>, claims: readonly OwnershipClaim[]): void {
+    for (const name of claims.length > 0 ? names : [])
+      if (name !== this.#context.node && this.#alive.has(name))
+        void this.#channel.send?.(name, encodeClaims(claims))
   }
 
   #broadcast(claims: readonly OwnershipClaim[]): void {
@@ -180,6 +191,7 @@ export class StickyOwners {
   }
 
   [Symbol.dispose](): void {
+    this.#settling.cancel()
     this.#context.membership?.events.off('membership:changed', this.#membersChanged)
   }
 }

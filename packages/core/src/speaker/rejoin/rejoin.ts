@@ -44,6 +44,8 @@ const isUnconfirmed = (peer: NodeMetadata | undefined): boolean => peer?.last ==
  * outputs. `RejoinState` has the table of states.
  */
 export class Rejoin implements Disposable {
+  /** The time of the last call of `contested`. */
+  contestedAt: number = Number.NEGATIVE_INFINITY
   readonly #context: RejoinContext
   readonly #machine: Machine<RejoinState, RejoinEvent>
   #policy: AnnouncePolicy
@@ -118,7 +120,10 @@ export class Rejoin implements Disposable {
   }
 
   /** Call when a peer may have announced this node's addresses. */
-  readonly contested = (): void => this.#machine.handle({ type: 'contested' })
+  readonly contested = (): void => {
+    this.contestedAt = this.#context.clock.now()
+    this.#machine.handle({ type: 'contested' })
+  }
 
   readonly #observe = (): void => {
     const before = this.#alive
