@@ -108,14 +108,18 @@ for (const [profile, count] of [
     )
 
 clusterTest(
-  'a node that cannot send does not take the packets of its peers for replays',
+  'a node that cannot send is isolated before it declares a peer dead, and stays isolated',
   { profile: 'fast' },
   async cluster => {
     const [, ...peers] = await cluster.form(3)
     const mute = cluster.node('node-0')
     await cluster.run(2000)
     for (const { host } of peers) cluster.network.path(mute.host, host, { cut: true })
-    await cluster.run(25_000)
+    await cluster.until('the node is isolated', 1500, () => mute.gossip.standing() === 'isolated')
     expect(cluster.deaths([mute])).toEqual([])
+    for (let ms = 0; ms < 25_000; ms += 50) {
+      await cluster.run(50)
+      expect(mute.gossip.standing()).toBe('isolated')
+    }
   },
 )

@@ -4,38 +4,24 @@ import { fileURLToPath } from 'node:url'
 import { expect, it } from 'vitest'
 import { generate } from '../simulator/generate.ts'
 import { play } from '../simulator/play.ts'
-import type { Outcome } from '../simulator/report.ts'
 
 const path = (relative: string) => fileURLToPath(new URL(relative, import.meta.url))
 const read = (relative: string) => JSON.parse(readFileSync(path(relative), 'utf8'))
 const simulate = (...args: string[]) =>
   spawnSync(process.execPath, [path('../../scripts/simulate.mjs'), ...args], { encoding: 'utf8' })
 
-/** The invariants that a seed or a scenario is known to violate. */
-const expectedFailures: Record<string, string[]> = read('../simulator/expected-failures.json')
-
-it('300 seeds have only the expected failures, replay identically, and reach every kind of fault', () => {
+it('300 seeds violate no invariant, replay identically, and reach every kind of fault', () => {
   const { stdout, stderr } = simulate('1-300', '--json', '--jobs=1')
-  const outcomes: Outcome[] = stdout.split('\n').flatMap(line => (line ? JSON.parse(line) : []))
-  expect(stderr).toContain('of 300 seeds failed')
-  expect(
-    outcomes.map(({ scenario, violations }) => [
-      `${scenario.seed}`,
-      violations.map(({ invariant }) => invariant),
-    ]),
-  ).toEqual(Object.entries(expectedFailures).filter(([name]) => Number(name) <= 300))
+  expect(stdout).toBe('')
+  expect(stderr).toMatch(/^0 of 300 seeds failed/m)
   expect(stderr).not.toMatch(/^Faults .* 0$/m)
 })
 
 it.each(readdirSync(path('../simulator/scenarios')))(
-  'the scenario %s has only the expected failures',
+  'the scenario %s violates no invariant, and needs no exception',
   async name => {
     const { violations, exceptions, timeline } = await play(read(`../simulator/scenarios/${name}`))
-    expect(exceptions).toEqual([])
-    expect(
-      violations.map(({ invariant }) => invariant),
-      timeline.join('\n'),
-    ).toEqual(expectedFailures[name] ?? [])
+    expect([...violations, ...exceptions], timeline.join('\n')).toEqual([])
   },
 )
 

@@ -34,12 +34,13 @@ async function runFaults(cluster: Cluster): Promise<readonly number[]> {
   const vips = scenario.vips.map(address => new VipChecker(cluster, deadlines, address))
   const routes = scenario.bgp ? nodes.map(node => routeChecker(cluster, deadlines, node)) : []
   const active = new Set<Fault>()
+  const ended = new Set<Fault>()
   let situation = new Situation(cluster, active)
   let phases = nodes.map(({ phase }) => phase)
 
   function check(hasChanged = false): void {
     if (hasChanged || nodes.some(({ phase }, i) => phase !== phases[i])) {
-      situation = new Situation(cluster, active)
+      situation = new Situation(cluster, active, ended)
       deadlines.setSituation(situation)
       phases = nodes.map(({ phase }) => phase)
     }
@@ -50,6 +51,10 @@ async function runFaults(cluster: Cluster): Promise<readonly number[]> {
   function change(fault: Fault, edge: 'BEGIN' | 'END', apply: () => void): void {
     trace.add(`${edge} ${describe(fault)}`)
     active[edge === 'BEGIN' ? 'add' : 'delete'](fault)
+    if (edge === 'END') {
+      ended.add(fault)
+      clock.after(deadlines.boundMs, () => ended.delete(fault) && check(true))
+    }
     apply()
     deadlines.changedAt = clock.now()
     check(true)

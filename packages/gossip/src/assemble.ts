@@ -131,7 +131,7 @@ export function assemble(
     failoverMs: () => lag.stretch(failoverMs()),
     hasPeers: () => swim.members.size > 1 && !swim.isLastMember,
     check,
-    mayBeMute: () => swim.members.liveCount < 2 || (failureDetector?.mayBeMute ?? false),
+    isMute: () => failureDetector?.isMute ?? false,
     changed: (now, before) => {
       notifier.stateChanged(now)
       if (before === 'isolated' && now === 'confirmed') void pushPull.catchUp()
@@ -147,10 +147,7 @@ export function assemble(
       options.recordChanged?.(member)
     },
     refuted: again => {
-      if (failureDetector && !again) {
-        failureDetector.onRefuted()
-        swim.own.announce()
-      }
+      if (failureDetector && !again) swim.own.announce()
       notifier.refuted()
     },
     declaredDead: () => selfStatus.declaredDead(),
@@ -183,7 +180,10 @@ export function assemble(
     timeoutMs,
     table: join => swim.table(join),
     ...(prepareState && { prepareState }),
-    merge: (table, from) => pushPull.merge(table, from),
+    merge: (table, from) => {
+      isolationDetector?.onContact()
+      return pushPull.merge(table, from)
+    },
     user,
   })
   const receiver = new PacketReceiver({
@@ -192,10 +192,7 @@ export function assemble(
     wire,
     clock,
     counters,
-    received: (member, unsolicited, heartbeat) => {
-      if (unsolicited) swim.observers.noteReceived(member)
-      failureDetector?.received(member, unsolicited, heartbeat)
-    },
+    received: (member, sign, heartbeat) => failureDetector?.received(member, sign, heartbeat),
     silenceReported: name => failureDetector?.onSilenceReported(name),
     deathReceived: message => {
       if (watch) swim.dissemination.forwardDeath(message)

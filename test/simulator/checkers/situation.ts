@@ -9,6 +9,8 @@ const harmless: readonly Fault['kind'][] = ['edit', 'blockMainThread', 'overload
 /** The true state of the nodes and the network between two changes, which only the simulator knows. */
 export class Situation {
   readonly faults: readonly Fault[]
+  /** `faults`, and the faults from which the nodes may still be recovering. */
+  readonly recent: readonly Fault[]
   /** The nodes whose network thread runs. */
   readonly alive: readonly ClusterNode[]
   /** The nodes in `alive` that have started, and whose main thread runs too. */
@@ -20,9 +22,10 @@ export class Situation {
   readonly #cluster: Cluster
   readonly #views = new Map<Segment, SegmentView>()
 
-  constructor(cluster: Cluster, faults: Iterable<Fault>) {
+  constructor(cluster: Cluster, faults: Iterable<Fault>, ended: Iterable<Fault> = []) {
     this.#cluster = cluster
     this.faults = [...faults]
+    this.recent = [...faults, ...ended]
     this.alive = cluster.nodes.filter(({ process }) => process?.networkThread.isRunning)
     this.running = this.alive.filter(
       ({ process, phase }) => phase === 'ready' && process?.mainThread.isRunning,
@@ -53,14 +56,12 @@ export class Situation {
     return this.#passes(a, b, 'lan', port) && this.#passes(b, a, 'lan', port)
   }
 
-  #gossips(a: ClusterNode, b: ClusterNode): boolean {
+  gossips(a: ClusterNode, b: ClusterNode): boolean {
     return this.connects(a, b, gossipPort)
   }
 
   #isMesh(nodes: readonly ClusterNode[]): boolean {
-    return (
-      !this.isNoisy && nodes.every(a => this.running.includes(a) && nodes.every(b => this.#gossips(a, b)))
-    )
+    return !this.isNoisy && nodes.every(a => this.running.includes(a) && nodes.every(b => this.gossips(a, b)))
   }
 
   /** The situation as a client on this segment experiences it. */
@@ -76,7 +77,7 @@ export class Situation {
     const receives = ({ name }: ClusterNode): boolean => this.#passes('client', name, segment)
     const reachable = nodes.filter(node => sends(node) && receives(node))
     const isolated = this.running.filter(
-      node => !this.alive.some(peer => peer !== node && this.#gossips(node, peer)),
+      node => !this.alive.some(peer => peer !== node && this.gossips(node, peer)),
     )
     const mayHold = (node: ClusterNode): boolean =>
       !node.isWitness && node.drained === 0 && !(scenario.silent && isolated.includes(node))

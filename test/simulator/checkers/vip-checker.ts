@@ -71,7 +71,11 @@ export class VipChecker {
     this.#cachedAt = now
     this.#moves = [...this.#moves, now].filter(at => at > steadyAt)
     if (this.#moves.length >= flappingMoves)
-      trace.violate(situation.isNoisy ? 'flappingUnderLoss' : 'flapping', `${this.address} keeps moving`)
+      this.#deadlines.violate(
+        situation.isNoisy ? 'flappingUnderLoss' : 'flapping',
+        `${this.address} keeps moving`,
+        now,
+      )
   }
 
   onReply(node: string): void {

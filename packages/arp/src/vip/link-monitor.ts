@@ -1,4 +1,5 @@
 import {
+  type BpfInstruction,
   type Clock,
   type Frames,
   familyOf,
@@ -28,6 +29,10 @@ const maxRequests = 8
 const ipv4EtherType = 0x0800
 /** Offset of the source MAC address. */
 const SOURCE = 6
+const headerBytes = 14
+
+/** A packet filter that passes this many bytes of every frame. */
+const returning = (bytes: number): readonly BpfInstruction[] => [{ code: 0x06, jt: 0, jf: 0, k: bytes }]
 
 export interface LinkMonitorContext {
   readonly network: Network
@@ -44,13 +49,14 @@ export class LinkMonitor {
   readonly #context: LinkMonitorContext
   readonly #responder: InterfaceResponder
   readonly #changed: () => void
-  readonly #sockets = new Set<Frames>()
+  /** The first socket receives the replies. The others receive all traffic, until the first frame of each round. */
+  readonly #sockets: Frames[] = []
   /** IP addresses in the order in which they are tried. They are kept, because the kernel forgets them during an outage. */
   readonly #neighbours = new Set<string>()
   #client: string | undefined
-  #replies: Frames | undefined
   /** The neighbour that has replied in this round. */
   #replier: string | undefined
+  #hasFrame = false
   #reception: Reception = 'unknown'
   #cancel: (() => void) | undefined
   #isClosed = false
@@ -74,35 +80,33 @@ export class LinkMonitor {
   }
 
   async #start(): Promise<void> {
-    const { protocol } = this.#context
-    await this.#awaitFrame()
-    this.#replies = await this.#open(protocol.etherType, protocol.filter([]))
-    this.#replies.receive(frame => {
+    const { protocol, isOwnMac } = this.#context
+    await this.#open(protocol.etherType, frame => {
       const { link } = this.#responder
       const reply = isMac(frame, 0, link.mac) && protocol.readReply(frame, link)
       if (!reply) return
       this.#replier ??= formatAddress(reply.address)
       this.#set('connected')
     })
+    for (const etherType of protocol.family === 4 ? [etherTypes.arp, ipv4EtherType] : [etherTypes.ipv6])
+      await this.#open(etherType, frame => isOwnMac(frame, SOURCE) || this.#onFrame())
     await this.#round()
   }
 
-  async #open(etherType: number, filter?: ReturnType<Protocol['filter']>): Promise<Frames> {
-    const socket = await this.#context.network.frames(this.#responder.link.index, etherType, filter)
-    this.#sockets.add(socket)
+  async #open(etherType: number, handle: (frame: Uint8Array) => void): Promise<void> {
+    const socket = await this.#context.network.frames(this.#responder.link.index, etherType, returning(0))
+    this.#sockets.push(socket)
+    socket.receive(handle)
     if (this.#isClosed) this.close()
-    return socket
   }
 
-  /** Receives all traffic, but only until the first frame from another host. */
-  async #awaitFrame(): Promise<void> {
-    const { protocol, isOwnMac } = this.#context
-    for (const etherType of protocol.family === 4 ? [etherTypes.arp, ipv4EtherType] : [etherTypes.ipv6])
-      (await this.#open(etherType)).receive(frame => isOwnMac(frame, SOURCE) || this.#onFrame())
+  #listen(bytes: number): void {
+    for (const socket of this.#sockets.slice(1)) socket.setFilter(returning(bytes))
   }
 
   #onFrame(): void {
-    this.#closeSockets(this.#replies)
+    if (!this.#hasFrame) this.#listen(0)
+    this.#hasFrame = true
     if (this.#reception !== 'connected') this.#set('receiving')
   }
 
@@ -113,17 +117,22 @@ export class LinkMonitor {
     const targets = (this.#replier === undefined ? await this.#search() : [this.#replier]).map(parseAddress)
     if (this.#isClosed) return
     this.#replier = undefined
-    this.#replies?.setFilter(protocol.filter(targets))
+    this.#sockets[0]?.setFilter(protocol.filter(targets))
     for (const target of targets) this.#responder.requestNeighbour(target)
   }
 
   /** No neighbour has replied. Returns the next neighbours to try. */
   async #search(): Promise<readonly string[]> {
     const { network, protocol } = this.#context
-    if (this.#reception === 'connected') {
-      this.#set('unknown')
-      await this.#awaitFrame()
-    }
+    this.#set(
+      this.#hasFrame && this.#reception !== 'connected'
+        ? 'receiving'
+        : this.#reception === 'failed'
+          ? 'failed'
+          : 'unknown',
+    )
+    this.#hasFrame = false
+    this.#listen(headerBytes)
     const macs = new Set<string>()
     for (const { link, address, mac, state } of (await network.neighbours?.()) ?? [])
       if (
@@ -147,15 +156,9 @@ export class LinkMonitor {
     this.#changed()
   }
 
-  #closeSockets(except?: Frames): void {
-    for (const socket of this.#sockets)
-      if (socket !== except && this.#sockets.delete(socket))
-        socket[Symbol.asyncDispose]().then(undefined, () => {})
-  }
-
   close(): void {
     this.#isClosed = true
     this.#cancel?.()
-    this.#closeSockets()
+    for (const socket of this.#sockets.splice(0)) socket[Symbol.asyncDispose]().then(undefined, () => {})
   }
 }

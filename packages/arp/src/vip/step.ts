@@ -92,8 +92,8 @@ export function vipStep(state: VipState, event: VipEvent, reception: Reception):
     case 'link':
       return {
         state:
-          name === 'active' && !receives(reception)
-            ? { ...restarted, name: 'unconfirmed', cause: 'linkChanged' }
+          state.cause === 'verified' && !receives(reception)
+            ? { ...state, name: 'unconfirmed', cause: 'linkChanged', probes: Math.min(probes, 1) }
             : restarted,
       }
     case 'claim':
@@ -101,17 +101,14 @@ export function vipStep(state: VipState, event: VipEvent, reception: Reception):
       if (probes > 0 || !holdsVip(state)) return defer()
       return { state: { ...state, isWaiting: true, owesAnnouncement: true }, timerMs: timeouts.contestMs }
     case 'lostTie':
-      return name === 'probing' ? defer() : { state }
+      return probes > 0 && !holdsVip(state) ? defer() : { state }
     case 'timeout':
-      return probe(
-        name === 'active' && isWaiting ? { ...state, name: 'unconfirmed', cause: 'claimed' } : state,
-        reception,
-      )
+      return probe(isWaiting ? { ...state, cause: 'claimed' } : state, reception)
   }
 }
 
-const seriesOf = ({ name, cause }: VipState): readonly number[] =>
-  name === 'deferring' && cause === 'claimed' ? timeouts.retriesMs : timeouts.probesMs
+const seriesOf = ({ cause }: VipState): readonly number[] =>
+  cause === 'claimed' ? timeouts.retriesMs : timeouts.probesMs
 
 const defer = (): VipStep => ({
   state: { name: 'deferring', cause: 'claimed', probes: 0, isWaiting: true, owesAnnouncement: true },
@@ -135,7 +132,11 @@ function probe(state: VipState, reception: Reception): VipStep {
     return { state: { ...state, probes: state.probes + 1, isWaiting: false }, send: 'probe', timerMs }
   if (receives(reception)) return activate(state, reception)
   const name = reception === 'failed' ? 'deferring' : 'unconfirmed'
-  const next: VipState = { ...state, ...idle, ...(!holdsVip(state) && { name, cause: 'noReception' }) }
+  const next: VipState = {
+    ...state,
+    ...idle,
+    ...(holdsVip(state) ? { name: 'unconfirmed' } : { name, cause: 'noReception' }),
+  }
   // On a quiet segment, only an announcement makes clients send to this node. A healthy owner corrects it; see `IgnoredReplies`.
   return reception === 'failed' ? { state: next } : { state: next, send: 'singleAnnouncement' }
 }

@@ -2,12 +2,15 @@
 export const timeouts = {
   /** Reply timeout of each probe. Several probes are sent because a probe or its reply may be lost or late. */
   probesMs: [10, 20, 30],
-  /** The same while deferring. A virtual machine may be paused for half a second, and a takeover would break its connections. */
-  retriesMs: [50, 100, 150, 300, 400],
+  /**
+   * The same after another host has claimed the VIP. That host may be a virtual machine that is paused for half a second, or
+   * behind a lossy link, and a takeover would break its connections.
+   */
+  retriesMs: [100, 100, 100, 100, 100, 100, 100, 100, 100, 100],
   /** From a reply until the next probe. */
   deferMs: 300,
   /** From another host's announcement until this node probes. If a partition has just healed, gossip settles the conflict first. */
   contestMs: 500,
   /** Interval and timeout of the requests that show whether a link works. */
-  linkCheckMs: 500,
+  linkCheckMs: 400,
 } as const

@@ -21,6 +21,7 @@ import {
   roleOf,
 } from '@carillon/model/unstable'
 import type { AnnouncerRunner } from './announcers/announcer-runner.ts'
+import type { HeldVips } from './announcers/held-vips.ts'
 import { EndpointDelay } from './election/endpoint-delay.ts'
 import { MetadataExchange } from './election/metadata-exchange.ts'
 import { SharedFlag, spreadFlag, stickyFlag, vrrpFlag } from './election/shared-flag.ts'
@@ -266,8 +267,8 @@ export class Reconciler implements Disposable {
   }
 
   /** With sticky ownership, claims the addresses that this node holds. */
-  claim(plan: Plan, isWithheld: (address: string) => boolean): void {
-    this.#stickyOwners?.update(plan, isWithheld)
+  claim(plan: Plan, vips: HeldVips): void {
+    this.#stickyOwners?.update(plan, vips)
   }
 
   [Symbol.dispose](): void {

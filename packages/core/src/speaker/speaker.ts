@@ -171,7 +171,7 @@ export class Speaker implements AsyncDisposable {
       prepare,
       changed: replan,
       reclaim,
-      isServing: () => announcers.vips.isServing,
+      isServing: () => announcers.vips.verified.length > 0,
     })
     this.#rejoin = rejoin
     this.#overlaps = new Overlaps({ node, clock, membership, peers, ended: rejoin.contested })
@@ -339,7 +339,7 @@ export class Speaker implements AsyncDisposable {
     this.#announcers.apply(plan, { config, labels }, { isPaused, probesFirst, standsBy })
     this.#standbyNotifier.update(isPaused)
     this.#overlaps.update(plan, this.#announcers.vips.held)
-    this.#reconciler.claim(plan, address => this.withholds(address))
+    this.#reconciler.claim(plan, this.#announcers.vips)
     // Causes are reported before the moves that they lead to.
     this.#nodeReport.update(liveness.alive, plan)
     this.#healthReport.update(plan, liveness.alive)

@@ -5,7 +5,10 @@ export const settleMs = 100
  * Timeout for unconfirmed peers to confirm their membership. A peer that never does is isolated, so clients
  * cannot reach it either.
  */
-export const peerConfirmationMs = 1500
+export const peerConfirmationMs = 3000
+
+/** How long a starting node ignores the hold-down of its peers, if all have one. Their VIPs have no owner if they are not starting. */
+export const coldStartMs = 1500
 
 /** How long a node waits for peers after its links came back, before it assumes that it is the only node. */
 export const listenMs = 1500

@@ -25,13 +25,11 @@ export class AdaptiveTimeout {
     this.#minMs = minMs
   }
 
-  of(member: string, now: number): number {
+  /** @param pingMs the time that a ping needs to end the silence */
+  of(member: string, now: number, pingMs = 0): number {
     const recent = this.#recent.get(member)
-    if (!recent) return this.#minMs
-    if (now < recent.until)
-      return Math.min(maxFactor * this.#minMs, Math.max(this.#minMs, factor * recent.silenceMs))
-    this.#recent.delete(member)
-    return this.#minMs
+    const silenceMs = recent && now < recent.until ? recent.silenceMs : 0
+    return Math.min(maxFactor * this.#minMs, Math.max(this.#minMs, factor * silenceMs, pingMs))
   }
 
   /** Records a silence that the member recovered from. A silence above the maximum timeout was a real outage and is ignored. */

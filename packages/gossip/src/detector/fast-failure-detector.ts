@@ -13,10 +13,12 @@ import { SuspicionReports } from './suspicion-reports.ts'
 import { SuspicionTimeouts } from './suspicion-timeouts.ts'
 import { WatchList } from './watch-list.ts'
 import { WatchPings } from './watch-pings.ts'
-import { type LifeSign, startupMs, type WatchedMember } from './watched-member.ts'
+import { type LifeSign, oneWayMs, startupMs, type WatchedMember } from './watched-member.ts'
 
 /** Minimum interval between suspect messages about the same member. */
 const resendSuspectMs = 100
+/** How long a watcher waits for a second vote. The other watchers may have failed too, or may receive nothing. */
+const secondVoteMs = 500
 
 interface FastFailureDetectorOptions {
   readonly swim: Swim
@@ -40,9 +42,10 @@ interface FastFailureDetectorOptions {
  * own checks.
  * 3. After the suspicion timeout (`accuseMs` or more, see `SuspicionTimeouts`), it suspects the member.
  * 4. Once two watchers suspect the member, it declares the member dead and broadcasts that immediately. A
- * sole watcher waits another `aloneMs` instead.
+ * sole watcher waits another `aloneMs` instead, and a watcher without a second vote `secondVoteMs`.
  *
- * Any packet from the member ends the escalation, so a few lost packets cause no suspicion. Silence is not
+ * Any packet from the member ends the escalation, if heartbeats or acks arrive too. An isolated node sends no heartbeats. So a member
+ * that cannot receive is declared dead, and a node that cannot send becomes isolated. Silence is not
  * held against a member while this process was stalled or this node appears to be cut off from the network.
  *
  * While all watched members are healthy, `HeartbeatExchange` offloads the work. The only timer is then for a ping every
@@ -63,12 +66,10 @@ export class FastFailureDetector {
   readonly #deadMembers: DeadMemberNotifier
   readonly #heartbeats: HeartbeatExchange
   #lastReceivedAt = 0
+  #lastSignAt = 0
   #wokeAt = 0
-  #repeatOwnAt = 0
   /** All watched members went silent at once, which suggests that this node has lost its connectivity. */
   #cutOff = false
-  /** This node was suspected, and has had no ack since. Its own packets may be lost, so a missing ack is no sign of a replay. */
-  #mayBeMute = false
   /** The last wake-up was late, and its checks were deferred until the queued packets have been read. */
   #wasLate = false
   /** Time of the next wake-up. Negative infinity while stopped, which makes `#wakeBy` a no-op. */
@@ -96,10 +97,12 @@ export class FastFailureDetector {
       list: this.#list,
       settings,
       clock,
+      isIsolated: () => this.#isIsolated,
       synced: (ranAt, heardAt) => {
         this.#wokeAt = ranAt
         selfStatus.ranUntil(ranAt)
         this.#lastReceivedAt = Math.max(this.#lastReceivedAt, heardAt)
+        this.#lastSignAt = Math.max(this.#lastSignAt, heardAt)
       },
       outdated: () => this.#wakeBy(this.#now()),
       ended: lateMs => {
@@ -110,7 +113,7 @@ export class FastFailureDetector {
     })
     this.#deadMembers = new DeadMemberNotifier({ swim, prober, list: this.#list })
     const onLifeSign = (target: WatchedMember, sign: LifeSign): void => {
-      this.#mayBeMute = false
+      this.#lastSignAt = this.#now()
       target.onProof(this.#now())
       this.#onLifeSign(target, sign)
     }
@@ -168,25 +171,20 @@ export class FastFailureDetector {
 
   /**
    * Called for each packet from a member.
-   * @param unsolicited the packet contains more than acks and nacks
    * @param heartbeat the raw packet, if it contains only a heartbeat
    */
-  received({ name }: MemberRecord, unsolicited: boolean, heartbeat?: Uint8Array): void {
+  received({ name }: MemberRecord, sign: LifeSign, heartbeat?: Uint8Array): void {
     this.syncOffload()
     const target = this.#list.get(name)
     if (heartbeat) target?.onHeartbeat(heartbeat)
-    if (target && (this.#mayBeMute || target.isTrusted(this.#now())))
-      this.#onLifeSign(target, unsolicited ? 'unsolicited' : 'ack', heartbeat && this.#list.quietMs)
+    if (sign !== 'other') this.#lastSignAt = this.#now()
+    if (target?.isTrusted(this.#now(), sign)) this.#onLifeSign(target, sign, heartbeat && this.#list.quietMs)
     else this.#onPacket(this.#now())
   }
 
-  get mayBeMute(): boolean {
-    return this.#mayBeMute
-  }
-
-  /** Called when this node refutes a message about its current incarnation, which cannot be a replay. */
-  onRefuted(): void {
-    this.#mayBeMute = true
+  /** Whether no heartbeat or response arrives. Peers that do not hear this node send it only pings and gossip. */
+  get isMute(): boolean {
+    return this.#now() - Math.max(this.#lastSignAt, this.#selfStatus.resumedAt) >= this.#lag.stretch(oneWayMs)
   }
 
   /** Called when a peer requests an indirect ping to `name`, which means that the peer gets no response from that member. */
@@ -342,15 +340,9 @@ export class FastFailureDetector {
     const isIsolated =
       this.#list.hadPeers &&
       !this.#swim.isLastMember &&
-      now - Math.max(this.#lastReceivedAt, resumedAt) >= this.#settings.accuseMs &&
+      (now - Math.max(this.#lastReceivedAt, resumedAt) >= this.#settings.accuseMs || this.isMute) &&
       ((this.#cutOff && !isUndecided) || this.#swim.livePeers().length === 0)
-    if (!isIsolated) return
-    this.#selfStatus.setState('isolated')
-    // Peers may still hear this node, and then only its metadata tells them that it is isolated.
-    const own = now >= this.#repeatOwnAt ? this.#swim.own.message() : undefined
-    if (own?.type !== 'alive') return
-    this.#repeatOwnAt = now + this.#lag.stretch(startupMs)
-    this.#dissemination.sendTo(own, this.#list.ownWatchers)
+    if (isIsolated) this.#selfStatus.setState('isolated')
   }
 
   /** Runs the escalation steps that are due for a watched member. Returns the time of the next step. */
@@ -436,9 +428,9 @@ export class FastFailureDetector {
     const watchers = this.#list.watchersOf(name)
     // Votes from before the member's last refutation do not count.
     const agreed = watchers.filter(by => this.#reports.hasReport(name, by, record.incarnation, now))
-    if (agreed.length < Math.min(2, watchers.length)) return
-    const isSoleWatcher = watchers.length < 2
-    if (isSoleWatcher && target.silence(now) < this.#timeouts.of(target, now) + this.#settings.aloneMs) return
+    const waitMs = watchers.length < 2 ? this.#settings.aloneMs : this.#lag.stretch(secondVoteMs)
+    const isOverdue = target.silence(now) >= this.#timeouts.of(target, now) + waitMs
+    if (agreed.length < 2 && !(isOverdue && agreed.includes(this.#swim.name))) return
     const incarnation = this.#reports.highestIncarnation(name, record.incarnation)
     const message: Dead = { type: 'dead', incarnation, node: name, from: this.#swim.name }
     if (!this.#swim.dead(message)) return

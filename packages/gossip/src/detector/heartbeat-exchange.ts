@@ -27,6 +27,7 @@ interface HeartbeatExchangeOptions {
   readonly list: WatchList
   readonly settings: WatchSettings
   readonly clock: Clock
+  readonly isIsolated: () => boolean
   /** Reports when the socket last ran on time, and when it last counted a heartbeat. */
   readonly synced: (ranAt: number, heardAt: number) => void
   /** The offload sends with an outdated key, so `update` must be called. */
@@ -146,7 +147,9 @@ export class HeartbeatExchange {
   }
 
   #receivers(): readonly MemberRecord[] {
-    const { swim, list } = this.#options
-    return swim.own.isParticipating ? list.ownWatchers.flatMap(name => swim.members.get(name) ?? []) : []
+    const { swim, list, isIsolated } = this.#options
+    return swim.own.isParticipating && !isIsolated()
+      ? list.ownWatchers.flatMap(name => swim.members.get(name) ?? [])
+      : []
   }
 }

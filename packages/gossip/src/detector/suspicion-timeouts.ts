@@ -13,15 +13,17 @@ export class SuspicionTimeouts {
   readonly #hostDown: AdaptiveTimeout
   readonly #processStalled: AdaptiveTimeout
   readonly #lag: LocalLag
+  readonly #alarmMs: number
 
-  constructor({ accuseMs, stalledMs = accuseMs }: WatchSettings, lag: LocalLag) {
+  constructor({ alarmMs, accuseMs, stalledMs = accuseMs }: WatchSettings, lag: LocalLag) {
     this.#lag = lag
+    this.#alarmMs = alarmMs
     this.#hostDown = new AdaptiveTimeout(accuseMs)
     this.#processStalled = new AdaptiveTimeout(Math.max(accuseMs, stalledMs))
   }
 
   of(member: WatchedMember, now: number): number {
-    const ms = this.#for(member).of(member.name, now)
+    const ms = this.#for(member).of(member.name, now, this.#alarmMs + 2 * member.rttMs)
     return member.hostResponds ? this.#lag.stretch(ms) : ms
   }
 

@@ -18,11 +18,14 @@ const streamAcksNeeded = 3
 const proofIntervalMs = 5000
 const proofTimeoutMs = 1500
 
+/** A member that cannot receive keeps sending pings and gossip, so those count only this long after its last heartbeat or ack. */
+export const oneWayMs = 700
+
 /**
- * Evidence that a member is alive: a datagram with more than acks and nacks (`unsolicited`), a UDP `ack`, or
- * an ack over TCP (`stream`).
+ * Evidence that a member is alive: a heartbeat or an ack with gossip (`unsolicited`), a UDP `ack`, an ack over TCP (`stream`), or any
+ * `other` packet.
  */
-export type LifeSign = 'unsolicited' | 'ack' | 'stream'
+export type LifeSign = 'unsolicited' | 'ack' | 'stream' | 'other'
 
 /** The state of one watched member: when it was last heard, and how far the escalation has got. Times are in milliseconds. */
 export class WatchedMember {
@@ -34,11 +37,14 @@ export class WatchedMember {
   streamPings = 0
   /** The member's host accepted a connection during the current silence, so only the process is stalled. */
   hostResponds = false
+  /** Round-trip time of the last routine ping. */
+  rttMs = 0
   suspected = false
   suspectedAt = 0
   /** A peer's request for an indirect ping started the silence before this node expected the next heartbeat. */
   isReportedSilent = false
   #lastSignAt: number
+  #respondedAt: number
   /** Start of the silence. Lies in the future after a heartbeat, because the next heartbeats go to the other watchers. */
   #heardAt: number
   #unsolicitedAt = Number.NEGATIVE_INFINITY
@@ -58,6 +64,7 @@ export class WatchedMember {
     this.name = name
     this.pingedAt = pingedAt
     this.#lastSignAt = now
+    this.#respondedAt = now
     this.#heardAt = now
     this.#ignoredUntil = ignoredUntil
     this.onProof(now)
@@ -65,6 +72,7 @@ export class WatchedMember {
 
   /** Records an ack for a ping of this node. The due times are aligned, so that all challenges share one wake-up. */
   onProof(now: number): void {
+    if (this.pingedAt === this.#challengedAt) this.rttMs = now - this.pingedAt
     this.#proofDueAt = now + msUntilAligned(proofIntervalMs, now)
     this.#challengedAt = Number.POSITIVE_INFINITY
   }
@@ -80,8 +88,10 @@ export class WatchedMember {
   }
 
   /** Whether packets from the member's address count as signs of life. */
-  isTrusted(now: number): boolean {
-    return now - this.#challengedAt < proofTimeoutMs
+  isTrusted(now: number, sign?: LifeSign): boolean {
+    return (
+      now - this.#challengedAt < proofTimeoutMs && (sign !== 'other' || now - this.#respondedAt < oneWayMs)
+    )
   }
 
   get silentSince(): number {
@@ -128,7 +138,9 @@ export class WatchedMember {
   onLifeSign(sign: LifeSign, now: number, quietMs = 0): void {
     this.#lastSignAt = now
     this.#heardAt = Math.max(this.#heardAt, now + quietMs)
-    if (sign === 'unsolicited') this.#unsolicitedAt = Math.max(this.#unsolicitedAt, now + quietMs)
+    if (sign !== 'other') this.#respondedAt = now
+    if (sign === 'unsolicited' || sign === 'other')
+      this.#unsolicitedAt = Math.max(this.#unsolicitedAt, now + quietMs)
     // Several TCP pings of one silence may be acknowledged. Count only the first ack.
     const ended = this.streamPings > 0 ? 1 : 0
     this.#streamAcks = sign === 'stream' ? this.#streamAcks + ended : 0
@@ -153,6 +165,7 @@ export class WatchedMember {
   discount(ms: number, now: number): void {
     this.#heardAt = Math.min(Math.max(now, this.#heardAt), this.#heardAt + ms)
     this.#challengedAt += ms
+    this.#respondedAt += ms
   }
 
   /** Ignores all silence up to `until`. TCP pings that failed before then are repeated. */

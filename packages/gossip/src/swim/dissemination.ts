@@ -147,7 +147,7 @@ export class Dissemination {
       if (record.name !== this.#options.name) this.sendRaw(record, parts, record)
   }
 
-  sendTo(message: Alive | Suspect, names: readonly string[]): void {
+  sendTo(message: Suspect, names: readonly string[]): void {
     const peers = names.flatMap(name => (name === this.#options.name ? [] : (this.#members.get(name) ?? [])))
     this.#sendToEach(peers, [encodeMessage(message)])
   }

@@ -35,7 +35,7 @@ export class IsolationDetector {
     this.#options = options
   }
 
-  /** Called when a peer joins, or responds to a request of this node. A node that never had a peer is not isolated. */
+  /** Called when a peer joins, starts a push/pull, or responds to a request of this node. A node that never had a peer is not isolated. */
   onContact(): void {
     const { swim, selfStatus } = this.#options
     if (selfStatus.state === 'isolated') {

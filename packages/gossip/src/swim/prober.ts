@@ -106,7 +106,8 @@ export class Prober {
 
   #probeNext(): void {
     const { members, name } = this.#swim
-    for (let tried = 0; tried < members.size; tried++) {
+    // The rest of this round and the next round may both start with members that need no probe.
+    for (let tried = 0; tried <= 2 * members.size; tried++) {
       if (this.#index >= members.size) {
         this.#swim.reap()
         members.shuffle(this.#swim.options.random)

@@ -17,8 +17,8 @@ interface SelfStatusOptions {
   /** Whether the member table has any peer. */
   readonly hasPeers: () => boolean
   readonly check: () => Promise<LivenessCheck>
-  /** Whether no peer is live, or peers have suspected this node and answered none of its pings since. */
-  readonly mayBeMute?: () => boolean
+  /** Whether peers send packets, but no heartbeats or responses. */
+  readonly isMute?: () => boolean
   readonly changed: (state: MembershipState, before: MembershipState) => void
 }
 
@@ -44,7 +44,8 @@ export class SelfStatus {
   /** A process pause was detected, and no liveness check has settled it yet. */
   #isVerifying = false
   #resumedAt = Number.NEGATIVE_INFINITY
-  #checking = false
+  /** The value of `#longPauses` when the running checks started. */
+  #checkingSince: number | undefined
   #checkingRejoin = false
   /** A peer was heard since the last check started. */
   #peerHeard = false
@@ -170,32 +171,32 @@ export class SelfStatus {
 
   /** Repeats the liveness check until this node is confirmed or `maxUnanswered` checks have gone unanswered. */
   async #poll(): Promise<void> {
-    if (this.#checking) return
     const { stallAwareClock } = this.#options
-    this.#checking = true
+    const pauses = this.#longPauses
+    if (this.#checkingSince === pauses) return
+    this.#checkingSince = pauses
     try {
       for (let unanswered = 0; this.#needsCheck; ) {
         this.#peerHeard = false
-        const pauses = this.#longPauses
         const wasIsolated = this.#state === 'isolated'
         const result = await this.#options.check()
-        // `onPeerRejoined` has confirmed this node in the meantime.
-        if (this.#stopped || (wasIsolated && this.#state === 'confirmed')) return
+        // A long pause has started new checks, or `onPeerRejoined` has confirmed this node in the meantime.
+        if (this.#stopped || pauses !== this.#longPauses || (wasIsolated && this.#state === 'confirmed'))
+          return
         if (result === 'unanswered') unanswered++
         if (result === 'refuted') this.#peerHeard = true
-        // An answer from before a long pause is outdated.
-        if (result === 'confirmed' && pauses === this.#longPauses) this.setState('confirmed')
+        if (result === 'confirmed') this.setState('confirmed')
         if (unanswered >= maxUnanswered) this.#onUnanswered()
         if (this.#needsCheck) await new Promise<void>(resolve => stallAwareClock.after(retryMs, resolve))
       }
     } finally {
-      this.#checking = false
+      if (this.#checkingSince === pauses) this.#checkingSince = undefined
     }
   }
 
   #onUnanswered(): void {
     if (this.#state !== 'isolated') this.setState('isolated')
     // If only UDP gets through, push/pull never succeeds, and hearing a peer has to suffice.
-    else if (this.#peerHeard && !this.#options.mayBeMute?.()) this.setState('confirmed')
+    else if (this.#peerHeard && !this.#options.isMute?.()) this.setState('confirmed')
   }
 }

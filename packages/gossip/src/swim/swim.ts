@@ -2,6 +2,7 @@ import type { Delegate } from '../delegate.ts'
 import {
   type Alive,
   type Dead,
+  encodeMessage,
   messageTypes,
   NO_BYTES,
   type NodeEntry,
@@ -200,6 +201,8 @@ export class Swim {
       if (!reclaim) {
         this.options.emit({ type: 'conflict', member: known, other: address })
         if (aboutSelf) this.#listener.nameConflict(address, message.incarnation)
+        // Neither message is gossiped, so the two hosts would learn of each other only by a push/pull.
+        else if (isLive(known)) this.dissemination.sendRaw(known, [encodeMessage(message)])
         return
       }
     }
@@ -232,7 +235,9 @@ export class Swim {
     const isBulk = isNews && this.#isBulkChange
     if (widelyKnown || isBulk) this.dissemination.queueWidelyKnown(update)
     else this.dissemination.queue(update)
-    if (isBulk) this.#listener.needsPushPull()
+    // A new member may be one of several, as when a long partition heals. Push/pull is cheap in a small cluster.
+    const isSmall = this.options.settings.watch !== undefined && this.members.size <= manyUpdates
+    if (isBulk || (isSmall && known.incarnation === 0)) this.#listener.needsPushPull()
     if (!isLive(known)) {
       this.#emit('join', next)
       if (known.liveness === 'dead' && known.incarnation > 0) this.#noteRejoin(next)
@@ -363,8 +368,7 @@ export class Swim {
    * so they count only as suspicions, which a healthy member refutes before its VIPs move.
    */
   #wasCutOff(name: string): boolean {
-    const isDead = this.members.get(name)?.liveness === 'dead'
-    return this.options.settings.watch !== undefined && (isDead || this.#justRejoined.has(name))
+    return this.members.get(name)?.liveness === 'dead' || this.#justRejoined.has(name)
   }
 
   #noteRejoin(member: MemberRecord): void {

@@ -1,5 +1,6 @@
 import type { Clock, Endpoint } from '@carillon/runtime'
 import { isHeartbeat } from '../detector/heartbeat.ts'
+import type { LifeSign } from '../detector/watched-member.ts'
 import type { MessageCounters } from '../message-counters.ts'
 import type { MemberRecord } from '../swim/member-record.ts'
 import type { Prober } from '../swim/prober.ts'
@@ -25,10 +26,9 @@ interface PacketReceiverOptions {
   readonly counters: MessageCounters
   /**
    * Called for each valid packet from a member.
-   * @param unsolicited the packet contains more than acks and nacks
    * @param heartbeat the raw packet, if it contains only a heartbeat. Valid only during the call.
    */
-  readonly received: (member: MemberRecord, unsolicited: boolean, heartbeat?: Uint8Array) => void
+  readonly received: (member: MemberRecord, sign: LifeSign, heartbeat?: Uint8Array) => void
   /** Called when a peer requests an indirect ping to `name`. */
   readonly silenceReported: (name: string) => void
   /** Called for a dead message that changed the state of a member. */
@@ -98,7 +98,9 @@ export class PacketReceiver {
     const [only] = parts
     const isOnlyHeartbeat =
       parts.length === 1 && dropped.length === 0 && only !== undefined && isHeartbeat(only)
-    if (sender && only) received(sender, unsolicited, isOnlyHeartbeat ? bytes : undefined)
+    if (sender && unsolicited) swim.observers.noteReceived(sender)
+    const sign = parts.some(part => isResponse(part[0])) ? (unsolicited ? 'unsolicited' : 'ack') : 'other'
+    if (sender && only) received(sender, sign, isOnlyHeartbeat ? bytes : undefined)
   }
 
   #handleOrQueue(part: Uint8Array, from: Endpoint, sender: MemberRecord | undefined): void {

@@ -26,9 +26,11 @@ export class HeldVips {
     return this.#withheld.has(address)
   }
 
-  /** Whether this node, although isolated, is known to serve a VIP on a working link. */
-  get isServing(): boolean {
-    return this.probers.some(runner => runner.status().some(({ vip }) => vip?.cause === 'verified'))
+  /** The VIPs that this node, although isolated, is known to serve on a working link. */
+  get verified(): readonly string[] {
+    return this.probers.flatMap(runner =>
+      runner.status().flatMap(({ address, vip }) => (vip?.cause === 'verified' ? address : [])),
+    )
   }
 
   update(

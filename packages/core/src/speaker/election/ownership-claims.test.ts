@@ -32,7 +32,7 @@ describe('OwnershipClaims', () => {
     const since = clock.date().getTime()
     expect(claims.claim(planned('b'), 'b')).toEqual([{ address, node: 'b', term: 2, since }])
     claims.merge([{ address, node: 'a', term: 1, since: 1000 }], 'b', alive)
-    claims.settle('b', alive, 'none')
+    claims.settle('b', alive, () => 'none', true)
     expect(claims.stickyOwners.get(address)).toBe('b')
   })
 
@@ -40,7 +40,7 @@ describe('OwnershipClaims', () => {
     const { claims } = setup()
     claims.claim(planned('c'), 'c')
     claims.merge([{ address, node: 'a', term: 1, since: 1000 }], 'c', alive)
-    claims.settle('c', alive, 'none')
+    claims.settle('c', alive, () => 'none', true)
     expect(claims.stickyOwners.get(address)).toBe('a')
   })
 
@@ -65,20 +65,25 @@ describe('OwnershipClaims', () => {
   })
 
   it.each([
-    ['none', 2, 'b'],
-    ['connected', 2, 'a'],
-    ['connected', 1000, 'b'],
-    ['serving', 1000, 'a'],
+    ['none', 'none', 'b'],
+    ['connected', 'none', 'a'],
+    ['connected', 'connected', 'a'],
+    ['connected', 'serving', 'b'],
+    ['serving', 'connected', 'a'],
+    ['none', 'connected', 'b'],
   ] as const)(
-    'with the evidence %s, a challenge with the term %i leaves the address with %s',
-    (evidence, term, owner) => {
-      const { claims } = setup()
-      claims.claim(planned('a'), 'a')
-      claims.merge([{ address, node: 'b', term, since: 1 }], 'a', alive)
-      expect(claims.stickyOwners.get(address)).toBe('a')
-      const defences = claims.settle('a', alive, evidence)
-      expect(claims.stickyOwners.get(address)).toBe(owner)
-      expect(defences.map(defence => defence.term > term)).toEqual(owner === 'a' ? [true] : [])
+    'after a partition, an owner with the evidence %s and a takeover with %s agree on %s',
+    (ofA, ofB, owner) => {
+      const [a, b] = [setup().claims, setup().claims]
+      b.merge(a.claim(planned('a'), 'a'), 'b', alive)
+      b.claim(planned('b'), 'b')
+      for (let round = 0; round < 4; round++) {
+        a.merge(b.all(), 'a', alive)
+        a.settle('a', alive, () => ofA, true)
+        b.merge(a.all(), 'b', alive)
+        b.settle('b', alive, () => ofB, true)
+      }
+      expect([a, b].map(({ stickyOwners }) => stickyOwners.get(address))).toEqual([owner, owner])
     },
   )
 
@@ -87,9 +92,9 @@ describe('OwnershipClaims', () => {
     const withoutB = new Set(['a', 'c'])
     claims.merge([{ address, node: 'a', term: 1, since: 1 }], 'c', withoutB)
     claims.merge([{ address, node: 'b', term: 2, since: 2 }], 'c', withoutB)
-    claims.settle('c', withoutB, 'connected')
+    claims.settle('c', withoutB, () => 'connected', true)
     expect(claims.stickyOwners.get(address)).toBe('a')
-    claims.settle('c', alive, 'connected')
+    claims.settle('c', alive, () => 'connected', true)
     expect(claims.stickyOwners.get(address)).toBe('b')
   })
 

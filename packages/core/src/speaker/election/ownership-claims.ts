@@ -1,4 +1,5 @@
 import { type Clock, canonicalAddress } from '@carillon/runtime'
+import { defenceMs } from '../timeouts.ts'
 
 /** A node's published statement that it owns an address. */
 export interface OwnershipClaim {
@@ -58,10 +59,6 @@ export function decodeClaims(bytes: Uint8Array): readonly OwnershipClaim[] {
  */
 const keepMs = 600_000
 
-/** A defence raises the term to the next multiple of this number, by which the other claimant recognizes it. */
-const epochTerms = 1000
-const epochOf = ({ term }: OwnershipClaim): number => Math.floor(term / epochTerms)
-
 /**
  * The evidence that a node has been on the clients' side of a partition:
  *
@@ -70,6 +67,10 @@ const epochOf = ({ term }: OwnershipClaim): number => Math.floor(term / epochTer
  * - `none`: it was isolated, on the smaller side, paused or down.
  */
 export type Evidence = 'serving' | 'connected' | 'none'
+
+/** How often a node outbids a challenger. If both nodes were `connected`, the earlier owner has the last bid. */
+const maxDefences = (evidence: Evidence, isEarlier: boolean): number =>
+  ({ serving: 3, connected: isEarlier ? 2 : 1, none: 0 })[evidence]
 
 /**
  * The replicated table behind sticky ownership. Each owner claims the addresses that it was elected for,
@@ -86,6 +87,9 @@ export class OwnershipClaims {
   /** Expiry time of each claim whose address is not in the plan. */
   readonly #unplanned = new Map<string, number>()
   readonly #challenges = new Map<string, OwnershipClaim>()
+  /** The number of recent defences of each address, and the time of the last. */
+  readonly #defences = new Map<string, number>()
+  #defendedAt = 0
   /** The claims of this node for addresses that it has stopped holding. They are not shared, and yield to any takeover. */
   readonly #released = new WeakSet<OwnershipClaim>()
   #planned: ReadonlyMap<string, unknown> = new Map()
@@ -117,7 +121,8 @@ export class OwnershipClaims {
 
   /**
    * Merges claims received from a peer, and returns the replies. If a claim loses to a claim of `self`, the sender has missed that
-   * claim, so it is repeated. If it is released and the sender has taken over, the sender gets a higher term instead.
+   * claim, so it is repeated. If it is released and the sender has taken over, the sender gets a higher term instead. So does
+   * the owner, if a claim of `self` from before its takeover comes back.
    */
   merge(
     claims: readonly OwnershipClaim[],
@@ -129,7 +134,9 @@ export class OwnershipClaims {
       const { address, node } = claim
       const known = this.#claims.get(address)
       if (!this.#planned.has(address)) this.#unplanned.set(address, this.#clock.now() + keepMs)
-      if (!known || beats(claim, known)) {
+      const isOutdated = known && node === self && known.node !== self && claim.since < known.since
+      if (isOutdated && beats(claim, known)) replies.push(this.#set({ ...known, term: claim.term + 1 }))
+      else if (!known || beats(claim, known)) {
         const isChallenge = known && known.node !== node && this.#isContested(known, claim, self, alive)
         const table = isChallenge ? this.#challenges : this.#claims
         if (!beats(table.get(address) ?? claim, claim)) table.set(address, claim)
@@ -153,20 +160,35 @@ export class OwnershipClaims {
   }
 
   /**
-   * Decides the challenges of live nodes, and returns the claims with which `self` defends its addresses. A `connected` node
-   * accepts a defence, so the earlier owner keeps an address if both nodes were connected.
+   * Decides the challenges, and returns the claims with which `self` defends its addresses. Only a live challenger can win.
+   *
+   * @param isRecent a peer may just have taken `self` for failed. Otherwise a takeover has another reason, such as newer endpoints.
    */
-  settle(self: string, alive: ReadonlySet<string>, evidence: Evidence): readonly OwnershipClaim[] {
+  settle(
+    self: string,
+    alive: ReadonlySet<string>,
+    evidenceFor: (address: string) => Evidence,
+    isRecent: boolean,
+  ): readonly OwnershipClaim[] {
     const defences: OwnershipClaim[] = []
+    const now = this.#clock.now()
+    if (now - this.#defendedAt > defenceMs) this.#defences.clear()
     for (const [address, claim] of this.#challenges) {
       const known = this.#claims.get(address)
       if (known && beats(claim, known)) {
         const isContested = this.#isContested(known, claim, self, alive)
-        if (isContested && !alive.has(claim.node)) continue
-        const defends =
-          evidence === 'serving' || (evidence === 'connected' && epochOf(claim) === epochOf(known))
-        if (isContested && defends)
-          defences.push(this.#set({ ...known, term: (epochOf(claim) + 1) * epochTerms }))
+        const isEarlier = known.since < claim.since
+        const count = (this.#defences.get(address) ?? 0) + 1
+        if (
+          isContested &&
+          known.node === self &&
+          (isRecent || !isEarlier) &&
+          count <= maxDefences(evidenceFor(address), isEarlier)
+        ) {
+          this.#defences.set(address, count)
+          this.#defendedAt = now
+          defences.push(this.#set({ ...known, term: claim.term + 1 }))
+        } else if (isContested && !alive.has(claim.node)) continue
         else this.#set(claim)
       }
       this.#challenges.delete(address)
@@ -192,7 +214,7 @@ export class OwnershipClaims {
    * Claims the addresses that the plan newly assigns to `self`, and returns the new claims for broadcast.
    * Also expires claims whose address has been absent from the plan for `keepMs`.
    *
-   * @param isProvisional `self` is isolated and may be cut off. Its claim then keeps the term, and so loses to the previous
+   * @param isProvisional `self` or a peer is isolated, so the previous owner may still serve. Its claim then keeps the term, and so loses to the previous
    * claim unless that is released, or `self` defends its claim.
    */
   claim(

@@ -21,9 +21,10 @@ it('nodes that both claimed an address during a partition agree on one owner aft
         return true
       },
     }
-    const rejoin = { policy: { isConverged: true } as AnnouncePolicy, contestedAt: Number.NEGATIVE_INFINITY }
+    const rejoin = { policy: { isConverged: true } as AnnouncePolicy, contestedAt: 2000 }
     const owners = new StickyOwners({ node, clock, membership, channel, rejoin, changed: () => {} })
-    const claim = (): void => owners.update(plan(inputs({ alive: [node] })), () => false)
+    const claim = (): void =>
+      owners.update(plan(inputs({ alive: [node] })), { withholds: () => false, verified: [] })
     return { membership, owners, claim }
   }
   const both = ['node-a', 'node-b'].map(start)
@@ -34,6 +35,6 @@ it('nodes that both claimed an address during a partition agree on one owner aft
   const known = () => both.map(({ owners }) => owners.byAddress.get('192.168.1.240'))
   expect(known()).toEqual(['node-a', 'node-b'])
   for (const { membership } of both) membership.become('node-a', 'node-b')
-  clock.advance(settleMs)
+  clock.advance(4 * settleMs)
   expect(known()).toEqual(['node-a', 'node-a'])
 })

@@ -3,6 +3,7 @@ import type { Clock, Membership } from '@carillon/runtime'
 import { Debounce } from '@carillon/runtime/unstable'
 import { type ClusterChannel, clusterChannel } from '../../cluster-channel.ts'
 import type { Blackboard } from '../../deprecated.ts'
+import type { HeldVips } from '../announcers/held-vips.ts'
 import type { Rejoin } from '../rejoin/rejoin.ts'
 import { defenceMs, settleMs } from '../timeouts.ts'
 import {
@@ -26,6 +27,9 @@ interface StickyOwnersContext {
 
 /** Maximum number of claims per broadcast, which must fit into a gossip packet. */
 const maxClaims = 12
+/** Up to this size, all members get new claims by TCP too, because a broadcast has few transmissions. */
+const maxSmallCluster = 8
+const resendMs = 1000
 
 /**
  * Returns the planned owners by address. An address with a dynamic prefix is also listed under its host part,
@@ -34,11 +38,11 @@ const maxClaims = 12
 function plannedOwnersOf(
   { addresses, services }: Plan,
   isWithheld: (address: string) => boolean,
-): ReadonlyMap<string, PlannedOwner> {
+): ReadonlyMap<string, PlannedOwner & { readonly vip: string }> {
   const all = new Map(
     Array.from(addresses.values(), ({ address, node }) => [
       address,
-      { address, node: isWithheld(address) ? undefined : node },
+      { address, vip: address, node: isWithheld(address) ? undefined : node },
     ]),
   )
   for (const { addresses: own, poolAddresses = [] } of services.values())
@@ -68,8 +72,9 @@ export class StickyOwners {
   #wasIsolated = false
   /** The peers that have failed and not returned. */
   readonly #lost = new Set<string>()
-  /** The evidence from the latest outage of this node or of most peers, and the time at which it expires. */
-  #outage: { readonly evidence: Evidence; readonly until: number } | undefined
+  /** When this node was last isolated, on the smaller side, paused or down, and the addresses that it served nevertheless. */
+  #outageAt = Number.NEGATIVE_INFINITY
+  #served: ReadonlySet<string> = new Set()
   /** Gives a challenger that has released its claim the time to concede, and this node the time to learn that it was replaced. */
   readonly #settling: Debounce
 
@@ -91,8 +96,11 @@ export class StickyOwners {
     const before = this.byAddress
     const replies = this.#claims.merge(claims, self, this.#alive)
     // A longer list is a peer's push/pull state. That peer receives this node's claims in the same exchange.
-    this.#broadcast(replies.filter(({ node }) => claims.length <= maxClaims || node !== self))
-    this.#send(new Set(replies.map(({ node }) => node)), replies)
+    const news = replies.filter(({ node }) => claims.length <= maxClaims || node !== self)
+    this.#publish(
+      news,
+      news.map(({ node }) => node),
+    )
     if (this.#claims.challengers.size > 0) this.#settling.within(settleMs)
     if (this.byAddress !== before) changed()
   }
@@ -100,14 +108,12 @@ export class StickyOwners {
   #settle(): void {
     const { node, clock, rejoin, changed } = this.#context
     const now = clock.now()
-    const { evidence } =
-      this.#outage && now < this.#outage.until ? this.#outage : { evidence: 'connected' as const }
-    // Without a recent outage, the challenger has another reason for its takeover, such as newer endpoints.
-    const isRecent = now - rejoin.contestedAt < defenceMs
+    if (this.#lost.size > this.#alive.size || this.#wasIsolated) this.#noteOutage()
+    const evidenceFor = (address: string): Evidence =>
+      now - this.#outageAt >= defenceMs ? 'connected' : this.#served.has(address) ? 'serving' : 'none'
     const { stickyOwners: before, challengers } = this.#claims
-    const defences = this.#claims.settle(node, this.#alive, isRecent ? evidence : 'none')
-    this.#broadcast(defences)
-    this.#send(challengers, defences)
+    const defences = this.#claims.settle(node, this.#alive, evidenceFor, now - rejoin.contestedAt < defenceMs)
+    this.#publish(defences, challengers)
     if (this.byAddress !== before) changed()
   }
 
@@ -116,7 +122,7 @@ export class StickyOwners {
     const before = this.#alive
     this.#alive = new Set(this.#context.membership?.alive())
     const joined = [...this.#alive].filter(name => !before.has(name))
-    if (this.#lost.size > before.size && !this.#wasIsolated) this.#noteOutage()
+    if (this.#lost.size > before.size) this.#noteOutage()
     for (const name of before) if (this.#context.membership?.silentMs?.(name) !== 0) this.#lost.add(name)
     // A new node counts as the replacement of the node that failed first.
     for (const name of this.#alive)
@@ -125,12 +131,11 @@ export class StickyOwners {
     if (this.#claims.challengers.size > 0) this.#settling.within(settleMs)
   }
 
-  /** Records that an outage has lasted until now. Without new evidence, that of the same outage remains. */
-  #noteOutage(evidence?: Evidence): void {
+  /** Records that an outage has lasted until now. */
+  #noteOutage(): void {
     const now = this.#context.clock.now()
-    const known =
-      this.#outage && (now < this.#outage.until || this.#wasIsolated) ? this.#outage.evidence : 'none'
-    this.#outage = { evidence: evidence ?? known, until: now + defenceMs }
+    if (now - this.#outageAt >= defenceMs && !this.#wasIsolated) this.#served = new Set()
+    this.#outageAt = now
   }
 
   /** The owner of each address; a new map after each change. */
@@ -155,23 +160,24 @@ export class StickyOwners {
   }
 
   /** Claims the addresses that this node holds, and releases the others. The peers of an isolated node receive its claims when it rejoins. */
-  update(plan: Plan, isWithheld: (address: string) => boolean): void {
+  update(plan: Plan, vips: Pick<HeldVips, 'withholds' | 'verified'>): void {
     const { node, rejoin } = this.#context
     if (!this.#isEnabled) return
-    const { isConverged, isIsolated, isUnconfirmed, isPaused, lowestPriority } = rejoin.policy
+    const { isConverged, isIsolated, isPaused, lowestPriority } = rejoin.policy
     const isAway = isPaused || lowestPriority
-    if (isAway || isIsolated) this.#noteOutage(isAway || isUnconfirmed ? 'none' : 'serving')
-    else if (this.#wasIsolated) this.#noteOutage()
     const before = this.byAddress
-    const owners = plannedOwnersOf(plan, isWithheld)
-    this.#claims.release(node, address => !isAway && owners.get(address)?.node === node)
-    const mayClaim = !isPaused && (isConverged || (isIsolated && !lowestPriority))
-    const claims = mayClaim ? this.#claims.claim(owners, node, isIsolated) : []
-    if (!isIsolated) {
-      this.#broadcast(this.#wasIsolated ? this.#ownClaims() : claims)
-      // A previous owner that missed the broadcast would take the address back.
-      this.#send(new Set(claims.map(({ address }) => before.get(address) ?? node)), claims)
+    const owners = plannedOwnersOf(plan, address => vips.withholds(address))
+    if (isAway || isIsolated || this.#wasIsolated) this.#noteOutage()
+    if (isAway || isIsolated) {
+      const verified = new Set(isAway ? [] : vips.verified)
+      this.#served = new Set([...owners].flatMap(([address, { vip }]) => (verified.has(vip) ? address : [])))
     }
+    this.#claims.release(node, address => !isAway && owners.get(address)?.node === node)
+    const mayClaim = !isPaused && (isConverged || !lowestPriority)
+    const claims = mayClaim ? this.#claims.claim(owners, node, !isConverged) : []
+    // A previous owner that missed the broadcast would take the address back.
+    const previous = claims.flatMap(({ address }) => before.get(address) ?? [])
+    if (!isIsolated) this.#publish(this.#wasIsolated ? this.#ownClaims() : claims, previous)
     this.#wasIsolated = isIsolated
   }
 
@@ -179,19 +185,26 @@ export class StickyOwners {
     return this.#claims.all().filter(({ node }) => node === this.#context.node)
   }
 
+  /** Sends claims by TCP. After a failure, a peer that is still alive gets all claims instead. */
   #send(names: Iterable<string>, claims: readonly OwnershipClaim[]): void {
     for (const name of claims.length > 0 ? names : [])
       if (name !== this.#context.node && this.#alive.has(name))
-        void this.#channel.send?.(name, encodeClaims(claims))
+        void this.#channel.send?.(name, encodeClaims(claims)).then(isSent => {
+          if (!isSent && this.#alive.has(name))
+            this.#context.clock.after(resendMs, () => this.#send([name], this.#claims.all()))
+        })
   }
 
-  #broadcast(claims: readonly OwnershipClaim[]): void {
+  /** Broadcasts claims, and also sends them to the nodes that must not miss them. */
+  #publish(claims: readonly OwnershipClaim[], concerned: Iterable<string>): void {
+    this.#send(this.#alive.size <= maxSmallCluster ? this.#alive : new Set(concerned), claims)
     for (let at = 0; at < claims.length; at += maxClaims)
       this.#channel.broadcast(encodeClaims(claims.slice(at, at + maxClaims)))
   }
 
   [Symbol.dispose](): void {
     this.#settling.cancel()
+    this.#alive = new Set()
     this.#context.membership?.events.off('membership:changed', this.#membersChanged)
   }
 }

@@ -4,9 +4,7 @@ import type { Clock, Membership } from '@carillon/runtime'
 import type { Source } from '../../source/source.ts'
 import type { Peers } from '../peers.ts'
 import type { Rejoin } from '../rejoin/rejoin.ts'
-
-/** How long the hold-down of peers that started together with this node is ignored. */
-const coldStartMs = 3000
+import { coldStartMs } from '../timeouts.ts'
 
 /** If more nodes fall silent together, this node is most likely cut off or overloaded, and must not probe for all their VIPs. */
 const maxSmallCluster = 5
@@ -66,7 +64,7 @@ export class AliveNodes implements Disposable {
     const peersInHoldDown = others.map(({ name }) => name)
     const coldStartPeers = this.#coldStartPeersAmong(peersInHoldDown)
     const held = new Set([
-      ...peersInHoldDown.filter(name => !coldStartPeers.has(name)),
+      ...peersInHoldDown.filter(name => inHoldDown || !coldStartPeers.has(name)),
       ...this.#legacyPeersInHoldDown(),
     ])
     if (inHoldDown) held.add(node)

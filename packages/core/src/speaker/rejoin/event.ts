@@ -17,14 +17,7 @@ export type RejoinEvent =
   /** A peer may have announced this node's addresses. */
   | { readonly type: 'contested' }
 
-export type RejoinTimer =
-  | 'settled'
-  | 'peersConfirmed'
-  | 'listen'
-  | 'holdDown'
-  | 'survivor'
-  | 'peerIsolated'
-  | 'reclaim'
+export type RejoinTimer = 'settled' | 'peersConfirmed' | 'listen' | 'holdDown' | 'survivor' | 'reclaim'
 
 /** A `RejoinEvent`, or the expiry of a timer. */
 export type RejoinInput = RejoinEvent | { readonly type: 'timer'; readonly timer: RejoinTimer }

@@ -15,7 +15,7 @@ export interface AnnouncePolicy {
   readonly isUnconfirmed: boolean
   /** This node runs address conflict detection (RFC 5227) before it announces an address. */
   readonly probesFirst: boolean
-  /** This node is connected and no peer is about to be confirmed, so an elected owner may claim its addresses. */
+  /** Neither this node nor a peer is isolated or unconfirmed, so an elected owner may claim its addresses. */
   readonly isConverged: boolean
   /** Why this node is ineligible for layer 2 addresses. Undefined if it is eligible. */
   readonly ineligibleReason: string | undefined
@@ -46,8 +46,7 @@ export function announcePolicyOf(
     isSoleSurvivor,
     isUnconfirmed: isIsolated && !keepsServing(state, { hasKubeProxy }),
     probesFirst: isIsolated || name === 'catchingUp',
-    isConverged:
-      name !== 'starting' && isConnected(peers) && (!peers.hasUnconfirmedPeers || state.hasIsolatedPeers),
+    isConverged: name !== 'starting' && isConnected(peers) && !peers.hasUnconfirmedPeers,
     ineligibleReason: isListening ? listeningReason : mustBeSilent ? isolatedReason : undefined,
     isPaused: peers.membership === 'paused',
   }

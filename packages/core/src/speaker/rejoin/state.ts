@@ -62,8 +62,6 @@ export interface RejoinState {
   readonly awaySince: number | undefined
   /** The isolation has lasted `survivorMs`. */
   readonly isSoleSurvivor: boolean
-  /** A peer has been unconfirmed for `peerConfirmationMs`, so it is not about to rejoin. */
-  readonly hasIsolatedPeers: boolean
 }
 
 /**
@@ -124,7 +122,6 @@ export const initialState: RejoinState = {
   linkDownSince: undefined,
   awaySince: undefined,
   isSoleSurvivor: false,
-  hasIsolatedPeers: false,
 }
 
 /** Whether this node is neither isolated nor seeking. A node without seeds or peers counts as connected. */

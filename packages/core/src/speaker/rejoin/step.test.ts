@@ -98,10 +98,10 @@ describe('a starting node', () => {
     expect(summary()).toBe('member')
   })
 
-  it('waits at most 1.5 s for an unconfirmed peer', () => {
+  it('waits at most three seconds for an unconfirmed peer', () => {
     const first = node({}, { hasEstablishedPeers: true, hasUnconfirmedPeers: true })
     first.send('joined', 'prepared')
-    first.run(1499)
+    first.run(2999)
     expect(first.summary()).toBe('catchingUp last probes')
     first.run(1)
     expect(first.summary()).toBe('member')

@@ -1,5 +1,5 @@
 import type { TimerEvent } from '@carillon/runtime'
-import { peerConfirmationMs, reannounceMs } from '../timeouts.ts'
+import { reannounceMs } from '../timeouts.ts'
 import type { RejoinEvent, RejoinInput } from './event.ts'
 import { announcePolicyOf } from './policy.ts'
 import {
@@ -50,11 +50,7 @@ function react(context: Context, state: RejoinState, event: RejoinInput): Rejoin
   if (event.type === 'timer' && event.timer === 'reclaim') return [state, emit('reclaim')]
   if (event.type === 'timer' && event.timer === 'survivor')
     return [{ ...state, isSoleSurvivor: !isConnected(state.peers) }]
-  if (event.type === 'timer' && event.timer === 'peerIsolated')
-    return [{ ...state, hasIsolatedPeers: state.peers.hasUnconfirmedPeers }]
-  const step = states[state.name](context, state, event)
-  const isPeerUnconfirmed = step[0].peers.hasUnconfirmedPeers && !state.peers.hasUnconfirmedPeers
-  return isPeerUnconfirmed ? [...step, arm('peerIsolated', peerConfirmationMs)] : step
+  return states[state.name](context, state, event)
 }
 
 /** Waits for the initial gossip join, and then defers to any peers that may already hold addresses. */

@@ -45,7 +45,6 @@ const disarm = (timer: RejoinTimer): Effect<RejoinOutput> => ({ do: 'disarm', ti
 export const record = ({ now }: Context, state: RejoinState, peers: PeerSummary): RejoinState => ({
   ...state,
   peers,
-  hasIsolatedPeers: state.hasIsolatedPeers && peers.hasUnconfirmedPeers,
   isSoleSurvivor: state.isSoleSurvivor && !isConnected(peers),
   linkDownSince: peers.canAnswer ? undefined : (state.linkDownSince ?? now),
 })
