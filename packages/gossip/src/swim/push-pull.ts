@@ -194,13 +194,13 @@ export class PushPull {
     return liveness === 'alive' && name !== this.#options.swim.name
   }
 
-  /** Schedules an exchange with a random member, unless one is scheduled already. */
+  /** Schedules two exchanges with random members, because the first member may have missed the same update. */
   syncLater(): void {
-    if (!this.#stopped) this.#repeat(false)
+    if (!this.#stopped) this.#repeat(false, 2)
   }
 
   /** Schedules another exchange, later after few new members. */
-  #repeat(soon: boolean): void {
+  #repeat(soon: boolean, times = 1): void {
     const { swim, clock } = this.#options
     if (this.#cancelRepeat && !soon) return
     this.#cancelRepeat?.()
@@ -208,6 +208,7 @@ export class PushPull {
     this.#cancelRepeat = clock.after(delay, () => {
       this.#cancelRepeat = undefined
       this.syncWithRandom()
+      if (times > 1) this.#repeat(false, times - 1)
     })
   }
 }

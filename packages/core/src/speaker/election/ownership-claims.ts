@@ -86,6 +86,7 @@ export class OwnershipClaims {
   readonly #claims = new Map<string, OwnershipClaim>()
   /** Expiry time of each claim whose address is not in the plan. */
   readonly #unplanned = new Map<string, number>()
+  /** By address and challenger. */
   readonly #challenges = new Map<string, OwnershipClaim>()
   /** The number of recent defences of each address, and the time of the last. */
   readonly #defences = new Map<string, number>()
@@ -137,9 +138,9 @@ export class OwnershipClaims {
       const isOutdated = known && node === self && known.node !== self && claim.since < known.since
       if (isOutdated && beats(claim, known)) replies.push(this.#set({ ...known, term: claim.term + 1 }))
       else if (!known || beats(claim, known)) {
-        const isChallenge = known && known.node !== node && this.#isContested(known, claim, self, alive)
-        const table = isChallenge ? this.#challenges : this.#claims
-        if (!beats(table.get(address) ?? claim, claim)) table.set(address, claim)
+        const key = `${address} ${node}`
+        if (!known || known.node === node || !this.#isContested(known, claim, self, alive)) this.#set(claim)
+        else if (!beats(this.#challenges.get(key) ?? claim, claim)) this.#challenges.set(key, claim)
       } else if (known.node === self && node !== self) {
         const isTakeover = this.#released.has(known) && claim.since > known.since
         replies.push(isTakeover ? this.#set({ ...claim, term: known.term + 1 }) : known)
@@ -173,7 +174,8 @@ export class OwnershipClaims {
     const defences: OwnershipClaim[] = []
     const now = this.#clock.now()
     if (now - this.#defendedAt > defenceMs) this.#defences.clear()
-    for (const [address, claim] of this.#challenges) {
+    for (const [key, claim] of this.#challenges) {
+      const { address } = claim
       const known = this.#claims.get(address)
       if (known && beats(claim, known)) {
         const isContested = this.#isContested(known, claim, self, alive)
@@ -191,7 +193,7 @@ export class OwnershipClaims {
         } else if (isContested && !alive.has(claim.node)) continue
         else this.#set(claim)
       }
-      this.#challenges.delete(address)
+      this.#challenges.delete(key)
     }
     this.#refresh()
     return defences
