@@ -9,7 +9,7 @@ import type {
   ClosableAnnouncer,
   VipStatus,
 } from '@carillon/model'
-import { holdsVip } from '@carillon/model/unstable'
+import { describeVip, holdsVip } from '@carillon/model/unstable'
 import { type Family, formatMac, type Link, type Links, type Logger } from '@carillon/runtime'
 import { EventEmitter } from 'eventemitter3'
 import { abilityOn, sameAbility, unable, unusableReasons } from './ability.ts'
@@ -300,7 +300,10 @@ export class Layer2Announcer implements ClosableAnnouncer {
 
   readonly #vipChanged = (entry: InterfaceAddress, { name, cause }: VipStatus): void => {
     const { owned, responder } = entry
-    this.#log.debug({ address: owned.text, interface: responder.link.name, cause }, `the VIP is ${name}`)
+    this.#log.info(
+      { address: owned.text, interface: responder.link.name },
+      `the VIP is ${describeVip({ name, cause })}`,
+    )
     if (name === 'active' && this.#conflicts.of(owned)) this.#conflicts.release(owned)
     this.#updateStatus([owned.text])
     if (cause === 'verified' && this.#facesClients(entry)) this.events.emit('address:acquired', owned.text)

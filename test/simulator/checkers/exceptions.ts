@@ -17,6 +17,33 @@ const outages = ['unowned', 'staleCache']
 const isCutOff = ({ name }: ClusterNode, { node, other = node }: Fault): boolean =>
   name === nameOf(node) || name === nameOf(other)
 
+/** A partition has ended, but the nodes that it cut off have no contact with the other side, which would make them announce. */
+const healsUnnoticed = (situation: Situation, fault: Fault): boolean =>
+  fault.kind === 'partition' &&
+  !situation.faults.includes(fault) &&
+  !situation.alive.some(
+    a => isCutOff(a, fault) && situation.alive.some(b => !isCutOff(b, fault) && situation.gossips(a, b)),
+  )
+
+/** Two nodes reach the client, but neither each other nor a common peer. */
+function hasHiddenNode(situation: Situation): boolean {
+  const { reachable } = situation.from('lan')
+  const peers = situation.alive.filter(node => reachable.includes(node) && !node.isWitness)
+  const isRelayed = (a: ClusterNode, b: ClusterNode): boolean =>
+    peers.some(relay => situation.gossips(a, relay) && situation.gossips(relay, b))
+  return peers.some(a => peers.some(b => !situation.connects(a, b) && !isRelayed(a, b)))
+}
+
+/** The clients' side of a partition is not the larger one, or an isolated node on the other side has a neighbour there. */
+function isAmbiguous(situation: Situation, fault: Fault, nodes: number): boolean {
+  const { reachable, isolated } = situation.from('lan')
+  const near = situation.alive.filter(node => reachable.includes(node)).length
+  return (
+    fault.kind === 'partition' &&
+    (isolated.some(node => isCutOff(node, fault)) || (near > 1 && 2 * near <= nodes))
+  )
+}
+
 export const exceptions: Readonly<Record<string, Exception>> = {
   quietSegment: {
     during: outages,
@@ -25,60 +52,22 @@ export const exceptions: Readonly<Record<string, Exception>> = {
   },
   unnoticedOutage: {
     after: ['staleCache', 'neverConverges'],
-    // The nodes that remain have lost the client, but no peer.
     applies: situation =>
-      situation.recent.some(
-        fault =>
-          fault.kind === 'partition' &&
-          !situation.faults.includes(fault) &&
-          !situation.alive.some(
-            a =>
-              isCutOff(a, fault) && situation.alive.some(b => !isCutOff(b, fault) && situation.gossips(a, b)),
-          ),
-      ) ||
+      situation.recent.some(fault => healsUnnoticed(situation, fault)) ||
       (situation.has('stop') &&
         situation.running.length === 1 &&
         situation.from('lan').eligible.length === 0),
   },
+  ambiguousPartition: {
+    after: moves,
+    applies: (situation, { scenario }) =>
+      scenario.sticky === true &&
+      situation.faults.some(fault => isAmbiguous(situation, fault, scenario.nodes)),
+  },
   hiddenOwner: {
     during: ['flapping', 'flappingUnderLoss'],
     after: ['staleCache', 'neverConverges', 'groupSplit', ...moves],
-    applies(situation) {
-      const { reachable } = situation.from('lan')
-      const peers = situation.alive.filter(node => reachable.includes(node) && !node.isWitness)
-      const isRelayed = (a: ClusterNode, b: ClusterNode): boolean =>
-        peers.some(relay => situation.gossips(a, relay) && situation.gossips(relay, b))
-      return peers.some(a => peers.some(b => !situation.connects(a, b) && !isRelayed(a, b)))
-    },
-  },
-  ambiguousPartition: {
-    after: moves,
-    applies(situation, { scenario }) {
-      const { reachable } = situation.from('lan')
-      const near = situation.alive.filter(node => reachable.includes(node)).length
-      return situation.faults.some(fault => {
-        const far = situation.alive.filter(node => isCutOff(node, fault)).length
-        // A single node takes the other host on its side for a sign that it reaches the clients.
-        return (
-          scenario.sticky &&
-          fault.kind === 'partition' &&
-          (far === 1 || (near > 1 && 2 * near <= scenario.nodes))
-        )
-      })
-    },
-  },
-  blockedThread: {
-    during: [...outages, 'flapping', 'flappingUnderLoss', 'heldVsWire'],
-    after: moves,
-    // A blocked thread alone must be harmless.
-    applies: (situation, { scenario }) =>
-      (situation.has('blockMainThread') || situation.has('blockNetworkThread')) && scenario.faults.length > 1,
-  },
-  linkWithoutGossip: {
-    after: [...outages, 'neverConverges', 'groupSplit', ...moves],
-    // A hold-down outranks the loss of one link.
-    applies: ({ faults }, { scenario }) =>
-      faults.some(({ kind, segment }) => segment === 'wan' && (kind !== 'unplug' || scenario.holdDownMs)),
+    applies: hasHiddenNode,
   },
   lostProbes: {
     during: ['flappingUnderLoss'],
@@ -88,5 +77,20 @@ export const exceptions: Readonly<Record<string, Exception>> = {
   lastWriterDown: {
     during: ['lastHook', 'lastEvent', 'lastClaim'],
     applies: ({ alive }, { nodes }) => alive.length < nodes.length,
+  },
+  // The assumptions of the guarantees.
+  blockedThread: {
+    during: [...outages, 'flapping', 'flappingUnderLoss', 'heldVsWire'],
+    after: moves,
+    // A blocked thread alone must be harmless.
+    applies: situation =>
+      (situation.has('blockMainThread') || situation.has('blockNetworkThread')) &&
+      situation.recent.length > 1,
+  },
+  linkWithoutGossip: {
+    after: [...outages, 'neverConverges', 'groupSplit', ...moves],
+    // A hold-down outranks the loss of one link.
+    applies: ({ faults }, { scenario }) =>
+      faults.some(({ kind, segment }) => segment === 'wan' && (kind !== 'unplug' || scenario.holdDownMs)),
   },
 }

@@ -1,5 +1,6 @@
 import type { EgressStatus, SpeakerStatus } from '@carillon/core'
 import { reasonText } from '@carillon/model'
+import { describeVip } from '@carillon/model/unstable'
 import { CarillonError, canonicalAddress, familyOf } from '@carillon/runtime'
 import { abbreviate, announcementLines, groupRoutes } from '../announcement-lines.ts'
 import type { QueryOptions } from '../command-line/flags/queries.ts'
@@ -47,6 +48,9 @@ export async function explain(what: string, options: QueryOptions, terminal: Pri
     line('Owner', `${which}${part.owner}, ${reasonOf(part)}`)
     line('Failover', `${which}${part.succession.join(' > ')}`)
   }
+  for (const { address, vip } of status.announcers.flatMap(announcer => announcer.status))
+    if (vip && service.addresses.includes(address))
+      line('VIP', `${address} on ${status.node} is ${describeVip(vip)}`)
   for (const fault of faults) line('Fault', paint(terminal, 'red', faultText(fault)))
   const unknown = service.announcements.filter(({ node }) => service.unconfirmed?.includes(node))
   for (const text of announcementLines(service.announcements.filter(entry => !unknown.includes(entry))))

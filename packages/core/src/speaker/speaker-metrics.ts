@@ -4,6 +4,7 @@ import type { Counter, Gauge, Histogram, Metrics } from '@carillon/runtime'
 import { diffLists } from '@carillon/runtime/unstable'
 import { withoutHostPrefix } from './announcers/announcement.ts'
 import type { AnnouncerRunner } from './announcers/announcer-runner.ts'
+import type { AnnouncerSet } from './announcers/announcer-set.ts'
 import { PoolGauges } from './pool-gauges.ts'
 
 /** Metrics of the speaker's loop, under MetalLB's names where it has them. */
@@ -40,14 +41,14 @@ export class SpeakerMetrics {
     this.#failures.inc()
   }
 
-  update(pools: readonly PoolUsage[], runners: readonly AnnouncerRunner[]): void {
+  update(pools: readonly PoolUsage[], { runners, vips }: Pick<AnnouncerSet, 'runners' | 'vips'>): void {
     this.#pools?.follow(pools)
-    for (const runner of runners) this.#publish(runner)
+    for (const runner of runners)
+      this.#publish(runner, vips.probers.includes(runner) ? vips.held : runner.desired)
   }
 
-  #publish(runner: AnnouncerRunner): void {
+  #publish(runner: AnnouncerRunner, desired: readonly Advertisement[]): void {
     const before = this.#published.get(runner) ?? []
-    const { desired } = runner
     if (before === desired) return
     this.#published.set(runner, desired)
     const protocol = roleOf(runner.announcer).advertises

@@ -348,7 +348,7 @@ export class Speaker implements AsyncDisposable {
     this.#preferredHosts?.update(source.current(), liveness.alive ?? [this.node])
     this.#monitor.update(plan)
     this.#failoverLog.end()
-    this.#metrics.update(plan.pools, this.#announcers.runners)
+    this.#metrics.update(plan.pools, this.#announcers)
     this.events.emit('plan:changed', plan)
   }
 

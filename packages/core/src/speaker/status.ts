@@ -1,4 +1,4 @@
-import type { Problem, Reason } from '@carillon/model'
+import type { Problem, Reason, VipStatus } from '@carillon/model'
 import {
   describeService,
   type Plan,
@@ -171,6 +171,8 @@ export interface AnnouncerStatus {
     readonly state: 'pending' | 'announced' | 'failed'
     readonly via: readonly string[]
     readonly error: PlainError | null
+    /** Only while this node probes before it announces. */
+    readonly vip?: VipStatus
     /** The peers to which the address cannot be announced, each with the reason. Absent if there are none. */
     readonly failures?: readonly { readonly via: string; readonly error: PlainError }[]
   }[]
@@ -381,11 +383,12 @@ export function describeSpeaker(parts: StatusParts): SpeakerStatus {
   const announcers = parts.runners.map(runner => ({
     name: runner.announcer.name,
     failure: runner.failure ?? null,
-    status: runner.status().map(({ address, state, via, error, failures }) => ({
+    status: runner.status().map(({ address, state, via, error, failures, vip }) => ({
       address,
       state,
       via,
       error: error ? plainError(error) : null,
+      ...(vip && { vip }),
       ...(failures && {
         failures: failures.map(failure => ({ via: failure.via, error: plainError(failure.error) })),
       }),

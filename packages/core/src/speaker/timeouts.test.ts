@@ -1,7 +1,8 @@
 import { expect, it } from 'vitest'
 import {
+  coldStartMs,
+  defenceMs,
   handoverMs,
-  listenMs,
   peerConfirmationMs,
   reannounceMs,
   refutationMs,
@@ -17,7 +18,10 @@ it('a rejoining node waits for peers whose refutation is still to come', () => {
   expect(settleMs + refutationMs).toBeLessThan(peerConfirmationMs)
 })
 
-it('the only survivor has taken over when it stops listening, within the two seconds of the guarantee', () => {
-  expect(survivorMs).toBeLessThan(listenMs)
-  expect(listenMs + reannounceMs).toBeLessThan(2000)
+it('a node that waits for its peers still takes over within the two seconds of the guarantee', () => {
+  expect(Math.max(survivorMs, coldStartMs) + reannounceMs).toBeLessThan(2000)
+})
+
+it('a sticky owner defends its VIPs for as long as refutations and all bids take', () => {
+  expect(refutationMs + 6 * settleMs).toBeLessThan(defenceMs)
 })

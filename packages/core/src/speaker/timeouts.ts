@@ -1,4 +1,4 @@
-/** Minimum time in `catchingUp`, so that nodes that rejoin together receive each other's metadata. */
+/** Minimum time in `rejoining`, so that nodes that rejoin together receive each other's metadata. */
 export const settleMs = 100
 
 /**
@@ -10,8 +10,11 @@ export const peerConfirmationMs = 3000
 /** How long a starting node ignores the hold-down of its peers, if all have one. Their VIPs have no owner if they are not starting. */
 export const coldStartMs = 1500
 
-/** How long a node waits for peers after its links came back, before it assumes that it is the only node. */
-export const listenMs = 1500
+/** Timeout for refreshing the source. The API server may be down, so the node then uses its cached state. */
+export const refreshTimeoutMs = 10_000
+
+/** Upper bound for `Membership.takeoverMs`. If gossip runs over another link, peers learn of a link failure at once. */
+export const maxTakeoverMs = 200
 
 /** Time after regaining contact in which a refutation still refers to the isolation that has just ended. */
 export const refutationMs = 1000

@@ -196,19 +196,19 @@ export class PushPull {
 
   /** Schedules two exchanges with random members, because the first member may have missed the same update. */
   syncLater(): void {
-    if (!this.#stopped) this.#repeat(false, 2)
+    if (!this.#stopped) this.#repeat(false, 2 * repeatMs, 4 * repeatMs)
   }
 
   /** Schedules another exchange, later after few new members. */
-  #repeat(soon: boolean, times = 1): void {
+  #repeat(soon: boolean, ms = soon ? repeatMs : 2 * repeatMs, againMs = 0): void {
     const { swim, clock } = this.#options
     if (this.#cancelRepeat && !soon) return
     this.#cancelRepeat?.()
-    const delay = repeatMs * (soon ? 1 : 2) * (0.5 + swim.options.random())
+    const delay = ms * (0.5 + swim.options.random())
     this.#cancelRepeat = clock.after(delay, () => {
       this.#cancelRepeat = undefined
       this.syncWithRandom()
-      if (times > 1) this.#repeat(false, times - 1)
+      if (againMs > 0) this.#repeat(false, againMs)
     })
   }
 }

@@ -1,6 +1,6 @@
-import { hasPeers, isConnected, keepsServing, type RejoinState } from './state.ts'
+import { hasPeers, isConnected, keepsServing, type NodeSettings, type NodeState } from './state.ts'
 
-/** The restrictions that the rejoin state puts on the election and the announcers of this node. */
+/** The restrictions that the node state puts on the election and the announcers of this node. */
 export interface AnnouncePolicy {
   /** This node is elected only for addresses that have no other eligible node. */
   readonly lowestPriority: boolean
@@ -15,7 +15,7 @@ export interface AnnouncePolicy {
   readonly isUnconfirmed: boolean
   /** This node runs address conflict detection (RFC 5227) before it announces an address. */
   readonly probesFirst: boolean
-  /** Neither this node nor a peer is isolated or unconfirmed, so an elected owner may claim its addresses. */
+  /** Neither this node nor a peer is isolated or unconfirmed, so all nodes elect alike. */
   readonly isConverged: boolean
   /** Why this node is ineligible for layer 2 addresses. Undefined if it is eligible. */
   readonly ineligibleReason: string | undefined
@@ -23,31 +23,21 @@ export interface AnnouncePolicy {
   readonly isPaused: boolean
 }
 
-const listeningReason = 'its links were down, and it has not reached a peer since'
-
 /** Peers of all versions choose their advice by this start of the published reason, so it must not change. */
 export const isolatedReasonPrefix = 'it hears no other node'
 const isolatedReason = `${isolatedReasonPrefix}, and is configured to stay silent when isolated`
 
-export function announcePolicyOf(
-  state: RejoinState,
-  whenIsolated: 'announce' | 'silent',
-  hasKubeProxy = false,
-): AnnouncePolicy {
-  const { name, rejoinReason, peers, isSoleSurvivor } = state
-  const isListening = name === 'listening'
-  const isIsolated = isListening || (name !== 'starting' && !isConnected(peers))
-  const mustBeSilent = !isConnected(peers) && whenIsolated === 'silent'
+export function announcePolicyOf(state: NodeState, settings: NodeSettings): AnnouncePolicy {
+  const { name, reason, peers, isSoleSurvivor } = state
+  const isIsolated = name === 'isolated'
   return {
-    // A reason has no effect until there are peers: only their state shows whether it still applies.
-    lowestPriority:
-      name === 'starting' || (rejoinReason !== undefined && name !== 'alone' && hasPeers(peers)),
+    lowestPriority: name === 'starting' || (reason !== undefined && !isIsolated && hasPeers(peers)),
     isIsolated,
     isSoleSurvivor,
-    isUnconfirmed: isIsolated && !keepsServing(state, { hasKubeProxy }),
-    probesFirst: isIsolated || name === 'catchingUp',
-    isConverged: name !== 'starting' && isConnected(peers) && !peers.hasUnconfirmedPeers,
-    ineligibleReason: isListening ? listeningReason : mustBeSilent ? isolatedReason : undefined,
+    isUnconfirmed: isIsolated && !keepsServing(state, settings),
+    probesFirst: isIsolated || name === 'rejoining',
+    isConverged: name !== 'starting' && !isIsolated && !peers.hasUnconfirmedPeers,
+    ineligibleReason: !isConnected(peers) && settings.whenIsolated === 'silent' ? isolatedReason : undefined,
     isPaused: peers.membership === 'paused',
   }
 }

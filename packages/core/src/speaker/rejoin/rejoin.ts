@@ -4,13 +4,12 @@ import { drive, type Machine, type Membership } from '@carillon/runtime'
 import type { Source } from '../../source/source.ts'
 import type { SpeakerEvent } from '../history.ts'
 import type { Peers } from '../peers.ts'
-import type { RejoinEvent, RejoinOutput } from './event.ts'
+import { maxTakeoverMs, reannounceMs, refreshTimeoutMs } from '../timeouts.ts'
 import { type AnnouncePolicy, announcePolicyOf } from './policy.ts'
-import { initialState, type PeerSummary, type RejoinState } from './state.ts'
-import { rejoinStep } from './step.ts'
-import type { RejoinSettings } from './transitions.ts'
+import { initialState, type NodeSettings, type NodeState, type PeerSummary } from './state.ts'
+import { type NodeEvent, type NodeOutput, nodeStep } from './step.ts'
 
-interface RejoinContext extends Omit<RejoinSettings, 'takeoverMs'> {
+interface RejoinContext extends NodeSettings {
   readonly node: string
   readonly clock: Clock
   readonly log: Logger
@@ -28,41 +27,32 @@ interface RejoinContext extends Omit<RejoinSettings, 'takeoverMs'> {
   readonly isServing: () => boolean
 }
 
-/** Timeout for refreshing the source. The API server may be down, so the node then uses its cached state. */
-const refreshTimeoutMs = 10_000
-
-/**
- * Upper bound for `Membership.takeoverMs`. Peers need not wait for the failure detector: if gossip runs over
- * another interface, they learn of a link failure from this node's metadata at once.
- */
-const maxTakeoverMs = 200
-
 const isUnconfirmed = (peer: NodeMetadata | undefined): boolean => peer?.last === true && !peer.held
 
-/**
- * Runs the rejoin state machine for this node: translates membership events into its inputs, and executes its
- * outputs. `RejoinState` has the table of states.
- */
+/** Runs the state machine of this node: translates membership events into its inputs, and executes its outputs. */
 export class Rejoin implements Disposable {
   /** The time of the last call of `contested`. */
   contestedAt: number = Number.NEGATIVE_INFINITY
   readonly #context: RejoinContext
-  readonly #machine: Machine<RejoinState, RejoinEvent>
+  readonly #machine: Machine<NodeState, NodeEvent>
   #policy: AnnouncePolicy
   #canAnswer = true
   #alive: ReadonlySet<string> | undefined
   /** Identifies the latest refresh. An earlier refresh predates the latest outage, so its result is ignored. */
   #refreshId = 0
   #cancelRefresh: (() => void) | undefined
+  #cancelReclaim: (() => void) | undefined
 
   constructor(context: RejoinContext) {
     this.#context = context
-    const { clock, membership, holdDownMs, hasKubeProxy, whenIsolated } = context
-    const takeoverMs = (): number => Math.min(maxTakeoverMs, membership?.takeoverMs ?? maxTakeoverMs)
-    this.#policy = announcePolicyOf(initialState, whenIsolated)
-    this.#machine = drive({
+    const { clock, membership } = context
+    this.#policy = announcePolicyOf(initialState, context)
+    this.#machine = drive<NodeState, NodeEvent, NodeOutput | 'changed'>({
       initial: initialState,
-      step: rejoinStep({ holdDownMs, hasKubeProxy, whenIsolated, takeoverMs }),
+      step: (before, event, now) => {
+        const [state, ...effects] = nodeStep(context, before, event, now)
+        return [state, { do: 'emit', output: 'changed' }, ...effects]
+      },
       clock,
       output: output => this.#execute(output),
     })
@@ -121,8 +111,10 @@ export class Rejoin implements Disposable {
 
   /** Call when a peer may have announced this node's addresses. */
   readonly contested = (): void => {
-    this.contestedAt = this.#context.clock.now()
-    this.#machine.handle({ type: 'contested' })
+    const { clock, reclaim } = this.#context
+    this.contestedAt = clock.now()
+    this.#cancelReclaim?.()
+    this.#cancelReclaim = clock.after(reannounceMs, reclaim)
   }
 
   readonly #observe = (): void => {
@@ -130,7 +122,8 @@ export class Rejoin implements Disposable {
     this.#alive = this.#context.membership?.alive()
     // A peer may have run alone before it joined.
     if (this.hasJoined && [...(this.#alive ?? [])].some(name => !before?.has(name))) this.contested()
-    this.#machine.handle({ type: 'observed', peers: this.#summarizePeers() })
+    const takeoverMs = Math.min(maxTakeoverMs, this.#context.membership?.takeoverMs ?? maxTakeoverMs)
+    this.#machine.handle({ type: 'observed', peers: this.#summarizePeers(), takeoverMs })
   }
 
   readonly #membershipStateChanged = (): void => {
@@ -145,32 +138,20 @@ export class Rejoin implements Disposable {
     this.contested()
   }
 
-  #execute(output: RejoinOutput): void {
-    const { prepare } = this.#context
-    switch (output) {
-      case 'policyChanged':
-        this.#updatePolicy()
-        break
-      case 'prepare':
-        void prepare().then(() => this.#machine.handle({ type: 'prepared' }))
-        break
-      case 'refresh':
-        this.#refreshSource()
-        break
-      case 'probeSource':
-        void this.#probeSource()
-        break
-      case 'reclaim':
-        this.#context.reclaim()
-    }
+  #execute(output: NodeOutput | 'changed'): void {
+    if (output === 'changed') this.#updatePolicy()
+    else if (output === 'refresh') this.#refreshSource()
+    else if (output === 'probeSource') void this.#probeSource()
+    else void this.#context.prepare().then(() => this.#machine.handle({ type: 'prepared' }))
   }
 
   #updatePolicy(): void {
-    const { whenIsolated, hasKubeProxy, changed } = this.#context
+    const policy = announcePolicyOf(this.#machine.state, this.#context)
+    if (JSON.stringify(policy) === JSON.stringify(this.#policy)) return
     const before = this.#silenceReason
-    this.#policy = announcePolicyOf(this.#machine.state, whenIsolated, hasKubeProxy)
+    this.#policy = policy
     if (this.#silenceReason !== before) this.#reportSilence()
-    changed()
+    this.#context.changed()
   }
 
   /** Why this node answers for no layer 2 address. Undefined if it may answer. */
@@ -216,6 +197,7 @@ export class Rejoin implements Disposable {
     const { membership } = this.#context
     this.#refreshId++
     this.#cancelRefresh?.()
+    this.#cancelReclaim?.()
     this.#machine.stop()
     membership?.events.off('standing:changed', this.#membershipStateChanged)
     membership?.events.off('membership:changed', this.#observe)

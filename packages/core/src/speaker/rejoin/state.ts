@@ -1,86 +1,57 @@
 import type { MembershipState } from '@carillon/runtime'
 
 /**
- * The state of the rejoin state machine, which decides when a node may announce addresses after a start, a
- * network partition or a link failure.
+ * The state of this node, which decides when it may announce addresses.
  *
- * Gossip marks such a node alive as soon as a packet gets through, and the election would move its addresses
- * back at once. That is too early: the node may have stale resources, unresolved neighbours and outdated
- * kube-proxy rules, while a peer serves the addresses well. So a node that may have been replaced records a
- * `rejoinReason`, and has the lowest priority until it has caught up. It stays eligible as the last resort.
+ * ```text
+ * starting ──> connected <───────────────────────────────┐
+ *    │          │      │                                 │
+ *    │      isolated  paused                             │
+ *    │          │      │ a peer confirms this node       │
+ *    │          v      v                                 │
+ *    └────────> rejoining ──caught up──> holdDown ──timeout
+ * ```
  *
- * | state        | invariant                    | `rejoinReason`      | announcing       | timeout              |
- * | ------------ | ---------------------------- | ------------------- | ---------------- | -------------------- |
- * | `starting`   | gossip join not finished     | `started`           | nothing          | none                 |
- * | `alone`      | no peer reachable            | any, without effect | probes first (1) | none                 |
- * | `listening`  | as `alone`, links just back  | `linkDown` on entry | no layer 2       | `listenMs`           |
- * | `catchingUp` | `pending` has the open tasks | any, or none        | probes first (2) | `peerConfirmationMs` |
- * | `holdDown`   | connected and caught up      | set on entry        | normal (2)       | `holdDownMs` (3)     |
- * | `member`     | caught up, or missed nothing | none                | normal           | none                 |
+ * Gossip marks a returning node alive as soon as a packet gets through, and the election would move its addresses back at once.
+ * That is too early: the node may have stale resources, unresolved neighbours and outdated kube-proxy rules, while a peer serves
+ * the addresses well. So a node that may have been replaced has a `reason`, and the lowest priority until it is `connected`.
  *
- * 1. Runs address conflict detection (RFC 5227) before announcing, unless this node knows of no other member.
- * 2. With the lowest priority while `rejoinReason` is set. `catchingUp` also lasts at least `settleMs`.
- * 3. Longer if kube-proxy has to catch up, and skipped alongside MetalLB peers.
+ * Invariants:
  *
- * `policy.ts` has the exact rules for announcing, and `../timeouts.ts` has the durations. The transitions are:
- *
- * - `starting`: to `alone` without peers. Otherwise to `catchingUp` if peers may hold addresses, else `member`.
- * - `alone`, `listening`: on contact with a peer to `catchingUp`, or straight to `member` if this node was
- *   connected and has no `rejoinReason`. `listening` times out to `alone`.
- * - `catchingUp`: once connected and done, to `holdDown` if there is a `rejoinReason`, else to `member`.
- * - `holdDown`: times out to `member`.
- *
- * More apply in every state except `starting`:
- *
- * - Losing the connection to all peers leads to `alone`. A node that serves its VIPs meanwhile has not been replaced: it drops
- *   its `rejoinReason`, and ignores refutations.
- * - The end of a pause leads to `catchingUp` with the reason `paused`, if a peer is unconfirmed.
- * - Recovering from a link failure of at least `takeoverMs` leads to `catchingUp`, or to `listening` if
- *   disconnected, with the reason `linkDown`.
- * - A refutation in `alone` or `listening`, or within `refutationMs` of regaining contact, leads to
- *   `catchingUp`, normally with the reason `declaredDead`.
+ * - Gossip's verdict overrides every state except `starting`: the node is `isolated` or `paused` for as long as gossip says so.
+ * - `holdDown` has a `reason`. `connected` has one only without peers, and the first peer decides whether it still applies.
+ * - An isolated node that serves its VIPs has not been replaced, and has no `reason`.
  */
-export interface RejoinState {
-  readonly name: 'starting' | 'alone' | 'listening' | 'catchingUp' | 'holdDown' | 'member'
-  /** Why peers may hold this node's addresses or have newer state. Undefined if there is no such reason. */
-  readonly rejoinReason: RejoinReason | undefined
-  /** The tasks that `catchingUp` still waits for. Ignored in all other states. */
-  readonly pending: readonly CatchUpTask[]
-  /** The latest observation of the cluster. */
+export interface NodeState {
+  readonly name: 'starting' | 'connected' | 'isolated' | 'paused' | 'rejoining' | 'holdDown'
+  /**
+   * Why peers may hold this node's addresses:
+   *
+   * - `absent`: it has just started, was paused, had no link, or has lost both its only peer and the API server.
+   * - `declaredDead`: it has refuted its death after an isolation.
+   */
+  readonly reason?: 'absent' | 'declaredDead' | undefined
+  /** The tasks that `rejoining` waits for. */
+  readonly pending: readonly RejoinTask[]
   readonly peers: PeerSummary
-  /**
-   * When this node regained contact with established peers, which starts the `refutationMs` window. Unset if
-   * the node already had a `rejoinReason`, because a refutation would then add nothing.
-   */
-  readonly regainedContactAt: number | undefined
-  /** Since when this node has been unable to answer ARP or NDP. Unset while it can answer. */
-  readonly linkDownSince: number | undefined
-  /**
-   * When this node, as a `member`, last became disconnected or unable to answer. Used to estimate how far
-   * kube-proxy lags behind. Cleared if the API server responds during the isolation: then nothing was missed.
-   */
-  readonly awaySince: number | undefined
+  /** Until when a refutation refers to the last isolation. Healthy members refute suspicions too, for example after packet loss. */
+  readonly refutableUntil?: number | undefined
+  /** Since when this node has been unable to answer ARP or NDP. */
+  readonly linkDownSince?: number | undefined
+  /** Since when kube-proxy may have missed updates. Cleared if the API server responds during the isolation. */
+  readonly awaySince?: number | undefined
   /** The isolation has lasted `survivorMs`. */
   readonly isSoleSurvivor: boolean
 }
 
 /**
- * - `started`: the speaker has just started.
- * - `linkDown`: this node could not answer ARP or NDP for long enough that peers may have taken over.
- * - `declaredDead`: peers declared this node dead, and so have taken over.
- * - `paused`: a peer was isolated while this node was paused, and so has taken over.
- * - `partitioned`: in a two-node cluster, this node reached neither its peer nor the API server.
- */
-export type RejoinReason = 'started' | 'linkDown' | 'declaredDead' | 'paused' | 'partitioned'
-
-/**
  * - `settled`: `settleMs` has passed.
  * - `prepared`: the announcers have resolved their neighbours.
  * - `refreshed`: the source is up to date.
- * - `peersConfirmed`: no peer is unconfirmed any more, or `peerConfirmationMs` has passed. An unconfirmed peer
- *   has the lowest priority too, so finishing before it would take the addresses that it is serving.
+ * - `peersConfirmed`: no peer is unconfirmed, or `peerConfirmationMs` has passed. An unconfirmed peer has the lowest priority
+ *   too, so finishing before it would take the addresses that it is serving.
  */
-export type CatchUpTask = 'settled' | 'prepared' | 'refreshed' | 'peersConfirmed'
+export type RejoinTask = 'settled' | 'prepared' | 'refreshed' | 'peersConfirmed'
 
 /** The facts about the cluster and the local links that the state machine depends on. */
 export interface PeerSummary {
@@ -103,9 +74,9 @@ export interface PeerSummary {
   readonly isServing: boolean
 }
 
-export const initialState: RejoinState = {
+export const initialState: NodeState = {
   name: 'starting',
-  rejoinReason: 'started',
+  reason: 'absent',
   pending: [],
   peers: {
     membership: 'confirmed',
@@ -118,10 +89,15 @@ export const initialState: RejoinState = {
     canAnswer: true,
     isServing: false,
   },
-  regainedContactAt: undefined,
-  linkDownSince: undefined,
-  awaySince: undefined,
   isSoleSurvivor: false,
+}
+
+export interface NodeSettings {
+  /** See `SpeakerOptions`. */
+  readonly whenIsolated: 'announce' | 'silent'
+  readonly holdDownMs: number
+  /** Whether kube-proxy forwards client connections from this node to Pods. */
+  readonly hasKubeProxy: boolean
 }
 
 /** Whether this node is neither isolated nor seeking. A node without seeds or peers counts as connected. */
@@ -132,7 +108,5 @@ export const hasPeers = (peers: PeerSummary): boolean =>
   peers.hasEstablishedPeers || peers.hasUnconfirmedPeers || peers.hasPeersInHoldDown
 
 /** Whether an isolated node serves its VIPs, and has missed no update that kube-proxy needs. */
-export const keepsServing = (
-  { peers, awaySince }: RejoinState,
-  { hasKubeProxy }: { readonly hasKubeProxy: boolean },
-): boolean => peers.isServing && !(hasKubeProxy && awaySince !== undefined)
+export const keepsServing = ({ peers, awaySince }: NodeState, { hasKubeProxy }: NodeSettings): boolean =>
+  peers.isServing && !(hasKubeProxy && awaySince !== undefined)

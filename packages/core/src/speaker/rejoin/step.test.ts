@@ -1,10 +1,9 @@
 import { drive } from '@carillon/runtime'
 import { FakeClock } from '@carillon/runtime/testing'
 import { describe, expect, it } from 'vitest'
-import type { RejoinEvent } from './event.ts'
 import { announcePolicyOf } from './policy.ts'
-import { initialState, type PeerSummary } from './state.ts'
-import { rejoinStep } from './step.ts'
+import { initialState, type NodeState, type PeerSummary } from './state.ts'
+import { type NodeEvent, type NodeOutput, nodeStep } from './step.ts'
 
 /** Creates a node whose peers are established, unless `peers` says otherwise. */
 function node(
@@ -13,21 +12,19 @@ function node(
 ) {
   const clock = new FakeClock()
   const outputs: string[] = []
-  const whenIsolated = 'announce'
-  const machine = drive({
+  const settings = { holdDownMs, hasKubeProxy, whenIsolated: 'announce' } as const
+  const machine = drive<NodeState, NodeEvent, NodeOutput>({
     initial: initialState,
-    step: rejoinStep({ holdDownMs, hasKubeProxy, takeoverMs: () => takeoverMs, whenIsolated }),
+    step: (...args) => nodeStep(settings, ...args),
     clock,
-    output: output => {
-      if (output !== 'policyChanged') outputs.push(output)
-    },
+    output: output => outputs.push(output),
   })
   let seen: PeerSummary = initialState.peers
   const observe = (change: Partial<PeerSummary>): void => {
     seen = { ...seen, ...change }
-    machine.handle({ type: 'observed', peers: seen })
+    machine.handle({ type: 'observed', peers: seen, takeoverMs })
   }
-  const send = (...types: readonly Exclude<RejoinEvent['type'], 'observed'>[]): void => {
+  const send = (...types: readonly Exclude<NodeEvent['type'], 'observed'>[]): void => {
     for (const type of types) machine.handle({ type })
   }
   observe(peers)
@@ -38,18 +35,8 @@ function node(
     run: (ms: number) => clock.advance(ms),
     /** The state name, followed by the active flags of the announce policy. */
     summary: (): string => {
-      const {
-        lowestPriority: standsLast,
-        isIsolated: isLonely,
-        probesFirst: asksFirst,
-        ineligibleReason: unable,
-      } = announcePolicyOf(machine.state, whenIsolated)
-      const flags = {
-        last: standsLast,
-        isolated: isLonely,
-        probes: asksFirst,
-        ineligible: unable !== undefined,
-      }
+      const { lowestPriority, probesFirst } = announcePolicyOf(machine.state, settings)
+      const flags = { last: lowestPriority, probes: probesFirst }
       return [machine.state.name, ...Object.entries(flags).flatMap(([word, is]) => (is ? word : []))].join(
         ' ',
       )
@@ -62,7 +49,7 @@ function member(settings = {}) {
   const first = node(settings)
   first.send('joined', 'prepared')
   first.run(60_000)
-  expect(first.summary()).toBe('member')
+  expect(first.summary()).toBe('connected')
   first.outputs.length = 0
   return first
 }
@@ -74,14 +61,14 @@ it('in a pair, a refutation does not count, because both nodes declared each oth
   const of = (isPair: boolean): string => {
     const { observe, send, summary } = member()
     observe({ ...isolated, isPair })
-    expect(summary()).toBe('alone isolated probes')
+    expect(summary()).toBe('isolated probes')
     observe({ hasEstablishedPeers: true })
     send('refuted')
     observe(connected)
     return summary()
   }
-  expect(of(true)).toBe('catchingUp probes')
-  expect(of(false)).toBe('catchingUp last probes')
+  expect(of(true)).toBe('rejoining probes')
+  expect(of(false)).toBe('rejoining last probes')
 })
 
 describe('a starting node', () => {
@@ -89,27 +76,27 @@ describe('a starting node', () => {
     const { summary, send, run, outputs } = node()
     expect(summary()).toBe('starting last')
     send('joined')
-    expect(summary()).toBe('catchingUp last probes')
+    expect(summary()).toBe('rejoining last probes')
     expect(outputs).toEqual(['prepare'])
     send('prepared')
     run(99)
-    expect(summary()).toBe('catchingUp last probes')
+    expect(summary()).toBe('rejoining last probes')
     run(1)
-    expect(summary()).toBe('member')
+    expect(summary()).toBe('connected')
   })
 
   it('waits at most three seconds for an unconfirmed peer', () => {
     const first = node({}, { hasEstablishedPeers: true, hasUnconfirmedPeers: true })
     first.send('joined', 'prepared')
     first.run(2999)
-    expect(first.summary()).toBe('catchingUp last probes')
+    expect(first.summary()).toBe('rejoining last probes')
     first.run(1)
-    expect(first.summary()).toBe('member')
+    expect(first.summary()).toBe('connected')
     const second = node({}, { hasEstablishedPeers: true, hasUnconfirmedPeers: true })
     second.send('joined', 'prepared')
     second.run(1000)
     second.observe({ hasUnconfirmedPeers: false })
-    expect(second.summary()).toBe('member')
+    expect(second.summary()).toBe('connected')
   })
 
   it.each([
@@ -118,26 +105,26 @@ describe('a starting node', () => {
   ])('becomes a member immediately if all peers %s', (_, peers) => {
     const { summary, send } = node({ holdDownMs: 60_000 }, peers)
     send('joined')
-    expect(summary()).toBe('member')
+    expect(summary()).toBe('connected')
   })
 
   it('probes before announcing while alone only if it has gossip seeds', () => {
     const sole = node({}, {})
     sole.send('joined')
-    expect(sole.summary()).toBe('alone')
+    expect(sole.summary()).toBe('connected')
     const seeking = node({}, { isSeeking: true })
     seeking.send('joined')
-    expect(seeking.summary()).toBe('alone isolated probes')
+    expect(seeking.summary()).toBe('isolated probes')
     seeking.run(60_000)
     seeking.observe({ isSeeking: false, hasEstablishedPeers: true })
-    expect(seeking.summary()).toBe('catchingUp last probes')
+    expect(seeking.summary()).toBe('rejoining last probes')
   })
 
   it('stays a member without hold-down when a second node joins it', () => {
     const { summary, send, observe } = node({ holdDownMs: 60_000 }, {})
     send('joined')
     observe({ hasPeersInHoldDown: true })
-    expect(summary()).toBe('member')
+    expect(summary()).toBe('connected')
   })
 })
 
@@ -145,18 +132,18 @@ describe('an isolated node', () => {
   it('keeps its normal priority while catching up if no peer declared it dead', () => {
     const { summary, observe, send, run, outputs } = member()
     observe(isolated)
-    expect(summary()).toBe('alone isolated probes')
+    expect(summary()).toBe('isolated probes')
     observe(connected)
-    expect(summary()).toBe('catchingUp probes')
+    expect(summary()).toBe('rejoining probes')
     expect(outputs).toEqual(['prepare', 'refresh'])
     run(100)
     send('prepared')
-    expect(summary()).toBe('catchingUp probes')
+    expect(summary()).toBe('rejoining probes')
     send('refreshed')
-    expect(summary()).toBe('member')
+    expect(summary()).toBe('connected')
     run(1000)
     send('refuted')
-    expect(summary()).toBe('member')
+    expect(summary()).toBe('connected')
   })
 
   it.each(['before', 'after'])(
@@ -170,12 +157,12 @@ describe('an isolated node', () => {
       run(50)
       if (when === 'before') observe(connected)
       else send('refuted')
-      expect(summary()).toBe('catchingUp last probes')
+      expect(summary()).toBe('rejoining last probes')
       send('prepared', 'refreshed')
       run(100)
-      expect(summary()).toBe('member')
+      expect(summary()).toBe('connected')
       send('refuted')
-      expect(summary()).toBe('member')
+      expect(summary()).toBe('connected')
     },
   )
 
@@ -184,9 +171,12 @@ describe('an isolated node', () => {
     observe(isolated)
     send('refuted', 'prepared', 'refreshed')
     run(60_000)
-    expect(summary()).toBe('catchingUp isolated probes')
+    expect(summary()).toBe('isolated probes')
     observe(connected)
-    expect(summary()).toBe('member')
+    expect(summary()).toBe('rejoining last probes')
+    send('prepared', 'refreshed')
+    run(100)
+    expect(summary()).toBe('connected')
   })
 
   it('probes before announcing again if it is isolated again', () => {
@@ -196,7 +186,7 @@ describe('an isolated node', () => {
     observe(isolated)
     send('prepared', 'refreshed')
     run(1000)
-    expect(summary()).toBe('alone isolated probes')
+    expect(summary()).toBe('isolated probes')
   })
 
   it('keeps probing while peers that rejoined with it are in hold-down', () => {
@@ -206,37 +196,25 @@ describe('an isolated node', () => {
     observe({ ...connected, hasPeersInHoldDown: true })
     send('prepared', 'refreshed')
     run(100)
-    expect(summary()).toBe('catchingUp probes')
+    expect(summary()).toBe('rejoining probes')
     run(100)
-    expect(summary()).toBe('member')
+    expect(summary()).toBe('connected')
   })
 })
 
 describe('a node after a link failure', () => {
-  it('listens for peers first, and then catches up', () => {
+  it('probes until it reaches a peer, and then catches up', () => {
     const { summary, observe, send, run } = member()
     observe({ canAnswer: false })
     observe(isolated)
     run(15_000)
     observe({ canAnswer: true })
-    expect(summary()).toBe('listening isolated probes ineligible')
+    expect(summary()).toBe('isolated probes')
     observe(connected)
-    expect(summary()).toBe('catchingUp last probes')
+    expect(summary()).toBe('rejoining last probes')
     send('prepared', 'refreshed')
     run(100)
-    expect(summary()).toBe('member')
-  })
-
-  it('listens for 1.5 s, and then is alone', () => {
-    const { summary, observe, run } = member()
-    observe({ canAnswer: false })
-    observe(isolated)
-    run(1000)
-    observe({ canAnswer: true })
-    run(1499)
-    expect(summary()).toBe('listening isolated probes ineligible')
-    run(1)
-    expect(summary()).toBe('alone isolated probes')
+    expect(summary()).toBe('connected')
   })
 
   it.each([
@@ -247,11 +225,11 @@ describe('a node after a link failure', () => {
     observe({ canAnswer: false })
     run(ms - 1)
     observe({ canAnswer: true })
-    expect(summary()).toBe('member')
+    expect(summary()).toBe('connected')
     observe({ canAnswer: false })
     run(ms)
     observe({ canAnswer: true })
-    expect(summary()).toBe('catchingUp last probes')
+    expect(summary()).toBe('rejoining last probes')
   })
 })
 
@@ -267,7 +245,7 @@ describe('the hold-down', () => {
       run(9999)
       expect(summary()).toBe('holdDown last')
       run(1)
-      expect(summary()).toBe('member')
+      expect(summary()).toBe('connected')
       observe(isolated)
       send('refuted')
       observe(connected)
@@ -289,7 +267,7 @@ describe('the hold-down', () => {
     observe({ ...connected, hasEstablishedPeers: false, hasPeersInHoldDown: true })
     send('prepared', 'refreshed')
     run(100)
-    expect(summary()).toBe('member')
+    expect(summary()).toBe('connected')
   })
 })
 
@@ -315,13 +293,13 @@ describe('with kube-proxy', () => {
       run(heldMs - 1)
       expect(summary()).toBe('holdDown last')
       run(1)
-      expect(summary()).toBe('member')
+      expect(summary()).toBe('connected')
     }
   })
 
   it.each([
     ['was unreachable', false, 'holdDown last'],
-    ['was reachable', true, 'member'],
+    ['was reachable', true, 'connected'],
   ])('in a pair, the hold-down depends on whether the API server %s', (_, answers, then) => {
     const { summary, observe, send, run, outputs } = member(settings)
     observe({ ...isolated, isPair: true })
@@ -353,14 +331,14 @@ describe('with kube-proxy', () => {
     observe({ membership: 'confirmed', hasPeersInHoldDown: true, isPair: true })
     send('prepared', 'refreshed')
     run(200)
-    expect(summary()).toBe('member')
+    expect(summary()).toBe('connected')
   })
 
   it('a starting speaker is not held down, because kube-proxy kept running', () => {
     const { summary, send, run } = node(settings)
     send('joined', 'prepared')
     run(100)
-    expect(summary()).toBe('member')
+    expect(summary()).toBe('connected')
   })
 
   it('a node with MetalLB peers is not held down, because they elect it immediately', () => {
@@ -370,15 +348,18 @@ describe('with kube-proxy', () => {
     observe({ ...connected, hasMetalLbPeers: true })
     send('prepared', 'refreshed')
     run(100)
-    expect(summary()).toBe('member')
+    expect(summary()).toBe('connected')
   })
 })
 
-it('re-announces its addresses 300 ms after they were contested', () => {
-  const { send, run, outputs } = member()
-  send('contested')
-  run(299)
-  expect(outputs).toEqual([])
-  run(1)
-  expect(outputs).toEqual(['reclaim'])
+it.each([
+  [true, 'rejoining last probes'],
+  [false, 'connected'],
+])('a paused node rejoins only if it was declared dead (%s)', (wasDeclaredDead, then) => {
+  const { summary, observe, send } = member()
+  observe({ membership: 'paused' })
+  expect(summary()).toBe('paused')
+  if (wasDeclaredDead) send('refuted')
+  observe(connected)
+  expect(summary()).toBe(then)
 })

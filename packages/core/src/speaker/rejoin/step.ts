@@ -1,155 +1,170 @@
-import type { TimerEvent } from '@carillon/runtime'
-import { reannounceMs } from '../timeouts.ts'
-import type { RejoinEvent, RejoinInput } from './event.ts'
-import { announcePolicyOf } from './policy.ts'
+import type { Effect, Step, TimerEvent } from '@carillon/runtime'
 import {
-  type CatchUpTask,
+  kubeProxySyncMs,
+  maxKubeProxyWaitMs,
+  peerConfirmationMs,
+  refutationMs,
+  settleMs,
+  survivorMs,
+} from '../timeouts.ts'
+import {
   hasPeers,
   isConnected,
   keepsServing,
+  type NodeSettings,
+  type NodeState,
   type PeerSummary,
-  type RejoinState,
 } from './state.ts'
-import {
-  arm,
-  becomeMember,
-  type Context,
-  catchUp,
-  emit,
-  finishCatchUp,
-  followsIsolation,
-  interrupt,
-  observe,
-  type RejoinSettings,
-  type RejoinStep,
-  reasonAfterRefutation,
-  reasonAmongPeers,
-  record,
-  regainContact,
-} from './transitions.ts'
 
-/** The rejoin state machine as a pure function, for `drive`. `RejoinState` has the table of states. */
-export function rejoinStep(
-  settings: RejoinSettings,
-): (state: RejoinState, event: RejoinEvent | TimerEvent, now: number) => RejoinStep {
-  const policyOf = (state: RejoinState): string =>
-    JSON.stringify(announcePolicyOf(state, settings.whenIsolated, settings.hasKubeProxy))
-  return (state, event, now) => {
-    // Only timers of `RejoinTimer` are armed.
-    const step = react({ settings, now }, state, event as RejoinInput)
-    const [next, ...effects] = step
-    return policyOf(next) === policyOf(state) ? step : [next, emit('policyChanged'), ...effects]
-  }
+export type NodeEvent =
+  /** The membership, a peer's metadata or the local links have changed. A link failure of `takeoverMs` may have caused a failover. */
+  | { readonly type: 'observed'; readonly peers: PeerSummary; readonly takeoverMs: number }
+  /** The initial gossip join has finished, or this node has refuted a peer's message that it is suspect or dead. */
+  | { readonly type: 'joined' | 'refuted' }
+  /** The result of an output. */
+  | { readonly type: 'prepared' | 'refreshed' | 'sourceReachable' }
+
+/** Has the announcers resolve their neighbours, brings the source up to date, or checks whether the API server is reachable. */
+export type NodeOutput = 'prepare' | 'refresh' | 'probeSource'
+
+type NodeStep = Step<NodeState, NodeOutput>
+
+interface Context extends NodeSettings {
+  readonly now: number
 }
 
-const states = { starting, alone, listening, catchingUp, holdDown, member }
+const emit = (output: NodeOutput): Effect<NodeOutput> => ({ do: 'emit', output })
+const arm = (timer: string, ms: number): Effect<NodeOutput> => ({ do: 'arm', timer, ms })
 
-function react(context: Context, state: RejoinState, event: RejoinInput): RejoinStep {
-  // Re-announcing after a peer's return is independent of this node's own state.
-  if (event.type === 'contested') return [state, arm('reclaim', reannounceMs)]
-  if (event.type === 'timer' && event.timer === 'reclaim') return [state, emit('reclaim')]
-  if (event.type === 'timer' && event.timer === 'survivor')
-    return [{ ...state, isSoleSurvivor: !isConnected(state.peers) }]
-  return states[state.name](context, state, event)
-}
-
-/** Waits for the initial gossip join, and then defers to any peers that may already hold addresses. */
-function starting(context: Context, state: RejoinState, event: RejoinInput): RejoinStep {
-  switch (event.type) {
-    case 'observed':
-      return [record(context, state, event.peers)]
-    case 'joined': {
-      if (!hasPeers(state.peers)) return [{ ...state, name: 'alone' }]
-      const reason = reasonAmongPeers(state)
-      return reason ? catchUp(state, reason) : becomeMember(state)
-    }
-    default:
-      return [state]
-  }
-}
-
-/** No peer is reachable: this node is the only member, the last survivor, or cut off. */
-function alone(context: Context, state: RejoinState, event: RejoinInput): RejoinStep {
-  switch (event.type) {
-    case 'observed': {
-      const next = observe(context, state, event.peers)
-      return interrupt(context, state, next) ?? regainContact(context, state, next)
-    }
+/** The transition function of `NodeState`, for `drive`. */
+export function nodeStep(
+  settings: NodeSettings,
+  state: NodeState,
+  event: NodeEvent | TimerEvent,
+  now: number,
+): NodeStep {
+  const { whenIsolated, holdDownMs, hasKubeProxy } = settings
+  const context = { whenIsolated, holdDownMs, hasKubeProxy, now }
+  if (event.type === 'observed') return observe(context, state, event.peers, event.takeoverMs)
+  const name = event.type === 'timer' ? event.timer : event.type
+  switch (name) {
+    case 'joined':
+      return follow(context, hasPeers(state.peers) ? reviewed(state) : state)
     case 'refuted':
-      return keepsServing(state, context.settings) ? [state] : catchUp(state, reasonAfterRefutation(state))
+      return refuted(context, state)
     case 'sourceReachable':
-      return [{ ...state, awaySince: undefined }]
+      return [state.name === 'isolated' ? { ...state, awaySince: undefined } : state]
+    case 'survivor':
+      return [{ ...state, isSoleSurvivor: state.name === 'isolated' }]
+    case 'holdDown':
+      return state.name === 'holdDown' ? connected(state) : [state]
     default:
-      return [state]
-  }
-}
-
-/** The links are back, but gossip is not. Peers have probably taken over, so this node waits for them. */
-function listening(context: Context, state: RejoinState, event: RejoinInput): RejoinStep {
-  switch (event.type) {
-    case 'observed': {
-      const next = observe(context, state, event.peers)
-      return interrupt(context, state, next) ?? regainContact(context, state, next)
-    }
-    case 'refuted':
-      return catchUp(state, 'declaredDead')
-    case 'timer':
-      return event.timer === 'listen' ? [{ ...state, name: 'alone' }] : [state]
-    default:
-      return [state]
-  }
-}
-
-/** Waits for the tasks in `pending`. */
-function catchingUp(context: Context, state: RejoinState, event: RejoinInput): RejoinStep {
-  const complete = (done: CatchUpTask): RejoinStep =>
-    finishCatchUp(context, { ...state, pending: state.pending.filter(task => task !== done) })
-  switch (event.type) {
-    case 'observed': {
-      const next = observe(context, state, event.peers)
-      return interrupt(context, state, next) ?? finishCatchUp(context, next)
-    }
-    case 'refuted':
-      return followsIsolation(context, state) ? catchUp(state, reasonAfterRefutation(state)) : [state]
-    case 'prepared':
-    case 'refreshed':
-      return complete(event.type)
-    case 'timer':
-      return event.timer === 'settled' || event.timer === 'peersConfirmed' ? complete(event.timer) : [state]
-    default:
-      return [state]
-  }
-}
-
-/** Delays the failback, so that a flapping node does not move addresses and kube-proxy can catch up. */
-function holdDown(context: Context, state: RejoinState, event: RejoinInput): RejoinStep {
-  switch (event.type) {
-    case 'observed': {
-      const next = observe(context, state, event.peers)
-      return interrupt(context, state, next) ?? [next]
-    }
-    case 'refuted':
-      return followsIsolation(context, state) ? catchUp(state, 'declaredDead') : [state]
-    case 'timer':
-      return event.timer === 'holdDown' ? becomeMember(state) : [state]
-    default:
-      return [state]
+      if (state.name !== 'rejoining') return [state]
+      return finish(context, { ...state, pending: state.pending.filter(task => task !== name) })
   }
 }
 
 const isAway = (peers: PeerSummary): boolean => !isConnected(peers) || !peers.canAnswer
 
-/** Normal operation. Records when an outage begins. */
-function member(context: Context, state: RejoinState, event: RejoinInput): RejoinStep {
-  switch (event.type) {
-    case 'observed': {
-      const awaySince = isAway(event.peers) && !isAway(state.peers) ? context.now : state.awaySince
-      const next = { ...record(context, state, event.peers), awaySince }
-      return interrupt(context, state, next) ?? [next]
-    }
-    case 'refuted':
-      return followsIsolation(context, state) ? catchUp(state, 'declaredDead') : [state]
-    default:
-      return [state]
+function observe(context: Context, before: NodeState, peers: PeerSummary, takeoverMs: number): NodeStep {
+  const { now, hasKubeProxy } = context
+  const { name, linkDownSince = now } = before
+  let state: NodeState = {
+    ...before,
+    peers,
+    linkDownSince: peers.canAnswer ? undefined : linkDownSince,
+    awaySince: name === 'connected' && isAway(peers) && !isAway(before.peers) ? now : before.awaySince,
+    isSoleSurvivor: before.isSoleSurvivor && !isConnected(peers),
   }
+  if (name === 'starting') return [state]
+  if (peers.canAnswer && now - linkDownSince >= takeoverMs)
+    return follow(context, { ...state, reason: 'absent' })
+  const isFirstPeer = hasPeers(peers) && !hasPeers(before.peers)
+  if (isFirstPeer) state = reviewed(state)
+  // Gossip cannot tell which node of a pair was cut off. A peer that comes back in hold-down had the outage itself.
+  const hasLostSource =
+    hasKubeProxy && state.awaySince !== undefined && peers.isPair && !peers.hasPeersInHoldDown
+  if (
+    hasLostSource &&
+    (isFirstPeer || (name === 'isolated' && isConnected(peers))) &&
+    !keepsServing(state, context)
+  )
+    state = { ...state, reason: 'absent' }
+  if (name === 'paused' && peers.hasUnconfirmedPeers) state = { ...state, reason: 'absent' }
+  if (peers.membership !== 'confirmed' || peers.isSeeking) return follow(context, state)
+  if (name === 'rejoining') return finish(context, state)
+  return name === 'holdDown' ? [state] : follow(context, state)
 }
+
+/** Drops the `reason` unless these peers can have replaced this node. */
+function reviewed(state: NodeState): NodeState {
+  const { hasEstablishedPeers, hasUnconfirmedPeers, hasMetalLbPeers } = state.peers
+  // An isolated peer declares every node dead. Peers in hold-down hold no addresses, and MetalLB peers ignore priorities.
+  const isReplaced =
+    state.reason === 'declaredDead'
+      ? hasEstablishedPeers
+      : (hasEstablishedPeers || hasUnconfirmedPeers) && !hasMetalLbPeers
+  return isReplaced ? state : { ...state, reason: undefined }
+}
+
+function refuted(context: Context, state: NodeState): NodeStep {
+  const { name, peers, refutableUntil = 0 } = state
+  if (name === 'paused') return [{ ...state, reason: 'absent' }]
+  // In a pair, both nodes declare each other dead.
+  if (state.reason || peers.isPair) return [state]
+  if (name === 'isolated')
+    return [keepsServing(state, context) ? state : { ...state, reason: 'declaredDead' }]
+  return context.now < refutableUntil ? follow(context, { ...state, reason: 'declaredDead' }) : [state]
+}
+
+/** Enters the state that gossip and the `reason` call for. */
+function follow(context: Context, state: NodeState): NodeStep {
+  const { name, peers, reason } = state
+  if (!isConnected(peers)) {
+    const next = {
+      ...state,
+      name: 'isolated',
+      reason: keepsServing(state, context) ? undefined : reason,
+    } as const
+    if (name === 'isolated') return [next]
+    return [next, arm('survivor', survivorMs), ...(context.hasKubeProxy ? [emit('probeSource')] : [])]
+  }
+  const isRefutable = name === 'isolated' && peers.hasEstablishedPeers && !keepsServing(state, context)
+  const next = { ...state, refutableUntil: isRefutable && !reason ? context.now + refutationMs : 0 }
+  if (peers.membership === 'paused') return [{ ...next, name: 'paused' }]
+  if (!hasPeers(peers)) return [{ ...next, name: 'connected' }]
+  if (!reason && name !== 'isolated') return [{ ...state, name: 'connected' }]
+  // A speaker that is starting has only just read its source.
+  const needsRefresh = name !== 'starting'
+  return [
+    {
+      ...next,
+      name: 'rejoining',
+      pending: [
+        'settled',
+        'prepared',
+        ...(needsRefresh ? ['refreshed' as const] : []),
+        ...(reason ? ['peersConfirmed' as const] : []),
+      ],
+    },
+    arm('settled', settleMs),
+    arm('peersConfirmed', peerConfirmationMs),
+    emit('prepare'),
+    ...(needsRefresh ? [emit('refresh')] : []),
+  ]
+}
+
+/** Leaves `rejoining` if no task is pending. */
+function finish({ now, holdDownMs, hasKubeProxy }: Context, state: NodeState): NodeStep {
+  const { pending, peers, reason, awaySince } = state
+  if (pending.some(task => task !== 'peersConfirmed' || peers.hasUnconfirmedPeers)) return [state]
+  if (!reason) return connected(state)
+  const lagMs = hasKubeProxy && awaySince !== undefined ? now - awaySince + kubeProxySyncMs : 0
+  const holdMs = Math.max(holdDownMs, Math.min(lagMs, maxKubeProxyWaitMs))
+  if (holdMs > 0 && !peers.hasMetalLbPeers) return [{ ...state, name: 'holdDown' }, arm('holdDown', holdMs)]
+  if (!peers.hasPeersInHoldDown) return connected(state)
+  // Peers that rejoined with this node are about to get their addresses back, so it keeps probing for another `settleMs`.
+  return [{ ...state, reason: undefined, pending: ['settled'] }, arm('settled', settleMs)]
+}
+
+const connected = (state: NodeState): NodeStep => [{ ...state, name: 'connected', reason: undefined }]
