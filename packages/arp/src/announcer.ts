@@ -15,7 +15,6 @@ import { EventEmitter } from 'eventemitter3'
 import { abilityOn, sameAbility, unable, unusableReasons } from './ability.ts'
 import { announcementStatus, sameStatus } from './announcement-status.ts'
 import { BurstSender } from './burst-sender.ts'
-import { ConflictLog } from './conflicts/conflict-log.ts'
 import { ConflictTracker } from './conflicts/conflict-tracker.ts'
 import { IgnoredReplies } from './conflicts/ignored-replies.ts'
 import { Counters } from './counters.ts'
@@ -27,6 +26,7 @@ import {
   InterfaceResponder,
   type InterfaceResponderContext,
 } from './interface-responder.ts'
+import { LimitedLog } from './limited-log.ts'
 import type { Layer2Settings } from './options.ts'
 import { OwnMacs } from './own-macs.ts'
 import type { OwnedAddress } from './owned.ts'
@@ -66,7 +66,8 @@ export class Layer2Announcer implements ClosableAnnouncer {
   /** Present while this node probes before it announces. */
   #machines: VipMachines | undefined
   readonly #responders = new Map<number, InterfaceResponder>()
-  readonly #conflictLog: ConflictLog
+  readonly #conflictLog: LimitedLog
+  readonly #stateLog: LimitedLog
   readonly #responderContext: InterfaceResponderContext
   readonly #neighbours: NeighbourResolver
   readonly #ownMacs = new OwnMacs()
@@ -103,7 +104,16 @@ export class Layer2Announcer implements ClosableAnnouncer {
     this.#settings = settings
     this.#context = context
     this.#log = context.log.child({ component: protocol.name })
-    this.#conflictLog = new ConflictLog(context.clock, this.#log)
+    this.#conflictLog = new LimitedLog(
+      context.clock,
+      (...line) => this.#log.warn(...line),
+      'more address conflicts were detected but not logged individually',
+    )
+    this.#stateLog = new LimitedLog(
+      context.clock,
+      (...line) => this.#log.info(...line),
+      'more VIPs changed their state',
+    )
     this.#counters = new Counters(protocol.name, context.metrics, context.clock)
     this.#sender = new BurstSender(context.clock, {
       rounds: settings.rounds,
@@ -122,10 +132,13 @@ export class Layer2Announcer implements ClosableAnnouncer {
       reported: (owned, { interface: name, ...claim }, isNew) => {
         const entry = this.#entryOn(name, owned)
         const isLeft = entry !== undefined && !this.#holds(entry)
-        const conflict = { ...claim, interface: name, ...(isLeft && { isLeft }) }
-        if (isNew) this.#conflictLog.record(conflict)
+        const conflict = { ...claim, interface: name }
+        const message = isLeft
+          ? 'address conflict: this node is isolated and defers to another host that uses the address'
+          : 'address conflict: another host uses an address that this node announces'
+        if (isNew) this.#conflictLog.write(conflict, message)
         this.#updateStatus([owned.text])
-        this.events.emit('address:conflict', conflict)
+        this.events.emit('address:conflict', { ...conflict, ...(isLeft && { isLeft }) })
       },
       ended: owned => this.#updateStatus([owned.text]),
     })
@@ -290,6 +303,7 @@ export class Layer2Announcer implements ClosableAnnouncer {
       sender: this.#sender,
       runQueueDelayMs: this.#runQueueDelayMs,
       changed: this.#vipChanged,
+      resolve: (query: AddressQuery) => this.resolve(query),
     }
     this.#machines = isNeeded ? new VipMachines(context, held) : undefined
     this.#sender.trigger(heldBack.flatMap(([entry, { state }]) => (state.owesAnnouncement ? entry : [])))
@@ -300,7 +314,7 @@ export class Layer2Announcer implements ClosableAnnouncer {
 
   readonly #vipChanged = (entry: InterfaceAddress, { name, cause }: VipStatus): void => {
     const { owned, responder } = entry
-    this.#log.info(
+    this.#stateLog.write(
       { address: owned.text, interface: responder.link.name },
       `the VIP is ${describeVip({ name, cause })}`,
     )
@@ -370,6 +384,7 @@ export class Layer2Announcer implements ClosableAnnouncer {
     this.#followUps.stop()
     this.#machines?.close()
     this.#conflictLog[Symbol.dispose]()
+    this.#stateLog[Symbol.dispose]()
     for (const { owned } of this.#desired.values()) if (owned) this.#conflicts.release(owned)
     for (const responder of this.#responders.values()) responder.close()
     this.#responders.clear()

@@ -1,4 +1,5 @@
 import { formatEndpoint, type Logger, type MembershipState } from '@carillon/runtime'
+import { coalesce } from '@carillon/runtime/unstable'
 import type { Delegate } from './delegate.ts'
 import type { GossipEvents } from './gossip-events.ts'
 import type { GuardedEmitter } from './guarded-emitter.ts'
@@ -30,7 +31,7 @@ interface NotifierOptions {
 /** Emits the events of a member. */
 export class Notifier {
   readonly #options: NotifierOptions
-  #pending: { membership: boolean; meta: boolean } | undefined
+  readonly #pending = new Set<'membership:changed' | 'meta:changed'>()
   #closed = false
 
   constructor(options: NotifierOptions) {
@@ -61,9 +62,10 @@ export class Notifier {
       )
       return
     }
-    if (type !== 'update' && type !== 'suspect') this.#schedule('membership')
+    if (type !== 'update' && type !== 'suspect') this.#pending.add('membership:changed')
     const hasNewMeta = type === 'update' || (type === 'join' && member.meta.length > 0)
-    if (hasNewMeta && member.name !== this.#options.name) this.#schedule('meta')
+    if (hasNewMeta && member.name !== this.#options.name) this.#pending.add('meta:changed')
+    if (this.#pending.size > 0) this.#flush()
     this.#options.emitter.emit(
       eventNames[type],
       silentMs === undefined ? memberInfo : { ...memberInfo, silentMs },
@@ -95,20 +97,11 @@ export class Notifier {
     this.#options.emitter.emit('refuted')
   }
 
-  #schedule(kind: 'membership' | 'meta'): void {
-    if (this.#pending) {
-      this.#pending[kind] = true
-      return
-    }
-    this.#pending = { membership: kind === 'membership', meta: kind === 'meta' }
-    // Failures come in bursts. A microtask coalesces all changes of one packet into one event without a
-    // timer's delay.
-    queueMicrotask(() => {
-      const { membership = false, meta = false } = this.#pending ?? {}
-      this.#pending = undefined
-      if (this.#closed) return
-      if (membership) this.#options.emitter.emit('membership:changed')
-      if (meta) this.#options.emitter.emit('meta:changed')
-    })
-  }
+  /** Failures come in bursts. All changes of one packet become one event, without a timer's delay. */
+  readonly #flush = coalesce(() => {
+    const events = (['membership:changed', 'meta:changed'] as const).filter(name =>
+      this.#pending.delete(name),
+    )
+    if (!this.#closed) for (const name of events) this.#options.emitter.emit(name)
+  })
 }

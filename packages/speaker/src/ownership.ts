@@ -86,7 +86,6 @@ export class Ownership {
     const speaker = this.#speaker
     const elected = speaker
       .announcements('layer2')
-      .filter(({ advertisement }) => !speaker.withholds(advertisement.address))
       .flatMap(({ advertisement: { address, services } }) => this.#eventsFor(address, services))
     const routed = speaker
       .announcements('bgp')

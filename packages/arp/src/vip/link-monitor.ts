@@ -1,23 +1,15 @@
-import {
-  type BpfInstruction,
-  type Clock,
-  type Frames,
-  familyOf,
-  formatAddress,
-  type Network,
-  parseAddress,
-} from '@carillon/runtime'
+import type { AddressQuery } from '@carillon/model'
+import { type BpfInstruction, type Clock, type Frames, familyOf, type Network } from '@carillon/runtime'
 import type { InterfaceResponder } from '../interface-responder.ts'
 import type { Protocol } from '../protocol.ts'
-import { isMac } from '../responder.ts'
 import { etherTypes } from '../wire/ethernet.ts'
 import { timeouts } from './timeouts.ts'
 
 /**
  * - `connected`: a neighbour replies to this node's requests, so the link works in both directions.
- * - `receiving`: a frame from another host has arrived.
- * - `failed`: no frame has arrived, although at least `minNeighbours` neighbours are known.
- * - `unknown`: no frame has arrived, but the segment may just be quiet.
+ * - `receiving`: frames from other hosts arrive.
+ * - `failed`: no frame arrives, although at least `minNeighbours` neighbours are known.
+ * - `unknown`: no frame arrives, but the segment may just be quiet.
  */
 export type Reception = 'connected' | 'receiving' | 'failed' | 'unknown'
 
@@ -27,37 +19,38 @@ const minNeighbours = 3
 const maxRequests = 8
 
 const ipv4EtherType = 0x0800
-/** Offset of the source MAC address. */
-const SOURCE = 6
-const headerBytes = 14
 
-/** A packet filter that passes this many bytes of every frame. */
-const returning = (bytes: number): readonly BpfInstruction[] => [{ code: 0x06, jt: 0, jf: 0, k: bytes }]
+/** A packet filter that passes all frames, or none. */
+const passing = (isAll: boolean): readonly BpfInstruction[] => [
+  { code: 0x06, jt: 0, jf: 0, k: isAll ? 64 : 0 },
+]
+
+/** The IP and MAC address of a neighbour. */
+type Target = readonly [address: string, mac: string]
 
 export interface LinkMonitorContext {
   readonly network: Network
   readonly clock: Clock
   readonly protocol: Protocol
   readonly isOwnMac: (frame: Uint8Array, at: number) => boolean
+  readonly resolve: (query: AddressQuery) => Promise<readonly unknown[] | undefined>
 }
 
 /**
- * Checks whether the link of an isolated node works. Each round sends one request to the neighbour that replied last. Without
+ * Checks whether the link of an isolated node works. Each round sends a unicast request to the neighbour that replied last. Without
  * such a neighbour, it tries the hosts in the kernel's neighbour table, and the last client that requested a VIP.
  */
 export class LinkMonitor {
+  reception: Reception = 'unknown'
   readonly #context: LinkMonitorContext
   readonly #responder: InterfaceResponder
   readonly #changed: () => void
-  /** The first socket receives the replies. The others receive all traffic, until the first frame of each round. */
+  /** These receive all traffic, until the first frame of a round. */
   readonly #sockets: Frames[] = []
-  /** IP addresses in the order in which they are tried. They are kept, because the kernel forgets them during an outage. */
-  readonly #neighbours = new Set<string>()
-  #client: string | undefined
-  /** The neighbour that has replied in this round. */
-  #replier: string | undefined
+  /** In the order in which they are tried. They are kept, because the kernel forgets them during an outage. */
+  readonly #neighbours = new Map<string, string>()
+  #client: Target | undefined
   #hasFrame = false
-  #reception: Reception = 'unknown'
   #cancel: (() => void) | undefined
   #isClosed = false
 
@@ -66,93 +59,68 @@ export class LinkMonitor {
     this.#responder = responder
     this.#changed = changed
     // Without sockets, the result stays `unknown`.
-    this.#start().catch(() => {})
+    this.#run().catch(() => {})
   }
 
-  get reception(): Reception {
-    return this.#reception
-  }
-
-  /** Records a request for a VIP. */
-  onRequest(client: string | undefined): void {
+  /** Records a frame from another host, which may be a client's request for a VIP. */
+  onFrame(client?: Target): void {
     this.#client = client ?? this.#client
-    this.#onFrame()
-  }
-
-  async #start(): Promise<void> {
-    const { protocol, isOwnMac } = this.#context
-    await this.#open(protocol.etherType, frame => {
-      const { link } = this.#responder
-      const reply = isMac(frame, 0, link.mac) && protocol.readReply(frame, link)
-      if (!reply) return
-      this.#replier ??= formatAddress(reply.address)
-      this.#set('connected')
-    })
-    for (const etherType of protocol.family === 4 ? [etherTypes.arp, ipv4EtherType] : [etherTypes.ipv6])
-      await this.#open(etherType, frame => isOwnMac(frame, SOURCE) || this.#onFrame())
-    await this.#round()
-  }
-
-  async #open(etherType: number, handle: (frame: Uint8Array) => void): Promise<void> {
-    const socket = await this.#context.network.frames(this.#responder.link.index, etherType, returning(0))
-    this.#sockets.push(socket)
-    socket.receive(handle)
-    if (this.#isClosed) this.close()
-  }
-
-  #listen(bytes: number): void {
-    for (const socket of this.#sockets.slice(1)) socket.setFilter(returning(bytes))
-  }
-
-  #onFrame(): void {
-    if (!this.#hasFrame) this.#listen(0)
+    if (!this.#hasFrame) for (const socket of this.#sockets) socket.setFilter(passing(false))
     this.#hasFrame = true
-    if (this.#reception !== 'connected') this.#set('receiving')
+    if (this.reception !== 'connected') this.#set('receiving')
   }
 
-  async #round(): Promise<void> {
-    const { clock, protocol } = this.#context
-    if (this.#isClosed) return
-    this.#cancel = clock.after(timeouts.linkCheckMs, () => void this.#round().catch(() => {}))
-    const targets = (this.#replier === undefined ? await this.#search() : [this.#replier]).map(parseAddress)
-    if (this.#isClosed) return
-    this.#replier = undefined
-    this.#sockets[0]?.setFilter(protocol.filter(targets))
-    for (const target of targets) this.#responder.requestNeighbour(target)
+  async #run(): Promise<void> {
+    const { network, clock, protocol, isOwnMac, resolve } = this.#context
+    const { index, name } = this.#responder.link
+    for (const etherType of protocol.family === 4 ? [etherTypes.arp, ipv4EtherType] : [etherTypes.ipv6]) {
+      const socket = await network.frames(index, etherType, passing(false))
+      socket.receive(frame => isOwnMac(frame, 6) || this.onFrame())
+      this.#sockets.push(socket)
+    }
+    const request = async ([address, to]: Target): Promise<Target> =>
+      (await resolve({ address, to, interfaces: [name], waitMs: timeouts.linkCheckMs }))?.length
+        ? [address, to]
+        : Promise.reject()
+    for (let replier: Target | undefined; !this.#isClosed; ) {
+      const round = new Promise<void>(done => {
+        this.#cancel = clock.after(timeouts.linkCheckMs, done)
+      })
+      replier = await Promise.any((replier ? [replier] : await this.#search()).map(request)).catch(
+        () => undefined,
+      )
+      if (replier) this.#set('connected')
+      await round
+    }
+    this.close()
   }
 
   /** No neighbour has replied. Returns the next neighbours to try. */
-  async #search(): Promise<readonly string[]> {
+  async #search(): Promise<readonly Target[]> {
     const { network, protocol } = this.#context
-    this.#set(
-      this.#hasFrame && this.#reception !== 'connected'
-        ? 'receiving'
-        : this.#reception === 'failed'
-          ? 'failed'
-          : 'unknown',
-    )
+    if (this.reception === 'connected' || (this.reception === 'receiving' && !this.#hasFrame))
+      this.#set('unknown')
     this.#hasFrame = false
-    this.#listen(headerBytes)
-    const macs = new Set<string>()
+    for (const socket of this.#sockets) socket.setFilter(passing(true))
     for (const { link, address, mac, state } of (await network.neighbours?.()) ?? [])
       if (
         link === this.#responder.link.index &&
         familyOf(address) === protocol.family &&
         mac &&
         state !== 'noarp'
-      ) {
-        macs.add(mac)
-        this.#neighbours.add(address)
-      }
-    if (macs.size >= minNeighbours && this.#reception === 'unknown') this.#reception = 'failed'
+      )
+        this.#neighbours.set(address, mac)
+    if (new Set(this.#neighbours.values()).size >= minNeighbours && this.reception === 'unknown')
+      this.reception = 'failed'
     const next = [...this.#neighbours].slice(0, maxRequests)
-    for (const address of next) if (this.#neighbours.delete(address)) this.#neighbours.add(address)
-    return [...new Set([this.#client ?? [], next].flat())]
+    for (const [address, mac] of next)
+      if (this.#neighbours.delete(address)) this.#neighbours.set(address, mac)
+    return this.#client ? [this.#client, ...next] : next
   }
 
   #set(reception: Reception): void {
-    if (reception === this.#reception || this.#isClosed) return
-    this.#reception = reception
+    if (reception === this.reception || this.#isClosed) return
+    this.reception = reception
     this.#changed()
   }
 

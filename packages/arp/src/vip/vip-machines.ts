@@ -1,6 +1,6 @@
 import assert from 'node:assert'
 import { holdsVip } from '@carillon/model/unstable'
-import { formatAddress } from '@carillon/runtime'
+import { formatAddress, formatMac } from '@carillon/runtime'
 import type { BurstSender } from '../burst-sender.ts'
 import type { InterfaceAddress, InterfaceResponder } from '../interface-responder.ts'
 import { LinkMonitor, type LinkMonitorContext } from './link-monitor.ts'
@@ -67,11 +67,12 @@ export class VipMachines {
   allow(entry: InterfaceAddress, request?: Uint8Array): boolean {
     const sender = request?.subarray(...senderAt[this.#context.protocol.family])
     const isProbe = sender?.every(byte => byte === 0)
-    if (sender) this.#linkOf(entry.responder).onRequest(isProbe ? undefined : formatAddress(sender))
+    const link = this.#linkOf(entry.responder)
+    if (request && sender)
+      link.onFrame(isProbe ? undefined : [formatAddress(sender), formatMac(request.subarray(6, 12))])
     const { state, requests } = this.#machineOf(entry)
     if (isProbe && answersProbes(state)) return true
-    if (request ? state.name === 'active' : mayAnnounce(state, this.#linkOf(entry.responder).reception))
-      return true
+    if (request ? state.name === 'active' : mayAnnounce(state, link.reception)) return true
     if (request && requests.push(request.slice()) > maxQueuedRequests) requests.shift()
     if (!request || requests.length === 1) this.handle(entry, request ? 'request' : 'announce')
     return false

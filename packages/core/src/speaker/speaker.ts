@@ -448,9 +448,10 @@ export class Speaker implements AsyncDisposable {
     return this.#announcers.runners.flatMap(runner => runner.sessions())
   }
 
-  /** Returns the desired advertisements of one protocol, with the state that their announcers report. */
+  /** Returns the advertisements of one protocol that this node does not withhold, with the state that their announcers report. */
   announcements(protocol: Protocol): readonly Announcement[] {
-    return announcementsOf(this.#announcers.runners, protocol)
+    const all = announcementsOf(this.#announcers.runners, protocol)
+    return protocol === 'layer2' ? all.filter(({ status }) => !this.withholds(status.address)) : all
   }
 
   /** Whether this node is elected for a layer 2 address but does not hold it, because it is paused, probes, or defers to another host. */

@@ -233,7 +233,7 @@ export class FastFailureDetector {
     if (!this.#cutOff && !this.#isIsolated && target.silence(now) > normalMs)
       this.#timeouts.silenceEnded(target, now)
     target.onLifeSign(sign, now, quietMs)
-    if (sign === 'unsolicited') this.#heartbeats.align(now)
+    if (sign === 'heartbeat') this.#heartbeats.align(now)
     this.#onPacket(now)
   }
 

@@ -31,6 +31,6 @@ it('a process stall does not lengthen the timeout for a host failure', () => {
   member.hostResponds = true
   limits.silenceEnded(member, 900)
   expect(limits.of(member, 900)).toBe(1350)
-  member.onLifeSign('unsolicited', 900)
+  member.onLifeSign('heartbeat', 900)
   expect(limits.of(member, 900)).toBe(watch.accuseMs)
 })

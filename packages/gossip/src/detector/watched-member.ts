@@ -21,11 +21,8 @@ const proofTimeoutMs = 1500
 /** A member that cannot receive keeps sending pings and gossip, so those count only this long after its last heartbeat or ack. */
 export const oneWayMs = 700
 
-/**
- * Evidence that a member is alive: a heartbeat or an ack with gossip (`unsolicited`), a UDP `ack`, an ack over TCP (`stream`), or any
- * `other` packet.
- */
-export type LifeSign = 'unsolicited' | 'ack' | 'stream' | 'other'
+/** Evidence that a member is alive: a `heartbeat`, a UDP `ack`, an ack over TCP (`stream`), or any `other` packet. */
+export type LifeSign = 'heartbeat' | 'ack' | 'stream' | 'other'
 
 /** The state of one watched member: when it was last heard, and how far the escalation has got. Times are in milliseconds. */
 export class WatchedMember {
@@ -47,7 +44,7 @@ export class WatchedMember {
   #respondedAt: number
   /** Start of the silence. Lies in the future after a heartbeat, because the next heartbeats go to the other watchers. */
   #heardAt: number
-  #unsolicitedAt = Number.NEGATIVE_INFINITY
+  #heartbeatAt = Number.NEGATIVE_INFINITY
   /** Silence before this time is ignored, because the member had just started or this node could not receive. */
   #ignoredUntil: number
   /** Silence before this time is ignored, because UDP is blocked but the member responds over TCP. */
@@ -102,17 +99,17 @@ export class WatchedMember {
     return now - this.silentSince
   }
 
-  /** Whether the member has recently sent an unsolicited packet, as opposed to only acks. */
+  /** Whether the member has recently sent a heartbeat. */
   isHeard(now: number, { accuseMs }: WatchSettings): boolean {
-    return now - this.#unsolicitedAt < accuseMs
+    return now - this.#heartbeatAt < accuseMs
   }
 
   /**
-   * Time of the next routine ping. An unsolicited packet may be a heartbeat, so it postpones the ping until
+   * Time of the next routine ping. A heartbeat postpones it until
    * the next heartbeat is overdue. An ack does not, because it may have been delayed.
    */
   pingDueAt({ intervalMs, alarmMs }: WatchSettings): number {
-    const overdueAt = Math.max(this.pingedAt + intervalMs, this.#unsolicitedAt + alarmMs, this.#heardAt)
+    const overdueAt = Math.max(this.pingedAt + intervalMs, this.#heartbeatAt + alarmMs, this.#heardAt)
     return Math.min(overdueAt, this.challengeDueAt)
   }
 
@@ -132,15 +129,14 @@ export class WatchedMember {
 
   /** Records a heartbeat that the socket counted at time `at`. The next heartbeat is not expected for `quietMs`. */
   onOffloadedHeartbeat(at: number, quietMs: number): void {
-    if (at > this.#lastSignAt) this.onLifeSign('unsolicited', at, quietMs)
+    if (at > this.#lastSignAt) this.onLifeSign('heartbeat', at, quietMs)
   }
 
   onLifeSign(sign: LifeSign, now: number, quietMs = 0): void {
     this.#lastSignAt = now
     this.#heardAt = Math.max(this.#heardAt, now + quietMs)
     if (sign !== 'other') this.#respondedAt = now
-    if (sign === 'unsolicited' || sign === 'other')
-      this.#unsolicitedAt = Math.max(this.#unsolicitedAt, now + quietMs)
+    if (sign === 'heartbeat') this.#heartbeatAt = Math.max(this.#heartbeatAt, now + quietMs)
     // Several TCP pings of one silence may be acknowledged. Count only the first ack.
     const ended = this.streamPings > 0 ? 1 : 0
     this.#streamAcks = sign === 'stream' ? this.#streamAcks + ended : 0
@@ -158,7 +154,7 @@ export class WatchedMember {
     const since = Math.max(this.#lastSignAt, now - ms)
     if (this.#heardAt > since) this.isReportedSilent = true
     this.#heardAt = Math.min(this.#heardAt, since)
-    this.#unsolicitedAt = Math.min(this.#unsolicitedAt, since)
+    this.#heartbeatAt = Math.min(this.#heartbeatAt, since)
   }
 
   /** Shortens the silence by `ms` during which this process could not receive. */

@@ -85,22 +85,21 @@ export class PacketReceiver {
     }
     const { parts, dropped } = openPacket(bytes, wire)
     for (const cause of dropped) counters.dropped(cause, from)
-    let unsolicited = false
+    let sign: LifeSign = 'other'
     for (const part of parts) {
-      if (isHeartbeat(part)) {
-        unsolicited = true
-        continue
-      }
-      unsolicited ||= !isResponse(part[0])
-      if (isUrgent(part[0])) this.#decode(part, from)
+      if (isHeartbeat(part)) sign = 'heartbeat'
+      else if (isUrgent(part[0])) this.#decode(part, from)
       else this.#handleOrQueue(part, from, sender)
+      if (sign === 'other' && isResponse(part[0])) sign = 'ack'
     }
     const [only] = parts
-    const isOnlyHeartbeat =
-      parts.length === 1 && dropped.length === 0 && only !== undefined && isHeartbeat(only)
-    if (sender && unsolicited) swim.observers.noteReceived(sender)
-    const sign = parts.some(part => isResponse(part[0])) ? (unsolicited ? 'unsolicited' : 'ack') : 'other'
-    if (sender && only) received(sender, sign, isOnlyHeartbeat ? bytes : undefined)
+    if (!sender || !only) return
+    if (parts.some(part => isHeartbeat(part) || !isResponse(part[0]))) swim.observers.noteReceived(sender)
+    received(
+      sender,
+      sign,
+      sign === 'heartbeat' && parts.length === 1 && dropped.length === 0 ? bytes : undefined,
+    )
   }
 
   #handleOrQueue(part: Uint8Array, from: Endpoint, sender: MemberRecord | undefined): void {

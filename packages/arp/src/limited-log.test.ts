@@ -1,14 +1,14 @@
 import { FakeClock, RecordingLogger } from '@carillon/runtime/testing'
 import { expect, it } from 'vitest'
-import { ConflictLog } from './conflict-log.ts'
+import { LimitedLog } from './limited-log.ts'
 
-it('logs ten conflicts per second individually and the rest as a count', () => {
+it('logs ten lines per second individually and the rest as a count', () => {
   const clock = new FakeClock()
   const log = new RecordingLogger()
-  const conflicts = new ConflictLog(clock, log)
+  const conflicts = new LimitedLog(clock, (...line) => log.warn(...line), 'more conflicts')
   const claim = (times: number): void => {
     for (let i = 0; i < times; i++)
-      conflicts.record({ address: `192.0.2.${i}`, interface: 'eth0', mac: '02:00:00:00:00:01' })
+      conflicts.write({ address: `192.0.2.${i}` }, 'conflict')
   }
   claim(200)
   clock.advance(1000)
