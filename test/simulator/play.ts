@@ -53,7 +53,10 @@ async function runFaults(cluster: Cluster): Promise<readonly number[]> {
     active[edge === 'BEGIN' ? 'add' : 'delete'](fault)
     if (edge === 'END') {
       ended.add(fault)
-      clock.after(deadlines.boundMs, () => ended.delete(fault) && check(true))
+      // A blocked thread reacts to the fault only when it runs again.
+      const blocks = [...active].filter(({ kind }) => kind.startsWith('block'))
+      const blockedMs = Math.max(0, ...blocks.map(({ at, ms }) => at + ms - fault.at - fault.ms))
+      clock.after(Math.max(deadlines.boundMs, blockedMs), () => ended.delete(fault) && check(true))
     }
     apply()
     deadlines.changedAt = clock.now()

@@ -72,7 +72,7 @@ export class Layer2Announcer implements ClosableAnnouncer {
   readonly #neighbours: NeighbourResolver
   readonly #ownMacs = new OwnMacs()
   readonly #addresses: AddressResolver
-  #desired = new Map<string, DesiredAddress>()
+  readonly #desired = new Map<string, DesiredAddress>()
   #links: Links | undefined
   #unusable = new UnusableInterfaces(new Map())
   #starting: Promise<void> | undefined
@@ -205,23 +205,16 @@ export class Layer2Announcer implements ClosableAnnouncer {
   }
 
   announce(desired: readonly Advertisement[]): void {
-    if (this.#disposed) return
-    const before = this.#desired
-    const after = new Map<string, DesiredAddress>()
-    const affected: string[] = []
-    for (const advertisement of desired) {
-      const { address } = advertisement
-      if (!after.has(address)) this.#set(advertisement, before.get(address), after, affected)
-    }
-    this.#desired = after
-    const released: OwnedAddress[] = []
-    for (const [address, { owned }] of before)
-      if (owned && after.get(address)?.owned !== owned) released.push(owned)
-    this.#apply(released, affected)
+    const after = new Map<string, Advertisement>()
+    for (const entry of desired) if (!after.has(entry.address)) after.set(entry.address, entry)
+    this.change(
+      after.values(),
+      [...this.#desired.keys()].filter(address => !after.has(address)),
+    )
   }
 
   /** Incremental form of `announce`: adds or updates the advertisements in `set` and withdraws the addresses in `removed`. */
-  change(set: readonly Advertisement[], removed: Iterable<string>): void {
+  change(set: Iterable<Advertisement>, removed: Iterable<string>): void {
     if (this.#disposed) return
     const desired = this.#desired
     const affected: string[] = []
@@ -232,28 +225,17 @@ export class Layer2Announcer implements ClosableAnnouncer {
       desired.delete(address)
     }
     for (const advertisement of set) {
-      const known = desired.get(advertisement.address)
-      this.#set(advertisement, known, desired, affected)
-      if (known?.owned && desired.get(advertisement.address)?.owned !== known.owned)
-        released.push(known.owned)
+      const { address } = advertisement
+      const known = desired.get(address)
+      const isSame = known && sameInterfaces(known.advertisement, advertisement)
+      const next = isSame ? known : readAdvertisement(this.#protocol, advertisement, known)
+      // `status` lists the addresses in the caller's order.
+      desired.delete(address)
+      desired.set(address, next)
+      if (!isSame) affected.push(address)
+      if (known?.owned && next.owned !== known.owned) released.push(known.owned)
     }
     this.#apply(released, affected)
-  }
-
-  /** Validates an advertisement and stores it in `into`. Reuses `known` if the interface selection is unchanged. */
-  #set(
-    advertisement: Advertisement,
-    known: DesiredAddress | undefined,
-    into: Map<string, DesiredAddress>,
-    affected: string[],
-  ): void {
-    const { address } = advertisement
-    if (known && sameInterfaces(known.advertisement, advertisement)) {
-      into.set(address, known)
-      return
-    }
-    into.set(address, readAdvertisement(this.#protocol, advertisement, known))
-    affected.push(address)
   }
 
   #apply(released: readonly OwnedAddress[], affected: readonly string[]): void {

@@ -1,4 +1,5 @@
 import type { Clock, Counter, Metrics } from '@carillon/runtime'
+import { Debounce } from '@carillon/runtime/unstable'
 import type { OwnedAddress } from './owned.ts'
 
 /** Why frames are dropped; the label `reason` of `carillon_layer2_frames_dropped`. */
@@ -35,7 +36,6 @@ const FLUSH_MS = 1000
 
 /** Accumulates counts in plain numbers and flushes them to the metrics once a second. */
 export class Counters {
-  readonly #clock: Clock
   readonly #protocol: string
   readonly #requests: Counter
   readonly #responses: Counter
@@ -45,10 +45,10 @@ export class Counters {
   readonly #failures: Counter
   readonly #drops: Record<DropReason, number>
   #queue: OwnedAddress[] = []
-  #cancel: (() => void) | undefined
+  readonly #flushes: Debounce
 
   constructor(protocol: string, metrics: Metrics, clock: Clock) {
-    this.#clock = clock
+    this.#flushes = new Debounce(clock, () => this.flush())
     this.#protocol = protocol
     const ip = ['ip'] as const
     this.#requests = metrics.counter(
@@ -85,7 +85,7 @@ export class Counters {
 
   drop(reason: DropReason): void {
     this.#drops[reason]++
-    this.#scheduleFlush()
+    this.#flushes.within(FLUSH_MS)
   }
 
   /** Queues an address whose counters have grown for the next flush. */
@@ -93,7 +93,7 @@ export class Counters {
     if (owned.counted) return
     owned.counted = true
     this.#queue.push(owned)
-    this.#scheduleFlush()
+    this.#flushes.within(FLUSH_MS)
   }
 
   /** Removes the series of withdrawn addresses. Otherwise every node would eventually export a series for every address. */
@@ -108,14 +108,9 @@ export class Counters {
     this.#failures.inc({ protocol: this.#protocol, interface: name })
   }
 
-  #scheduleFlush(): void {
-    this.#cancel ??= this.#clock.after(FLUSH_MS, () => this.flush())
-  }
-
   /** Adds the counts to the metrics. */
   flush(): void {
-    this.#cancel?.()
-    this.#cancel = undefined
+    this.#flushes.cancel()
     const queue = this.#queue
     this.#queue = []
     for (const owned of queue) {

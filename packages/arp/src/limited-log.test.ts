@@ -7,8 +7,7 @@ it('logs ten lines per second individually and the rest as a count', () => {
   const log = new RecordingLogger()
   const conflicts = new LimitedLog(clock, (...line) => log.warn(...line), 'more conflicts')
   const claim = (times: number): void => {
-    for (let i = 0; i < times; i++)
-      conflicts.write({ address: `192.0.2.${i}` }, 'conflict')
+    for (let i = 0; i < times; i++) conflicts.write({ address: `192.0.2.${i}` }, 'conflict')
   }
   claim(200)
   clock.advance(1000)

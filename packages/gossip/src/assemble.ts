@@ -2,7 +2,6 @@ import type { Clock, Datagrams, Logger } from '@carillon/runtime'
 import { noMetrics, silentLogger, systemClock } from '@carillon/runtime'
 import { failoverTimes } from './detector/failover-times.ts'
 import { FastFailureDetector } from './detector/fast-failure-detector.ts'
-import { StallAwareClock } from './detector/stall-aware-clock.ts'
 import type { GossipEvents } from './gossip-events.ts'
 import type { MemberOptions } from './gossip-member.ts'
 import type { GuardedEmitter } from './guarded-emitter.ts'
@@ -25,9 +24,6 @@ import { PacketReceiver } from './transport/packet-receiver.ts'
 import { NetworkTransport } from './transport/transport.ts'
 import { encodeLabel, type WireOptions } from './wire/index.ts'
 
-/** A timer that fires more than `stallMs` late indicates a process stall. SWIM timers then wait `graceMs` longer. */
-const stallMs = 50
-const graceMs = 30
 /** Longest process pause that needs no liveness check, in milliseconds, for profiles without the fast failure detector. */
 const toleratedMs = 1000
 const protocolVsn = [1, 5, 2] as const
@@ -82,8 +78,7 @@ export function assemble(
     takePart: options.takePart ?? true,
     vsn: versionsOf(options, settings),
     settings,
-    // After a stall, the packets that arrived meanwhile are read before timers run.
-    clock: lag.stretched(new StallAwareClock(clock, stallMs, graceMs)),
+    clock: slowClock,
     random,
     transport,
     delegate,
@@ -124,7 +119,7 @@ export function assemble(
     checkOwnLiveness(swim, pushPull, slowClock, () => selfStatus.declaredDead())
   const selfStatus: SelfStatus = new SelfStatus({
     clock,
-    stallAwareClock: swim.options.clock,
+    slowClock,
     // An overloaded node checks only after pauses that can have caused a failover. It stays confirmed for longer
     // meanwhile, but a peer's verdict still ends that at once.
     toleratedMs: () => Math.max(pauseMs, Math.min(lag.stretch(pauseMs), failoverMs())),
@@ -151,10 +146,7 @@ export function assemble(
       notifier.refuted()
     },
     declaredDead: () => selfStatus.declaredDead(),
-    rejoined: member => {
-      pushPull.syncRejoined(member)
-      void selfStatus.onPeerRejoined()
-    },
+    rejoined: member => pushPull.syncRejoined(member),
     needsPushPull: () => pushPull.syncLater(),
     nameConflict: (at, incarnation) => duplicateName.seenAt(at, incarnation),
     allPeersSilent: () => failureDetector?.allPeersSilent ?? selfStatus.state === 'isolated',

@@ -1,5 +1,5 @@
 import type { Clock } from '@carillon/runtime'
-import { backOffMs } from '@carillon/runtime/unstable'
+import { backOffMs, Debounce } from '@carillon/runtime/unstable'
 
 const firstGapMs = 20
 /** The longest gap grows with the cluster, as the cost of a run does. */
@@ -25,25 +25,28 @@ export class BurstThrottle {
   readonly #options: BurstThrottleOptions
   #runs = 0
   #ranAt = Number.NEGATIVE_INFINITY
-  #cancel: (() => void) | undefined
+  readonly #timer: Debounce
 
   constructor(options: BurstThrottleOptions) {
     this.#options = options
+    this.#timer = new Debounce(options.clock, () => {
+      this.#runs++
+      this.#ranAt = options.clock.now()
+      options.run()
+    })
   }
 
   /** Runs now, or when the current gap ends. */
   request(): void {
-    if (this.#cancel) return
     const sinceMs = this.#options.clock.now() - this.#ranAt
     if (sinceMs >= quietMs) this.#runs = 0
     const leftMs = this.#gapMs - sinceMs
-    if (leftMs <= 0) this.#runNow()
-    else this.#cancel = this.#options.clock.after(leftMs, () => this.#runNow())
+    if (leftMs <= 0) this.#timer.now()
+    else this.#timer.within(leftMs)
   }
 
   cancel(): void {
-    this.#cancel?.()
-    this.#cancel = undefined
+    this.#timer.cancel()
   }
 
   get #gapMs(): number {
@@ -53,12 +56,5 @@ export class BurstThrottle {
       { firstMs: firstGapMs, maxMs: Math.min(maxGapPerMemberMs * members(), maxGapMs) },
       this.#runs - freeRuns + 1,
     )
-  }
-
-  #runNow(): void {
-    this.#cancel = undefined
-    this.#runs++
-    this.#ranAt = this.#options.clock.now()
-    this.#options.run()
   }
 }

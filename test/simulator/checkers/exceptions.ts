@@ -34,13 +34,16 @@ function hasHiddenNode(situation: Situation): boolean {
   return peers.some(a => peers.some(b => !situation.connects(a, b) && !isRelayed(a, b)))
 }
 
-/** The clients' side of a partition is not the larger one, or an isolated node on the other side has a neighbour there. */
+/** A node needs this long to notice its isolation, and to verify its link. */
+const verifyMs = 400
+
+/** The clients' side of a partition is not the larger one, and has no single node that alone can verify its link. */
 function isAmbiguous(situation: Situation, fault: Fault, nodes: number): boolean {
   const { reachable, isolated } = situation.from('lan')
   const near = situation.alive.filter(node => reachable.includes(node)).length
   return (
     fault.kind === 'partition' &&
-    (isolated.some(node => isCutOff(node, fault)) || (near > 1 && 2 * near <= nodes))
+    (isolated.some(node => isCutOff(node, fault)) || ((near > 1 || fault.ms < verifyMs) && 2 * near <= nodes))
   )
 }
 

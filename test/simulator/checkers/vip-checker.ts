@@ -133,13 +133,15 @@ export class VipChecker {
         situation.running.some(node => holds(node) && !isolated.includes(node)),
       limitMs,
     )
+    const leading = situation.from(segmentOf(scenario.vips[0] ?? ''))
     lasting(
       'groupSplit',
       scenario.syncGroup &&
         isMeshed &&
         server &&
         server.name !== client.cache.get(scenario.vips[0] ?? '') &&
-        situation.from(segmentOf(scenario.vips[0] ?? '')).eligible.some(node => eligible.includes(node)),
+        leading.isMeshed &&
+        leading.eligible.some(node => eligible.includes(node)),
       limitMs,
     )
     this.#checkStability(situation, server)

@@ -44,7 +44,7 @@ export async function daemon(
   })
   const holds = (address: string): boolean => {
     held ??= new Set(speaker.announcements('layer2').map(({ advertisement }) => advertisement.address))
-    return held.has(address) && !speaker.withholds(address)
+    return held.has(address)
   }
   opened?.(node)
   const ready = node.start()

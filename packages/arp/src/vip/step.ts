@@ -16,8 +16,8 @@ import { timeouts } from './timeouts.ts'
  *                       └───────────────────────────────────────┘
  * ```
  *
- * `active` becomes `unconfirmed` when the node is isolated, its link fails, or another host announces the VIP. Probes then
- * decide again. Losing the election leads to standby from every state, and reaching a peer leads to `active`.
+ * `active` becomes `unconfirmed` when the node is isolated or its link fails. A holder also probes again after another host has
+ * announced the VIP, and defers to a reply. Losing the election leads to standby from every state, and reaching a peer leads to `active`.
  *
  * Invariants:
  *
@@ -57,12 +57,9 @@ export interface VipStep {
 const idle = { probes: 0, isWaiting: false } as const
 
 /** A VIP that a node gets while it is isolated, and a VIP that it held before. */
-export const elected: VipState = { ...idle, name: 'probing', cause: 'elected', owesAnnouncement: true }
-export const isolated: VipState = {
-  ...idle,
-  name: 'unconfirmed',
-  cause: 'linkChanged',
-  owesAnnouncement: false,
+export const initial: Readonly<Record<'elected' | 'held', VipState>> = {
+  elected: { ...idle, name: 'probing', cause: 'elected', owesAnnouncement: true },
+  held: { ...idle, name: 'unconfirmed', cause: 'linkChanged', owesAnnouncement: false },
 }
 
 /** A node that has served the VIP keeps it against a node that only probes. */
@@ -90,12 +87,8 @@ export function vipStep(state: VipState, event: VipEvent, reception: Reception):
         ? probe(state, reception)
         : { state: name === 'deferring' ? state : restarted }
     case 'link':
-      return {
-        state:
-          state.cause === 'verified' && !receives(reception)
-            ? { ...state, name: 'unconfirmed', cause: 'linkChanged', probes: Math.min(probes, 1) }
-            : restarted,
-      }
+      if (state.cause !== 'verified' || receives(reception)) return { state: restarted }
+      return { state: { ...restarted, name: 'unconfirmed', cause: 'linkChanged' } }
     case 'claim':
       if (isWaiting) return { state }
       if (probes > 0 || !holdsVip(state)) return defer()
@@ -132,11 +125,10 @@ function probe(state: VipState, reception: Reception): VipStep {
     return { state: { ...state, probes: state.probes + 1, isWaiting: false }, send: 'probe', timerMs }
   if (receives(reception)) return activate(state, reception)
   const name = reception === 'failed' ? 'deferring' : 'unconfirmed'
-  const next: VipState = {
-    ...state,
-    ...idle,
-    ...(holdsVip(state) ? { name: 'unconfirmed' } : { name, cause: 'noReception' }),
-  }
+  const lost = holdsVip(state)
+    ? ({ name: 'unconfirmed' } as const)
+    : ({ name, cause: 'noReception' } as const)
+  const next = { ...state, ...idle, ...lost }
   // On a quiet segment, only an announcement makes clients send to this node. A healthy owner corrects it; see `IgnoredReplies`.
   return reception === 'failed' ? { state: next } : { state: next, send: 'singleAnnouncement' }
 }

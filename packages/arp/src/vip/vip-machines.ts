@@ -4,15 +4,7 @@ import { formatAddress, formatMac } from '@carillon/runtime'
 import type { BurstSender } from '../burst-sender.ts'
 import type { InterfaceAddress, InterfaceResponder } from '../interface-responder.ts'
 import { LinkMonitor, type LinkMonitorContext } from './link-monitor.ts'
-import {
-  answersProbes,
-  elected,
-  isolated,
-  mayAnnounce,
-  type VipEvent,
-  type VipState,
-  vipStep,
-} from './step.ts'
+import { answersProbes, initial, mayAnnounce, type VipEvent, type VipState, vipStep } from './step.ts'
 
 /** Offset between the retries of deferred addresses, so that their probes are not sent all at once. */
 const staggerMs = 3
@@ -54,13 +46,13 @@ export class VipMachines {
   constructor(context: VipMachinesContext, held: Iterable<InterfaceAddress>) {
     this.#context = context
     for (const entry of held) {
-      this.#machines.set(entry, { state: isolated, requests: [] })
+      this.#machines.set(entry, { state: initial.held, requests: [] })
       this.#linkOf(entry.responder)
     }
   }
 
   stateOf(entry: InterfaceAddress): VipState {
-    return this.#machines.get(entry)?.state ?? elected
+    return this.#machines.get(entry)?.state ?? initial.elected
   }
 
   /** Whether this node may answer `request` now or, without a request, announce the address. If not, that may follow the probes. */
@@ -114,7 +106,7 @@ export class VipMachines {
   }
 
   #machineOf(entry: InterfaceAddress): Machine {
-    const machine = this.#machines.get(entry) ?? { state: elected, requests: [] }
+    const machine = this.#machines.get(entry) ?? { state: initial.elected, requests: [] }
     this.#machines.set(entry, machine)
     return machine
   }

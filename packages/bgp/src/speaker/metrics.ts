@@ -6,6 +6,7 @@ import {
   type Labels,
   type Metrics,
 } from '@carillon/runtime'
+import { Debounce } from '@carillon/runtime/unstable'
 import { withFrrK8sNames } from '../frr-k8s-metrics.ts'
 import type { RibCounts } from '../rib/index.ts'
 import type { SessionCounters } from '../session/status.ts'
@@ -72,7 +73,6 @@ function labelsOf({ peer, address }: MeasuredSession): Labels {
 
 /** Copies the counters of sessions to the metrics, once a second while they change. */
 export class BgpMetrics {
-  readonly #clock: Clock
   readonly #counters: Readonly<Record<CounterName, Counter>>
   readonly #up: Gauge
   readonly #announced: Gauge
@@ -85,12 +85,12 @@ export class BgpMetrics {
   >()
   readonly #dirty = new Set<MeasuredSession>()
   #refusals = 0
-  #cancel: (() => void) | undefined
+  readonly #flushes: Debounce
 
   constructor(registry: Metrics, clock: Clock) {
     const metrics = withFrrK8sNames(registry)
     const labels = ['peer', 'vrf'] as const
-    this.#clock = clock
+    this.#flushes = new Debounce(clock, () => this.flush())
     this.#up = metrics.gauge(metricNames.sessionUp, 'BGP session state (1 is up, 0 is down)', labels)
     this.#announced = metrics.gauge(metricNames.announcedPrefixes, 'Prefixes announced to the peer', labels)
     this.#pending = metrics.gauge(
@@ -140,14 +140,14 @@ export class BgpMetrics {
 
   refused(): void {
     this.#refusals++
-    this.#schedule()
+    this.#flushes.within(flushMs)
   }
 
   /** To be called when a counter of the session has changed. */
   changed(session: MeasuredSession): void {
     if (this.#dirty.has(session) || !this.#reported.has(session)) return
     this.#dirty.add(session)
-    this.#schedule()
+    this.#flushes.within(flushMs)
   }
 
   /** The session is closed. */
@@ -169,16 +169,11 @@ export class BgpMetrics {
   }
 
   flush(): void {
-    this.#cancel?.()
-    this.#cancel = undefined
+    this.#flushes.cancel()
     for (const session of this.#dirty) this.#report(session)
     this.#dirty.clear()
     if (this.#refusals > 0) this.#refused.inc({}, this.#refusals)
     this.#refusals = 0
-  }
-
-  #schedule(): void {
-    this.#cancel ??= this.#clock.after(flushMs, () => this.flush())
   }
 
   /** Labels of the session. The address of an unnumbered peer is found late, and changes them. */

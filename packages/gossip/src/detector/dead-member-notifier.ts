@@ -1,10 +1,9 @@
 import type { MemberRecord } from '../swim/member-record.ts'
 import type { Prober } from '../swim/prober.ts'
 import type { Swim } from '../swim/swim.ts'
+import { notifyDeadMs } from '../timeouts.ts'
 import { encodeMessage } from '../wire/index.ts'
 import type { WatchList } from './watch-list.ts'
-
-const intervalMs = 300
 
 interface DeadMemberNotifierOptions {
   readonly swim: Swim
@@ -40,7 +39,7 @@ export class DeadMemberNotifier {
       .filter(({ name, liveness }) => liveness === 'dead' && list.watchersOf(name).includes(swim.name))
     for (const record of watched) this.#notify(record)
     this.#cancel =
-      watched.length > 0 ? swim.options.clock.after(intervalMs, () => this.#notifyAll()) : undefined
+      watched.length > 0 ? swim.options.clock.after(notifyDeadMs, () => this.#notifyAll()) : undefined
   }
 
   #notify(record: MemberRecord): void {

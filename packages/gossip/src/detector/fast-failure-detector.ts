@@ -6,6 +6,7 @@ import { isLive, type MemberRecord } from '../swim/member-record.ts'
 import type { Prober } from '../swim/prober.ts'
 import type { SelfStatus } from '../swim/self-status.ts'
 import type { Swim } from '../swim/swim.ts'
+import { oneWayMs, resendSuspectMs, secondVoteMs, startupMs } from '../timeouts.ts'
 import type { Dead, Suspect } from '../wire/index.ts'
 import { DeadMemberNotifier } from './dead-member-notifier.ts'
 import { HeartbeatExchange, stallThresholdMs } from './heartbeat-exchange.ts'
@@ -13,12 +14,7 @@ import { SuspicionReports } from './suspicion-reports.ts'
 import { SuspicionTimeouts } from './suspicion-timeouts.ts'
 import { WatchList } from './watch-list.ts'
 import { WatchPings } from './watch-pings.ts'
-import { type LifeSign, oneWayMs, startupMs, type WatchedMember } from './watched-member.ts'
-
-/** Minimum interval between suspect messages about the same member. */
-const resendSuspectMs = 100
-/** How long a watcher waits for a second vote. The other watchers may have failed too, or may receive nothing. */
-const secondVoteMs = 500
+import type { LifeSign, WatchedMember } from './watched-member.ts'
 
 interface FastFailureDetectorOptions {
   readonly swim: Swim

@@ -1,11 +1,10 @@
+import { voteLifetimeMs } from '../timeouts.ts'
+
 interface SuspicionReport {
   readonly at: number
   /** The suspect's incarnation, as the reporter knows it. */
   readonly incarnation: number
 }
-
-/** Time after which a report expires, in milliseconds. */
-const lifetimeMs = 2000
 
 /** The suspicions that watchers have reported, by suspect and by reporter. */
 export class SuspicionReports {
@@ -29,14 +28,14 @@ export class SuspicionReports {
   /** Whether any reporter other than `except` currently suspects `member`. */
   hasOtherReporter(member: string, except: string, now: number): boolean {
     for (const [by, { at }] of this.#reports.get(member) ?? [])
-      if (by !== except && now - at <= lifetimeMs) return true
+      if (by !== except && now - at <= voteLifetimeMs) return true
     return false
   }
 
   /** Whether `by` currently suspects `member` at `incarnation` or higher. */
   hasReport(member: string, by: string, incarnation: number, now: number): boolean {
     const report = this.#reports.get(member)?.get(by)
-    return report !== undefined && now - report.at <= lifetimeMs && report.incarnation >= incarnation
+    return report !== undefined && now - report.at <= voteLifetimeMs && report.incarnation >= incarnation
   }
 
   /** The highest incarnation in the reports about a member, at least `incarnation`. */

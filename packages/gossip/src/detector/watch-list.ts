@@ -3,10 +3,11 @@ import type { WatchSettings } from '../profile.ts'
 import { isLive, type MemberRecord } from '../swim/member-record.ts'
 import { compareAddresses, sameBytes } from '../swim/node-address.ts'
 import type { Swim } from '../swim/swim.ts'
+import { startupMs } from '../timeouts.ts'
 import { Ring } from './ring.ts'
 import type { SuspicionReports } from './suspicion-reports.ts'
 import type { SuspicionTimeouts } from './suspicion-timeouts.ts'
-import { startupMs, WatchedMember } from './watched-member.ts'
+import { WatchedMember } from './watched-member.ts'
 
 /** Maximum number of members that one node watches. Matters only if few members can act as watchers. */
 const maxWatched = 8

@@ -1,25 +1,13 @@
 import { msUntilAligned } from '@carillon/runtime/unstable'
 import type { WatchSettings } from '../profile.ts'
 import { sameBytes } from '../swim/node-address.ts'
+import { oneWayMs, proofIntervalMs, proofTimeoutMs } from '../timeouts.ts'
 import { copyOf } from '../wire/copy.ts'
-
-/** Grace period for a member that has just joined and may be slow to respond, in milliseconds. */
-export const startupMs = 1000
 
 /** Time for which watching is suspended if a member responds only over TCP, in milliseconds. SWIM's probes continue. */
 const streamOnlyMs = 1000
 /** Consecutive TCP-only responses after which UDP is considered blocked. Fewer may be caused by packet loss. */
 const streamAcksNeeded = 3
-
-/**
- * Any host can replay a member's packets, so only the ack of a new ping proves that the member runs. A watcher demands
- * that proof once per `proofIntervalMs`, and ignores the member's other packets while the proof is `proofTimeoutMs` overdue.
- */
-const proofIntervalMs = 5000
-const proofTimeoutMs = 1500
-
-/** A member that cannot receive keeps sending pings and gossip, so those count only this long after its last heartbeat or ack. */
-export const oneWayMs = 700
 
 /** Evidence that a member is alive: a `heartbeat`, a UDP `ack`, an ack over TCP (`stream`), or any `other` packet. */
 export type LifeSign = 'heartbeat' | 'ack' | 'stream' | 'other'

@@ -2,7 +2,6 @@ import type { Clock } from '@carillon/runtime'
 import { BurstThrottle } from '../burst-throttle.ts'
 import type { Settings } from '../profile.ts'
 import type { Transport } from '../transport/transport.ts'
-import { WindowLimit } from '../transport/window-limit.ts'
 import {
   type Alive,
   type Dead,
@@ -40,11 +39,6 @@ const deathFanout = (n: number): number => Math.ceil(Math.log(n)) + 4
 /** Maximum packets for each receiver in a batch of dead messages. The excess, as when half of a large cluster fails, spreads by gossip. */
 const maxPacketsPerBatch = 4
 
-/** Time after which a dead message is no longer gossiped and earlier suspect messages have arrived, in milliseconds. */
-const resendDeathAfterMs = 500
-/** Maximum dead messages resent per 100 ms. One packet can contain many suspect messages. */
-const maxDeathsResent = 64
-
 /**
  * SWIM's dissemination component. Every update is gossiped: sent several times, to a few members per interval
  * and piggybacked on other packets. Urgent updates are also sent immediately.
@@ -57,7 +51,6 @@ export class Dissemination {
   /** Dead messages that wait for `#deathThrottle`, by member. */
   readonly #deaths = new Map<string, Dead>()
   readonly #deathThrottle: BurstThrottle
-  readonly #resent = new WindowLimit(maxDeathsResent)
   #retransmitFactor = 1
 
   constructor(options: DisseminationOptions, members: MemberTable, observers: Observers) {
@@ -172,19 +165,6 @@ export class Dissemination {
     const receivers = this.#urgentReceivers(deathFanout(this.#members.size))
     const packets = packetsOf(current.map(encodeMessage), this.#options.transport.room())
     for (const parts of packets.slice(0, maxPacketsPerBatch)) this.#sendToEach(receivers, parts)
-  }
-
-  /**
-   * Sends the dead message to a peer that still suspects a long-dead member. That peer missed the message,
-   * and gossip has stopped.
-   */
-  resendDeath({ name: node, liveness, incarnation, since }: MemberRecord, suspectedBy: string): void {
-    const { name, clock } = this.#options
-    const now = clock.now()
-    if (liveness !== 'dead' || suspectedBy === name || now - since < resendDeathAfterMs) return
-    const record = this.#members.get(suspectedBy)
-    if (!record || !isLive(record) || !this.#resent.allow(now)) return
-    this.sendRaw(record, [encodeMessage({ type: 'dead', incarnation, node, from: name })], record)
   }
 
   get #isSmallCluster(): boolean {

@@ -12,6 +12,8 @@ export interface MemberRecord extends NodeAddress {
   readonly liveness: Liveness
   /** Time of the last change of `liveness`. */
   readonly since: number
+  /** Time at which this node applied the member's latest alive message. */
+  readonly aliveAt?: number
 }
 
 /** The fields of an alive, suspect or dead message that determine whether it applies. */

@@ -1,6 +1,5 @@
 import { FakeClock, settle } from '@carillon/runtime/testing'
 import { expect, it } from 'vitest'
-import { StallAwareClock } from '../detector/stall-aware-clock.ts'
 import type { LivenessCheck } from './own-liveness.ts'
 import { SelfStatus } from './self-status.ts'
 
@@ -13,7 +12,7 @@ function member({ peers = true } = {}) {
   const answers: ((answer: LivenessCheck) => void)[] = []
   const status = new SelfStatus({
     clock,
-    stallAwareClock: new StallAwareClock(clock, 50, 30),
+    slowClock: clock,
     toleratedMs: () => 250,
     failoverMs: () => takeoverMs,
     hasPeers: () => peers,
@@ -124,23 +123,14 @@ it('ignores the result of a check from before a long pause', async () => {
   expect(status.state).toBe('confirmed')
 })
 
-it('ends an isolation when a peer rejoins, without waiting for a pending check', async () => {
+it('starts new checks after a long pause, without waiting for a pending check', async () => {
   const { clock, status, standings, answers, answer } = member()
   status.setState('isolated')
   status.onPeerHeard()
-  for (let i = 0; i < 3; i++) {
-    status.onPeerHeard()
-    await answer('unanswered')
-    clock.advance(50)
-    await settle()
-  }
-  expect(answers).toHaveLength(1)
   const [lost] = answers.splice(0)
-  void status.onPeerRejoined()
-  await answer('refuted')
+  clock.freeze(2000)
   await answer('confirmed')
-  expect(standings).toEqual(['isolated', 'confirmed'])
   lost?.('unanswered')
   await settle()
-  expect([standings.length, answers.length]).toEqual([2, 0])
+  expect([standings, answers]).toEqual([['isolated', 'paused', 'confirmed'], []])
 })

@@ -8,8 +8,8 @@ const maxUnanswered = 4
 
 interface SelfStatusOptions {
   readonly clock: Clock
-  /** A clock that excludes process stalls, and whose timers are stretched during an overload. */
-  readonly stallAwareClock: Clock
+  /** A clock whose timers are stretched during an overload. */
+  readonly slowClock: Clock
   /** Longest process pause that needs no liveness check, in milliseconds. */
   readonly toleratedMs: () => number
   /** Pause after which peers can have declared this node dead, in milliseconds. */
@@ -46,7 +46,6 @@ export class SelfStatus {
   #resumedAt = Number.NEGATIVE_INFINITY
   /** The value of `#longPauses` when the running checks started. */
   #checkingSince: number | undefined
-  #checkingRejoin = false
   /** A peer was heard since the last check started. */
   #peerHeard = false
   /** Number of pauses long enough for a failover. Used to discard outdated check results. */
@@ -123,14 +122,14 @@ export class SelfStatus {
   }
 
   #startVerifying(silentMs: number): void {
-    const { clock, stallAwareClock, failoverMs } = this.#options
+    const { clock, slowClock, failoverMs } = this.#options
     const leftMs = failoverMs() - silentMs
     // An isolated node cannot reach its peers anyway.
     if (leftMs > 0 && this.#state === 'isolated') return
     this.#isVerifying = true
     this.#resumedAt = clock.now()
     this.#cancel?.()
-    if (leftMs > 0) this.#cancel = stallAwareClock.after(leftMs, () => this.#markPaused())
+    if (leftMs > 0) this.#cancel = slowClock.after(leftMs, () => this.#markPaused())
     else {
       this.#longPauses++
       this.setState('paused')
@@ -144,50 +143,27 @@ export class SelfStatus {
     void this.#poll()
   }
 
-  /** Called when a peer rejoins. Checks immediately, because a pending check may be waiting for the timeout of a lost request. */
-  async onPeerRejoined(): Promise<void> {
-    if (this.#checkingRejoin) return
-    this.#checkingRejoin = true
-    await this.#checkRejoin().finally(() => {
-      this.#checkingRejoin = false
-    })
-  }
-
-  async #checkRejoin(): Promise<void> {
-    const pauses = this.#longPauses
-    // Two attempts, because the first may only reveal that the peer had declared this node dead.
-    for (let attempt = 0; attempt < 2; attempt++) {
-      if (this.#stopped || this.#state !== 'isolated' || pauses !== this.#longPauses) return
-      const result = await this.#options.check()
-      if (result === 'unanswered') return
-      const isValid = !this.#stopped && this.#state === 'isolated' && pauses === this.#longPauses
-      if (result === 'confirmed' && isValid) this.setState('confirmed')
-    }
-  }
-
   get #needsCheck(): boolean {
     return !this.#stopped && (this.#isVerifying || (this.#peerHeard && this.#state === 'isolated'))
   }
 
   /** Repeats the liveness check until this node is confirmed or `maxUnanswered` checks have gone unanswered. */
   async #poll(): Promise<void> {
-    const { stallAwareClock } = this.#options
+    const { slowClock } = this.#options
     const pauses = this.#longPauses
     if (this.#checkingSince === pauses) return
     this.#checkingSince = pauses
     try {
       for (let unanswered = 0; this.#needsCheck; ) {
         this.#peerHeard = false
-        const wasIsolated = this.#state === 'isolated'
         const result = await this.#options.check()
-        // A long pause has started new checks, or `onPeerRejoined` has confirmed this node in the meantime.
-        if (this.#stopped || pauses !== this.#longPauses || (wasIsolated && this.#state === 'confirmed'))
-          return
+        // A long pause has started new checks.
+        if (this.#stopped || pauses !== this.#longPauses) return
         if (result === 'unanswered') unanswered++
         if (result === 'refuted') this.#peerHeard = true
         if (result === 'confirmed') this.setState('confirmed')
         if (unanswered >= maxUnanswered) this.#onUnanswered()
-        if (this.#needsCheck) await new Promise<void>(resolve => stallAwareClock.after(retryMs, resolve))
+        if (this.#needsCheck) await new Promise<void>(resolve => slowClock.after(retryMs, resolve))
       }
     } finally {
       if (this.#checkingSince === pauses) this.#checkingSince = undefined

@@ -1,4 +1,5 @@
 import type { Delegate } from '../delegate.ts'
+import { staleVerdictsMs } from '../timeouts.ts'
 import {
   type Alive,
   type Dead,
@@ -62,8 +63,6 @@ export interface SwimListener {
 
 /** Number of new members in one push/pull, or of queued broadcasts, from which updates get fewer retransmissions. */
 const manyUpdates = 16
-/** Time after a member's rejoin in which its earlier dead messages may still be gossiped, in milliseconds. */
-const staleVerdictsMs = 3000
 /** Number of broadcasts that gossip cannot send within `staleVerdictsMs`. */
 const longQueue = 64
 const stateNames: readonly Liveness[] = ['alive', 'suspect', 'dead', 'left']
@@ -92,20 +91,9 @@ export class Swim {
   readonly #unconfirmedDead = new Set<string>()
   /** Members that this node suspected while it was isolated. These suspicions are not gossiped. */
   readonly #unconfirmedSuspects = new Set<string>()
-  /** Members that rejoined within `staleVerdictsMs`, each with the function that cancels its timer. */
-  readonly #justRejoined = new Map<string, () => void>()
-  #listener: SwimListener = {
-    suspected: () => {},
-    changed: () => {},
-    refuted: () => {},
-    declaredDead: () => {},
-    rejoined: () => {},
-    needsPushPull: () => {},
-    nameConflict: () => {},
-    allPeersSilent: () => false,
-    isIsolated: () => false,
-    isHeard: () => false,
-  }
+  /** The last period in which each member was dead. */
+  readonly #absences = new Map<string, readonly [from: number, until: number]>()
+  #listener: SwimListener | undefined
   /** Whether the latest peer to stop being live sent a leave message. */
   #lastPeerLeft = false
   #sequence = 0
@@ -122,8 +110,8 @@ export class Swim {
       dissemination: this.dissemination,
       awareness: this.awareness,
       setRecord: record => this.#setRecord(record),
-      refuted: again => this.#listener.refuted(again),
-      nameConflict: (at, incarnation) => this.#listener.nameConflict(at, incarnation),
+      refuted: again => this.#listener?.refuted(again),
+      nameConflict: (at, incarnation) => this.#listener?.nameConflict(at, incarnation),
     })
   }
 
@@ -145,7 +133,6 @@ export class Swim {
   stop(): void {
     for (const suspicion of this.#suspicions.values()) suspicion.cancel()
     this.#suspicions.clear()
-    for (const cancel of this.#justRejoined.values()) cancel()
     this.dissemination.stop()
   }
 
@@ -200,7 +187,7 @@ export class Swim {
       reclaim = known.liveness === 'left' || (known.liveness === 'dead' && this.#isReclaimable(known))
       if (!reclaim) {
         this.options.emit({ type: 'conflict', member: known, other: address })
-        if (aboutSelf) this.#listener.nameConflict(address, message.incarnation)
+        if (aboutSelf) this.#listener?.nameConflict(address, message.incarnation)
         // Neither message is gossiped, so the two hosts would learn of each other only by a push/pull.
         else if (isLive(known)) this.dissemination.sendRaw(known, [encodeMessage(message)])
         return
@@ -226,6 +213,7 @@ export class Swim {
       incarnation: message.incarnation,
       liveness: 'alive',
       since: known.liveness === 'alive' ? known.since : this.#now(),
+      aliveAt: this.#now(),
     }
     this.#setRecord(next)
     const { addr, port, meta, vsn, incarnation } = next
@@ -237,10 +225,13 @@ export class Swim {
     else this.dissemination.queue(update)
     // A new member may be one of several, as when a long partition heals. Push/pull is cheap in a small cluster.
     const isSmall = this.options.settings.watch !== undefined && this.members.size <= manyUpdates
-    if (isBulk || (isSmall && known.incarnation === 0)) this.#listener.needsPushPull()
+    if (isBulk || (isSmall && known.incarnation === 0)) this.#listener?.needsPushPull()
     if (!isLive(known)) {
       this.#emit('join', next)
-      if (known.liveness === 'dead' && known.incarnation > 0) this.#noteRejoin(next)
+      if (known.liveness === 'dead' && known.incarnation > 0) {
+        this.#absences.set(next.name, [known.since, this.#now()])
+        this.#listener?.rejoined(next)
+      }
     } else if (!sameBytes(known.meta, next.meta)) this.#emit('update', next)
   }
 
@@ -269,9 +260,8 @@ export class Swim {
     }
     const known = this.members.get(message.node)
     if (!known) return
-    this.dissemination.resendDeath(known, message.from)
     if (message.incarnation < known.incarnation) return
-    this.#listener.suspected(message)
+    this.#listener?.suspected(message)
     this.startSuspicion(message)
   }
 
@@ -286,7 +276,7 @@ export class Swim {
     }
     if (!supersedes.suspect({ type: 'suspect', incarnation: message.incarnation }, known)) return
     const isUnconfirmed =
-      message.from === this.name && this.#listener.isIsolated() && this.#listener.allPeersSilent()
+      message.from === this.name && this.#listener?.isIsolated() && this.#listener?.allPeersSilent()
     if (isUnconfirmed) this.#unconfirmedSuspects.add(message.node)
     else this.dissemination.queue(message)
     const next: MemberRecord = {
@@ -333,12 +323,12 @@ export class Swim {
       // The verdicts may stem from a partition, and a long queue would spread them for longer than `staleVerdictsMs`.
       if (this.options.settings.watch && this.dissemination.broadcasts.size >= longQueue)
         this.#stopGossipingVerdicts()
-      this.#listener.declaredDead()
+      this.#listener?.declaredDead()
       return false
     }
     const known = this.members.get(message.node)
     if (!known || message.incarnation < known.incarnation) return false
-    if (message.from !== message.node && this.#wasCutOff(message.from)) {
+    if (message.from !== message.node && this.#wasCutOff(message.from, known)) {
       this.suspect({ ...message, type: 'suspect' })
       return false
     }
@@ -346,10 +336,10 @@ export class Swim {
     if (!supersedes.dead({ type: 'dead', incarnation: message.incarnation }, known)) return false
     const left = message.node === message.from
     // The verdict of an isolated node would depose healthy owners once its packets get through.
-    if (left || message.from !== this.name || !this.#listener.isIsolated())
+    if (left || message.from !== this.name || !this.#listener?.isIsolated())
       this.dissemination.queue(message, message.node === this.name ? this.#onLeaveSent : undefined)
     if (message.node !== this.name && isLive(known)) this.#lastPeerLeft = left
-    if (message.from === this.name && !left && this.#listener.allPeersSilent())
+    if (message.from === this.name && !left && this.#listener?.allPeersSilent())
       this.#unconfirmedDead.add(message.node)
     const next: MemberRecord = {
       ...known,
@@ -365,20 +355,13 @@ export class Swim {
 
   /**
    * Whether a peer is dead or has just rejoined. Its dead messages may stem from the other side of a partition,
-   * so they count only as suspicions, which a healthy member refutes before its VIPs move.
+   * so they count only as suspicions, which a healthy member refutes before its VIPs move. A message about an incarnation
+   * that is newer than the partition is not stale.
    */
-  #wasCutOff(name: string): boolean {
-    return this.members.get(name)?.liveness === 'dead' || this.#justRejoined.has(name)
-  }
-
-  #noteRejoin(member: MemberRecord): void {
-    const { name } = member
-    this.#justRejoined.get(name)?.()
-    this.#justRejoined.set(
-      name,
-      this.options.clock.after(staleVerdictsMs, () => this.#justRejoined.delete(name)),
-    )
-    this.#listener.rejoined(member)
+  #wasCutOff(name: string, { aliveAt = 0 }: MemberRecord): boolean {
+    if (this.members.get(name)?.liveness === 'dead') return true
+    const [from = 0, until = Number.NEGATIVE_INFINITY] = this.#absences.get(name) ?? []
+    return aliveAt <= from && this.#now() - until < staleVerdictsMs
   }
 
   /** Estimates the silence of a dead member: the detection time plus the time spent as a suspect. */
@@ -454,7 +437,7 @@ export class Swim {
   /** Removes members that have been dead or left for `gossipToTheDeadMs`. */
   reap(): void {
     const oldest = this.#now() - this.options.settings.gossipToTheDeadMs
-    const allPeersSilent = this.#listener.allPeersSilent()
+    const allPeersSilent = this.#listener?.allPeersSilent()
     const reaped = this.members.reap(
       record =>
         record.name !== this.name &&
@@ -466,13 +449,14 @@ export class Swim {
     this.observers.reap(this.members)
     for (const name of reaped) {
       this.#unconfirmedDead.delete(name)
-      this.#listener.changed(name)
+      this.#absences.delete(name)
+      this.#listener?.changed(name)
     }
   }
 
   /** See `SwimListener.isHeard`. */
   isHeard(name: string): boolean {
-    return this.#listener.isHeard(name)
+    return this.#listener?.isHeard(name) ?? false
   }
 
   /** Whether this node declared the member dead while it received nothing from any member. */
@@ -483,7 +467,7 @@ export class Swim {
   #setRecord(record: MemberRecord): void {
     if (isLive(record)) this.#unconfirmedDead.delete(record.name)
     this.members.set(record, this.options.random)
-    this.#listener.changed(record.name)
+    this.#listener?.changed(record.name)
   }
 
   #cancelSuspicion(name: string): void {

@@ -96,8 +96,7 @@ export function serve(port: ThreadPort, host: NetworkThreadHost): void {
     const opened = start(emitter)
     member = opened
     host.livingMembers.tell(name, opened.alive())
-    host.mayBeReplaced.set(name, () => opened.mayBeReplaced)
-    host.standings.set(name, () => opened.standing())
+    host.members.set(name, opened)
     batcher.open(opened)
     measuring.within(msUntilAligned(measureMs, clock.now()))
     return { local: opened.local }
@@ -134,8 +133,7 @@ export function serve(port: ThreadPort, host: NetworkThreadHost): void {
   async function close(): Promise<void> {
     measuring.cancel()
     host.livingMembers.tell(name, undefined)
-    host.mayBeReplaced.delete(name)
-    host.standings.delete(name)
+    host.members.delete(name)
     await afterChanges(member?.[Symbol.asyncDispose]())
     member = undefined
   }

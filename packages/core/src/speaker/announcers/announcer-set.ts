@@ -123,11 +123,13 @@ export class AnnouncerSet implements AsyncDisposable {
   apply(plan: Plan, settings: AnnouncerSettings, { isPaused, probesFirst, standsBy }: ApplyOptions): void {
     const { failoverLog, changed } = this.#context
     this.#probesFirst = probesFirst
-    this.vips.update(plan.advertisementsFor(this.#options.node, 'one'), { isPaused, probesFirst })
+    let isChanged = this.vips.update(plan.advertisementsFor(this.#options.node, 'one'), {
+      isPaused,
+      probesFirst,
+    })
     // Order matters: enable conflict detection before adding addresses, and disable it only after withdrawing
     // the addresses that peers own.
     if (probesFirst) for (const runner of this.runners) runner.setProbesFirst(true)
-    let isChanged = false
     const routes = this.#routesOf(plan)
     for (const runner of this.#applyOrder) {
       const role = roleOf(runner.announcer)

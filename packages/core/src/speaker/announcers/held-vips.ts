@@ -33,10 +33,11 @@ export class HeldVips {
     )
   }
 
+  /** Returns whether the set of withheld VIPs has changed. */
   update(
     elected: readonly Advertisement[],
     { isPaused, probesFirst }: Pick<AnnouncePolicy, 'isPaused' | 'probesFirst'>,
-  ): void {
+  ): boolean {
     const withheld = new Set(isPaused ? elected.map(({ address }) => address) : [])
     const refused = new Set(withheld)
     const wasHeld = new Set(probesFirst ? this.held.map(({ address }) => address) : [])
@@ -51,8 +52,10 @@ export class HeldVips {
     }
     const without = (addresses: ReadonlySet<string>): readonly Advertisement[] =>
       addresses.size === 0 ? elected : elected.filter(({ address }) => !addresses.has(address))
+    const before = this.#withheld
     this.#withheld = withheld
     this.held = without(withheld)
     this.accepted = without(refused)
+    return before.size !== withheld.size || [...before].some(address => !withheld.has(address))
   }
 }

@@ -27,10 +27,12 @@ export class Overlaps {
   #heldSince: ReadonlyMap<string, number> = new Map()
 
   constructor(context: OverlapsContext) {
-    const { clock, membership, ended } = context
+    const { node, clock, membership, ended } = context
     this.#context = context
     if (!membership) return
-    SpeakerMessages.of(membership).on('released', ({ addresses, isBrief }) => {
+    SpeakerMessages.of(membership).on('released', ({ addresses, isBrief, owner = node }) => {
+      if (owner !== node)
+        return void membership.send?.(String(owner), encodeMessage({ says: 'released', addresses, isBrief }))
       const now = clock.now()
       const isOverlap = (address: string): boolean => now - (this.#heldSince.get(address) ?? now) > handoverMs
       if (isBrief === true || (Array.isArray(addresses) && addresses.some(isOverlap))) ended()
@@ -49,12 +51,15 @@ export class Overlaps {
     this.#held = held
     this.#heldSince = since
     const gone = [...before].filter(([address]) => !since.has(address))
-    for (const { name } of gone.length > 0 ? peers.others().filter(peers.isReader) : []) {
-      const released = gone.filter(([address]) => ownerOf(address) === name)
+    const readers = gone.length > 0 ? peers.others().filter(peers.isReader) : []
+    for (const [i, { name: owner }] of readers.entries()) {
+      const released = gone.filter(([address]) => ownerOf(address) === owner)
       const addresses = released.slice(0, maxAddresses).map(([address]) => address)
       const isBrief = released.some(([, at]) => now - at <= handoverMs)
-      if (released.length > 0)
-        void membership.send(name, encodeMessage({ says: 'released', addresses, isBrief }))
+      // A broken path to the owner is a cause of overlaps, so another peer relays a copy.
+      const relay = readers.at(i - 1)?.name ?? owner
+      for (const name of released.length > 0 ? new Set([owner, relay]) : [])
+        void membership.send(name, encodeMessage({ says: 'released', addresses, isBrief, owner }))
     }
   }
 }

@@ -1,12 +1,11 @@
 import type { StandbyAddress } from '@carillon/model'
 import { roleOf } from '@carillon/model/unstable'
 import type { Clock } from '@carillon/runtime'
+import { Debounce } from '@carillon/runtime/unstable'
 import type { AnnouncerRunner } from './announcer-runner.ts'
 
 /** Minimum interval between updates, because each update scans all addresses. */
 const intervalMs = 250
-
-const none: readonly StandbyAddress[] = []
 
 interface StandbyNotifierContext {
   readonly clock: Clock
@@ -23,12 +22,14 @@ interface StandbyNotifierContext {
  */
 export class StandbyNotifier implements Disposable {
   readonly #context: StandbyNotifierContext
-  #cancel: (() => void) | undefined
+  readonly #updates: Debounce
+  #isPaused = false
   /** The earliest time of the next update. */
   #dueAt = Number.NEGATIVE_INFINITY
 
   constructor(context: StandbyNotifierContext) {
     this.#context = context
+    this.#updates = new Debounce(context.clock, () => this.#notify())
   }
 
   /**
@@ -38,24 +39,25 @@ export class StandbyNotifier implements Disposable {
    * where a failover without a new plan matters most.
    */
   update(isPaused: boolean): void {
+    const waitMs = this.#dueAt - this.#context.clock.now()
+    this.#isPaused = isPaused
+    if (isPaused || waitMs <= 0) this.#updates.now()
+    else this.#updates.within(waitMs)
+  }
+
+  #notify(): void {
     const { clock, runners, standbyAddresses, onStandby } = this.#context
     const listening = runners.filter(
       ({ announcer }) => announcer.standBy && roleOf(announcer).advertises === 'layer2',
     )
     if (listening.length === 0 && !onStandby) return
-    const notify = (): void => {
-      this[Symbol.dispose]()
-      const next = isPaused ? none : standbyAddresses()
-      for (const runner of listening) runner.standBy(next)
-      onStandby?.(next)
-      this.#dueAt = clock.now() + intervalMs
-    }
-    if (isPaused || clock.now() >= this.#dueAt) notify()
-    else this.#cancel ??= clock.after(this.#dueAt - clock.now(), notify)
+    const next = this.#isPaused ? [] : standbyAddresses()
+    for (const runner of listening) runner.standBy(next)
+    onStandby?.(next)
+    this.#dueAt = clock.now() + intervalMs
   }
 
   [Symbol.dispose](): void {
-    this.#cancel?.()
-    this.#cancel = undefined
+    this.#updates.cancel()
   }
 }

@@ -16,6 +16,8 @@ export interface OwnershipClaim {
 export interface PlannedOwner {
   readonly address: string
   readonly node: string | undefined
+  /** The announced address, if `address` is only its host part. */
+  readonly vip?: string
 }
 
 const beats = (a: OwnershipClaim, b: OwnershipClaim): boolean =>
@@ -94,7 +96,7 @@ export class OwnershipClaims {
   /** The claims of this node for addresses that it has stopped holding. They are not shared, and yield to any takeover. */
   readonly #released = new WeakSet<OwnershipClaim>()
   #planned: ReadonlyMap<string, unknown> = new Map()
-  #incumbents: ReadonlyMap<string, string> = new Map()
+  #incumbents: ReadonlyMap<string, string> | undefined
 
   constructor(clock: Clock) {
     this.#clock = clock
@@ -102,6 +104,7 @@ export class OwnershipClaims {
 
   /** The owner of each address; a new map after each change. */
   get stickyOwners(): ReadonlyMap<string, string> {
+    this.#incumbents ??= new Map(Array.from(this.#claims.values(), ({ address, node }) => [address, node]))
     return this.#incumbents
   }
 
@@ -146,7 +149,6 @@ export class OwnershipClaims {
         replies.push(isTakeover ? this.#set({ ...claim, term: known.term + 1 }) : known)
       }
     }
-    this.#refresh()
     return replies
   }
 
@@ -195,7 +197,6 @@ export class OwnershipClaims {
       }
       this.#challenges.delete(key)
     }
-    this.#refresh()
     return defences
   }
 
@@ -203,7 +204,7 @@ export class OwnershipClaims {
   clear(): void {
     this.#claims.clear()
     this.#challenges.clear()
-    this.#refresh()
+    this.#incumbents = undefined
   }
 
   /** Releases the claims of `self` for the addresses that it does not hold. If no peer takes over, they stay in effect. */
@@ -234,6 +235,7 @@ export class OwnershipClaims {
       else if (now >= until) {
         this.#unplanned.delete(address)
         this.#claims.delete(address)
+        this.#incumbents = undefined
       }
     }
     for (const { address, node } of plannedOwners.values()) {
@@ -246,18 +248,12 @@ export class OwnershipClaims {
           : { address, node, term, since: Math.max(since, (known?.since ?? 0) + 1) }
       made.push(this.#set(claim))
     }
-    this.#refresh()
     return made
   }
 
   #set(claim: OwnershipClaim): OwnershipClaim {
+    if (this.#claims.get(claim.address)?.node !== claim.node) this.#incumbents = undefined
     this.#claims.set(claim.address, claim)
     return claim
-  }
-
-  #refresh(): void {
-    const [claims, before] = [[...this.#claims.values()], this.#incumbents]
-    if (claims.length !== before.size || claims.some(({ address, node }) => before.get(address) !== node))
-      this.#incumbents = new Map(claims.map(({ address, node }) => [address, node]))
   }
 }

@@ -25,6 +25,8 @@ interface StickyOwnersContext {
   readonly changed: () => void
 }
 
+type Vips = Pick<HeldVips, 'withholds' | 'verified'>
+
 /** Maximum number of claims per broadcast, which must fit into a gossip packet. */
 const maxClaims = 12
 /** Up to this size, all members get new claims by TCP too, because a broadcast has few transmissions. */
@@ -35,28 +37,21 @@ const resendMs = 1000
  * Returns the planned owners by address. An address with a dynamic prefix is also listed under its host part,
  * which is the election key and survives a prefix change.
  */
-function plannedOwnersOf(
-  { addresses, services }: Plan,
-  isWithheld: (address: string) => boolean,
-): ReadonlyMap<string, PlannedOwner & { readonly vip: string }> {
-  const all = new Map(
-    Array.from(addresses.values(), ({ address, node }) => [
-      address,
-      { address, vip: address, node: isWithheld(address) ? undefined : node },
-    ]),
-  )
+function plannedOwnersOf({ addresses, services }: Plan, vips: Vips): ReadonlyMap<string, PlannedOwner> {
+  const all = new Map<string, PlannedOwner>()
+  for (const { address, node } of addresses.values())
+    all.set(address, { address, node: vips.withholds(address) ? undefined : node })
   for (const { addresses: own, poolAddresses = [] } of services.values())
     for (const [i, address] of poolAddresses.entries()) {
       const owner = all.get(own[i] ?? '')
-      if (owner) all.set(address, { ...owner, address })
+      if (owner) all.set(address, { ...owner, address, vip: owner.address })
     }
   return all
 }
 
 /**
- * Replicates `OwnershipClaims` between speakers. New claims are broadcast. Lost broadcasts are repaired by
- * push/pull, by sending this node's claims to each member that joins, and by rebroadcasting a claim when a
- * peer sends an outdated claim.
+ * Replicates `OwnershipClaims` between speakers, and collects this node's `Evidence`. Lost broadcasts are repaired by push/pull, by
+ * sending this node's claims to each member that joins, and by answering outdated claims.
  */
 export class StickyOwners {
   readonly #context: StickyOwnersContext
@@ -97,10 +92,8 @@ export class StickyOwners {
     const replies = this.#claims.merge(claims, self, this.#alive)
     // A longer list is a peer's push/pull state. That peer receives this node's claims in the same exchange.
     const news = replies.filter(({ node }) => claims.length <= maxClaims || node !== self)
-    this.#publish(
-      news,
-      news.map(({ node }) => node),
-    )
+    const claimants = news.map(({ node }) => node)
+    this.#publish(news, claimants)
     if (this.#claims.challengers.size > 0) this.#settling.within(settleMs)
     if (this.byAddress !== before) changed()
   }
@@ -160,17 +153,19 @@ export class StickyOwners {
   }
 
   /** Claims the addresses that this node holds, and releases the others. The peers of an isolated node receive its claims when it rejoins. */
-  update(plan: Plan, vips: Pick<HeldVips, 'withholds' | 'verified'>): void {
+  update(plan: Plan, vips: Vips): void {
     const { node, rejoin } = this.#context
     if (!this.#isEnabled) return
     const { isConverged, isIsolated, isPaused, lowestPriority } = rejoin.policy
     const isAway = isPaused || lowestPriority
     const before = this.byAddress
-    const owners = plannedOwnersOf(plan, address => vips.withholds(address))
+    const owners = plannedOwnersOf(plan, vips)
     if (isAway || isIsolated || this.#wasIsolated) this.#noteOutage()
     if (isAway || isIsolated) {
       const verified = new Set(isAway ? [] : vips.verified)
-      this.#served = new Set([...owners].flatMap(([address, { vip }]) => (verified.has(vip) ? address : [])))
+      this.#served = new Set(
+        [...owners].flatMap(([address, { vip = address }]) => (verified.has(vip) ? address : [])),
+      )
     }
     this.#claims.release(node, address => !isAway && owners.get(address)?.node === node)
     const mayClaim = !isPaused && (isConverged || !lowestPriority)

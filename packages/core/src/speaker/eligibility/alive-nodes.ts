@@ -80,19 +80,17 @@ export class AliveNodes implements Disposable {
    */
   #coldStartPeersAmong(peersInHoldDown: readonly string[]): ReadonlySet<string> {
     const { clock, peers, rejoin, changed } = this.#context
-    if (!this.#coldStartPeers && rejoin.hasJoined) {
-      const isColdStart = peersInHoldDown.length === peers.others().length
-      this.#coldStartPeers = new Set(isColdStart ? peersInHoldDown : [])
-      if (this.#coldStartPeers.size > 0)
-        this.#cancelColdStart = clock.after(coldStartMs, () => {
-          this.#coldStartPeers = new Set()
-          changed()
-        })
-    }
+    if (!rejoin.hasJoined) return new Set()
+    const starting =
+      this.#coldStartPeers ?? new Set(peersInHoldDown.length === peers.others().length ? peersInHoldDown : [])
     // The exemption ends when the peer leaves hold-down, so that a later hold-down counts.
-    const remaining = [...(this.#coldStartPeers ?? [])].filter(name => peersInHoldDown.includes(name))
-    if (this.#coldStartPeers) this.#coldStartPeers = new Set(remaining)
-    return new Set(remaining)
+    this.#coldStartPeers = new Set(peersInHoldDown.filter(name => starting.has(name)))
+    if (starting.size > 0)
+      this.#cancelColdStart ??= clock.after(coldStartMs, () => {
+        this.#coldStartPeers = new Set()
+        changed()
+      })
+    return this.#coldStartPeers
   }
 
   /**

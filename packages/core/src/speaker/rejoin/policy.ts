@@ -35,7 +35,8 @@ export function announcePolicyOf(state: NodeState, settings: NodeSettings): Anno
     isIsolated,
     isSoleSurvivor,
     isUnconfirmed: isIsolated && !keepsServing(state, settings),
-    probesFirst: isIsolated || name === 'rejoining',
+    // An unconfirmed peer in a pair may be the healthy owner, and have lost this node.
+    probesFirst: isIsolated || name === 'rejoining' || (peers.isPair && peers.hasUnconfirmedPeers),
     isConverged: name !== 'starting' && !isIsolated && !peers.hasUnconfirmedPeers,
     ineligibleReason: !isConnected(peers) && settings.whenIsolated === 'silent' ? isolatedReason : undefined,
     isPaused: peers.membership === 'paused',

@@ -4,7 +4,7 @@ import { drive, type Machine, type Membership } from '@carillon/runtime'
 import type { Source } from '../../source/source.ts'
 import type { SpeakerEvent } from '../history.ts'
 import type { Peers } from '../peers.ts'
-import { maxTakeoverMs, reannounceMs, refreshTimeoutMs } from '../timeouts.ts'
+import { maxTakeoverMs, reannounceMs } from '../timeouts.ts'
 import { type AnnouncePolicy, announcePolicyOf } from './policy.ts'
 import { initialState, type NodeSettings, type NodeState, type PeerSummary } from './state.ts'
 import { type NodeEvent, type NodeOutput, nodeStep } from './step.ts'
@@ -40,7 +40,6 @@ export class Rejoin implements Disposable {
   #alive: ReadonlySet<string> | undefined
   /** Identifies the latest refresh. An earlier refresh predates the latest outage, so its result is ignored. */
   #refreshId = 0
-  #cancelRefresh: (() => void) | undefined
   #cancelReclaim: (() => void) | undefined
 
   constructor(context: RejoinContext) {
@@ -140,7 +139,7 @@ export class Rejoin implements Disposable {
 
   #execute(output: NodeOutput | 'changed'): void {
     if (output === 'changed') this.#updatePolicy()
-    else if (output === 'refresh') this.#refreshSource()
+    else if (output === 'refresh') void this.#refreshSource()
     else if (output === 'probeSource') void this.#probeSource()
     else void this.#context.prepare().then(() => this.#machine.handle({ type: 'prepared' }))
   }
@@ -179,24 +178,21 @@ export class Rejoin implements Disposable {
     if (isReachable) this.#machine.handle({ type: 'sourceReachable' })
   }
 
-  #refreshSource(): void {
-    const { clock, source } = this.#context
+  /** A failed refresh is left to the timeout. */
+  async #refreshSource(): Promise<void> {
+    const { source } = this.#context
     const id = ++this.#refreshId
-    const done = (): void => {
-      this.#cancelRefresh?.()
-      if (id === this.#refreshId) this.#machine.handle({ type: 'refreshed' })
-    }
-    this.#cancelRefresh?.()
-    this.#cancelRefresh = clock.after(refreshTimeoutMs, done)
-    // A failed refresh is left to the timeout.
-    if (source.refresh) source.refresh().then(done, () => {})
-    else done()
+    const isDone =
+      !source.refresh ||
+      (await source.refresh().then(
+        () => true,
+        () => false,
+      ))
+    if (isDone && id === this.#refreshId) this.#machine.handle({ type: 'refreshed' })
   }
 
   [Symbol.dispose](): void {
     const { membership } = this.#context
-    this.#refreshId++
-    this.#cancelRefresh?.()
     this.#cancelReclaim?.()
     this.#machine.stop()
     membership?.events.off('standing:changed', this.#membershipStateChanged)

@@ -3,6 +3,7 @@ import {
   kubeProxySyncMs,
   maxKubeProxyWaitMs,
   peerConfirmationMs,
+  refreshTimeoutMs,
   refutationMs,
   settleMs,
   survivorMs,
@@ -14,6 +15,7 @@ import {
   type NodeSettings,
   type NodeState,
   type PeerSummary,
+  type RejoinTask,
 } from './state.ts'
 
 export type NodeEvent =
@@ -82,15 +84,10 @@ function observe(context: Context, before: NodeState, peers: PeerSummary, takeov
   const isFirstPeer = hasPeers(peers) && !hasPeers(before.peers)
   if (isFirstPeer) state = reviewed(state)
   // Gossip cannot tell which node of a pair was cut off. A peer that comes back in hold-down had the outage itself.
-  const hasLostSource =
-    hasKubeProxy && state.awaySince !== undefined && peers.isPair && !peers.hasPeersInHoldDown
-  if (
-    hasLostSource &&
-    (isFirstPeer || (name === 'isolated' && isConnected(peers))) &&
-    !keepsServing(state, context)
-  )
+  const isCutOff = peers.isPair && !peers.hasPeersInHoldDown && hasKubeProxy && state.awaySince !== undefined
+  const isContact = isFirstPeer || (name === 'isolated' && isConnected(peers))
+  if ((isCutOff && isContact) || (name === 'paused' && peers.hasUnconfirmedPeers))
     state = { ...state, reason: 'absent' }
-  if (name === 'paused' && peers.hasUnconfirmedPeers) state = { ...state, reason: 'absent' }
   if (peers.membership !== 'confirmed' || peers.isSeeking) return follow(context, state)
   if (name === 'rejoining') return finish(context, state)
   return name === 'holdDown' ? [state] : follow(context, state)
@@ -120,37 +117,29 @@ function refuted(context: Context, state: NodeState): NodeStep {
 /** Enters the state that gossip and the `reason` call for. */
 function follow(context: Context, state: NodeState): NodeStep {
   const { name, peers, reason } = state
+  const isServing = keepsServing(state, context)
   if (!isConnected(peers)) {
-    const next = {
-      ...state,
-      name: 'isolated',
-      reason: keepsServing(state, context) ? undefined : reason,
-    } as const
+    const next = { ...state, name: 'isolated', reason: isServing ? undefined : reason } as const
     if (name === 'isolated') return [next]
     return [next, arm('survivor', survivorMs), ...(context.hasKubeProxy ? [emit('probeSource')] : [])]
   }
-  const isRefutable = name === 'isolated' && peers.hasEstablishedPeers && !keepsServing(state, context)
+  const isRefutable = name === 'isolated' && peers.hasEstablishedPeers && !isServing
   const next = { ...state, refutableUntil: isRefutable && !reason ? context.now + refutationMs : 0 }
-  if (peers.membership === 'paused') return [{ ...next, name: 'paused' }]
+  if (peers.membership === 'paused')
+    return [{ ...next, name: 'paused', awaySince: name === 'connected' ? undefined : state.awaySince }]
   if (!hasPeers(peers)) return [{ ...next, name: 'connected' }]
   if (!reason && name !== 'isolated') return [{ ...state, name: 'connected' }]
   // A speaker that is starting has only just read its source.
   const needsRefresh = name !== 'starting'
+  const pending: RejoinTask[] = ['settled', 'prepared']
+  if (needsRefresh) pending.push('refreshed')
+  if (reason) pending.push('peersConfirmed')
   return [
-    {
-      ...next,
-      name: 'rejoining',
-      pending: [
-        'settled',
-        'prepared',
-        ...(needsRefresh ? ['refreshed' as const] : []),
-        ...(reason ? ['peersConfirmed' as const] : []),
-      ],
-    },
+    { ...next, name: 'rejoining', pending },
     arm('settled', settleMs),
     arm('peersConfirmed', peerConfirmationMs),
     emit('prepare'),
-    ...(needsRefresh ? [emit('refresh')] : []),
+    ...(needsRefresh ? [emit('refresh'), arm('refreshed', refreshTimeoutMs)] : []),
   ]
 }
 
