@@ -27,3 +27,12 @@ it('treats several silent addresses without any reply as a subnet-wide failure',
   const confirmed = reports.add({ from: 'b', heard: [], silent: [first, second] }, 1000)
   expect(confirmed).toEqual({ addresses: [first, second], isSubnetWide: true })
 })
+
+it('replaces a report of a node only for the addresses that the node has probed again', () => {
+  const reports = new FailureReports()
+  reports.add({ from: 'a', heard: [], silent: [first] }, 0)
+  reports.add({ from: 'a', heard: [], silent: [second] }, 1)
+  expect(reports.add({ from: 'b', heard: [], silent: [first] }, 2).addresses).toEqual([first])
+  reports.add({ from: 'a', heard: [second], silent: [] }, 3)
+  expect(reports.add({ from: 'b', heard: [], silent: [second] }, 4).addresses).toEqual([])
+})

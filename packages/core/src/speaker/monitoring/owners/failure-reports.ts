@@ -20,16 +20,21 @@ const quorumWindowMs = 15_000
 /** Number of nodes that must agree, so that one node with a broken link cannot move addresses. */
 const quorum = 2
 
-/** Collects the latest failure report of each peer about the addresses that this node owns. */
+/** Collects the failure reports of peers about the addresses that this node owns. A peer probes several addresses at once. */
 export class FailureReports {
   #recent: readonly (FailureReport & { readonly at: number })[] = []
 
   /** Adds a report, and returns its silent addresses that have reached the quorum and for which no peer got a reply. */
   add(report: FailureReport, now: number): ConfirmedFailures {
-    this.#recent = [
-      ...this.#recent.filter(({ at, from }) => now - at < quorumWindowMs && from !== report.from),
-      { ...report, at: now },
-    ]
+    const probed = [...report.heard, ...report.silent]
+    const earlier = this.#recent
+      .filter(({ at }) => now - at < quorumWindowMs)
+      .map(recent =>
+        recent.from === report.from
+          ? { ...recent, heard: [], silent: recent.silent.filter(address => !probed.includes(address)) }
+          : recent,
+      )
+    this.#recent = [...earlier, { ...report, at: now }]
     const heard = new Set(this.#recent.flatMap(recent => recent.heard))
     const addresses = report.silent.filter(
       address =>
