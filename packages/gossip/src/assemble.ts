@@ -129,7 +129,8 @@ export function assemble(
     isMute: () => failureDetector?.isMute ?? false,
     changed: (now, before) => {
       notifier.stateChanged(now)
-      if (before === 'isolated' && now === 'confirmed') void pushPull.catchUp()
+      if (before === 'isolated' && now === 'confirmed')
+        void pushPull.catchUp().then(() => pushPull.syncLater())
     },
   })
   const failureDetector =

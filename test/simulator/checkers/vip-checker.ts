@@ -144,7 +144,7 @@ export class VipChecker {
         leading.eligible.some(node => eligible.includes(node)),
       limitMs,
     )
-    this.#checkStability(situation, server)
+    this.#checkStability(situation, server, holders.length > 1)
     this.#checkAgreement(situation, server, limitMs)
   }
 
@@ -155,7 +155,7 @@ export class VipChecker {
   }
 
   /** A fault on other nodes, or their return, must not move the VIP. */
-  #checkStability(situation: Situation, server: ClusterNode | undefined): void {
+  #checkStability(situation: Situation, server: ClusterNode | undefined, isShared: boolean): void {
     const { scenario, nodes, site } = this.#cluster
     const now = site.clock.now()
     const { isolated } = situation.from(this.#segment)
@@ -170,7 +170,12 @@ export class VipChecker {
     this.#lasting('bystander', hasLost && isFirst && !scenario.spread, interruptionMs)
     this.#lasting('preempted', hasLost && !isFirst && scenario.sticky, interruptionMs)
     const calmMs = server ? now - (this.#affectedAt.get(server) ?? Number.NEGATIVE_INFINITY) : 0
-    if (now - this.#cachedAt > establishedMs && calmMs > this.#deadlines.boundMs + (scenario.holdDownMs ?? 0))
+    // If two nodes serve, one of them must lose.
+    if (
+      !isShared &&
+      now - this.#cachedAt > establishedMs &&
+      calmMs > this.#deadlines.boundMs + (scenario.holdDownMs ?? 0)
+    )
       this.#incumbent = server
   }
 

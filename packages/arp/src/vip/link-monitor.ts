@@ -98,8 +98,9 @@ export class LinkMonitor {
   /** No neighbour has replied. Returns the next neighbours to try. */
   async #search(): Promise<readonly Target[]> {
     const { network, protocol } = this.#context
-    if (this.reception === 'connected' || (this.reception === 'receiving' && !this.#hasFrame))
-      this.#set('unknown')
+    const isSilent = this.reception !== 'receiving' || !this.#hasFrame
+    // A lost reply alone does not make a link fail.
+    const mayFail = this.reception !== 'connected'
     this.#hasFrame = false
     for (const socket of this.#sockets) socket.setFilter(passing(true))
     for (const { link, address, mac, state } of (await network.neighbours?.()) ?? [])
@@ -110,8 +111,8 @@ export class LinkMonitor {
         state !== 'noarp'
       )
         this.#neighbours.set(address, mac)
-    if (new Set(this.#neighbours.values()).size >= minNeighbours && this.reception === 'unknown')
-      this.reception = 'failed'
+    const isKnown = mayFail && new Set(this.#neighbours.values()).size >= minNeighbours
+    if (isSilent && !this.#hasFrame) this.#set(isKnown ? 'failed' : 'unknown')
     const next = [...this.#neighbours].slice(0, maxRequests)
     for (const [address, mac] of next)
       if (this.#neighbours.delete(address)) this.#neighbours.set(address, mac)

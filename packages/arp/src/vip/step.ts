@@ -32,6 +32,8 @@ export interface VipState extends VipStatus {
   readonly isWaiting: boolean
   /** Clients may map the VIP to another host. */
   readonly owesAnnouncement: boolean
+  /** A neighbour has stopped replying, so the silence of the segment is a failure. */
+  readonly wasVerified?: boolean
 }
 
 export type VipEvent =
@@ -87,12 +89,24 @@ export function vipStep(state: VipState, event: VipEvent, reception: Reception):
         ? probe(state, reception)
         : { state: name === 'deferring' ? state : restarted }
     case 'link':
-      if (state.cause !== 'verified' || receives(reception)) return { state: restarted }
-      return { state: { ...restarted, name: 'unconfirmed', cause: 'linkChanged' } }
+      if (name !== 'active' || receives(reception) || (state.cause !== 'verified' && reception !== 'failed'))
+        return { state: restarted }
+      return {
+        state: {
+          ...restarted,
+          name: 'unconfirmed',
+          cause: 'linkChanged',
+          wasVerified: state.cause === 'verified',
+        },
+      }
     case 'claim':
       if (isWaiting) return { state }
-      if (probes > 0 || !holdsVip(state)) return defer()
-      return { state: { ...state, isWaiting: true, owesAnnouncement: true }, timerMs: timeouts.contestMs }
+      // The other host may have lost its probes in the outage that has just isolated this node.
+      if ((probes > 0 && state.cause !== 'linkChanged') || !holdsVip(state)) return defer()
+      return {
+        state: { ...state, probes: 0, isWaiting: true, owesAnnouncement: true },
+        timerMs: timeouts.contestMs,
+      }
     case 'lostTie':
       return probes > 0 && !holdsVip(state) ? defer() : { state }
     case 'timeout':
@@ -130,5 +144,7 @@ function probe(state: VipState, reception: Reception): VipStep {
     : ({ name, cause: 'noReception' } as const)
   const next = { ...state, ...idle, ...lost }
   // On a quiet segment, only an announcement makes clients send to this node. A healthy owner corrects it; see `IgnoredReplies`.
-  return reception === 'failed' ? { state: next } : { state: next, send: 'singleAnnouncement' }
+  return reception === 'failed' || state.wasVerified
+    ? { state: next }
+    : { state: next, send: 'singleAnnouncement' }
 }

@@ -20,7 +20,7 @@ interface FastFailureDetectorOptions {
   readonly swim: Swim
   readonly prober: Prober
   readonly selfStatus: SelfStatus
-  /** The real clock. Unlike SWIM's stall-aware clock, it reveals stalls of this process. */
+  /** The real clock. The timers of SWIM's clock are stretched during an overload. */
   readonly clock: Clock
   readonly lag: LocalLag
   readonly settings: WatchSettings
@@ -333,10 +333,12 @@ export class FastFailureDetector {
   #checkIsolation(now: number): void {
     const { isVerifying, resumedAt } = this.#selfStatus
     const isUndecided = isVerifying && now - resumedAt < this.#lag.stretch(startupMs)
+    const [peer] = this.#list.all()
+    const limitMs = peer && !peer.hostResponds ? this.#timeouts.of(peer, now) : this.#settings.accuseMs
     const isIsolated =
       this.#list.hadPeers &&
       !this.#swim.isLastMember &&
-      (now - Math.max(this.#lastReceivedAt, resumedAt) >= this.#settings.accuseMs || this.isMute) &&
+      (now - Math.max(this.#lastReceivedAt, resumedAt) >= limitMs || this.isMute) &&
       ((this.#cutOff && !isUndecided) || this.#swim.livePeers().length === 0)
     if (isIsolated) this.#selfStatus.setState('isolated')
   }

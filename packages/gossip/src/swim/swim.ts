@@ -223,9 +223,9 @@ export class Swim {
     const isBulk = isNews && this.#isBulkChange
     if (widelyKnown || isBulk) this.dissemination.queueWidelyKnown(update)
     else this.dissemination.queue(update)
-    // A new member may be one of several, as when a long partition heals. Push/pull is cheap in a small cluster.
+    // A member that joins may be one of several, or may bring updates that gossip no longer carries. Push/pull is cheap in a small cluster.
     const isSmall = this.options.settings.watch !== undefined && this.members.size <= manyUpdates
-    if (isBulk || (isSmall && known.incarnation === 0)) this.#listener?.needsPushPull()
+    if (isBulk || (isSmall && !isLive(known))) this.#listener?.needsPushPull()
     if (!isLive(known)) {
       this.#emit('join', next)
       if (known.liveness === 'dead' && known.incarnation > 0) {

@@ -19,28 +19,31 @@ interface OverlapsContext {
 /**
  * Gives the owner of a VIP the last word. Nodes with different views can hold a VIP together without any sign in gossip, so a
  * node that releases a VIP notifies the next owner. If that node has held the VIP for longer than a handover takes, or the
- * sender for less, the sender may have announced it last.
+ * sender for less, the sender may have announced it last. The sender's path to the owner may be broken, or its view outdated, so a
+ * second peer gets the message too, and relays it to the owner in its own plan.
  */
 export class Overlaps {
   readonly #context: OverlapsContext
+  #plan: Plan | undefined
   #held: readonly Advertisement[] = []
   #heldSince: ReadonlyMap<string, number> = new Map()
 
   constructor(context: OverlapsContext) {
-    const { node, clock, membership, ended } = context
+    const { clock, membership, ended } = context
     this.#context = context
     if (!membership) return
-    SpeakerMessages.of(membership).on('released', ({ addresses, isBrief, owner = node }) => {
-      if (owner !== node)
-        return void membership.send?.(String(owner), encodeMessage({ says: 'released', addresses, isBrief }))
+    SpeakerMessages.of(membership).on('released', ({ addresses, isBrief, isRelayed }) => {
+      if (!Array.isArray(addresses)) return
+      if (!isRelayed) this.#notify(addresses.map(String), { isBrief, isRelayed: true })
       const now = clock.now()
       const isOverlap = (address: string): boolean => now - (this.#heldSince.get(address) ?? now) > handoverMs
-      if (isBrief === true || (Array.isArray(addresses) && addresses.some(isOverlap))) ended()
+      if (addresses.some(address => (isBrief ? this.#heldSince.has(address) : isOverlap(address)))) ended()
     })
   }
 
   update(plan: Plan, held: readonly Advertisement[]): void {
-    const { node, clock, membership, peers } = this.#context
+    const { node, clock, membership } = this.#context
+    this.#plan = plan
     if (!membership?.send || (held === this.#held && held.length === this.#heldSince.size)) return
     const [before, now] = [this.#heldSince, clock.now()]
     const ownerOf = (address: string): string | undefined => plan.addresses.get(address)?.node
@@ -51,15 +54,26 @@ export class Overlaps {
     this.#held = held
     this.#heldSince = since
     const gone = [...before].filter(([address]) => !since.has(address))
-    const readers = gone.length > 0 ? peers.others().filter(peers.isReader) : []
-    for (const [i, { name: owner }] of readers.entries()) {
-      const released = gone.filter(([address]) => ownerOf(address) === owner)
-      const addresses = released.slice(0, maxAddresses).map(([address]) => address)
-      const isBrief = released.some(([, at]) => now - at <= handoverMs)
-      // A broken path to the owner is a cause of overlaps, so another peer relays a copy.
-      const relay = readers.at(i - 1)?.name ?? owner
-      for (const name of released.length > 0 ? new Set([owner, relay]) : [])
-        void membership.send(name, encodeMessage({ says: 'released', addresses, isBrief, owner }))
+    const isBrief = gone.some(([, at]) => now - at <= handoverMs)
+    this.#notify(
+      gone.map(([address]) => address),
+      { isBrief, isRelayed: false },
+    )
+  }
+
+  #notify(
+    released: readonly string[],
+    fields: { readonly isBrief: unknown; readonly isRelayed: boolean },
+  ): void {
+    const { membership, peers } = this.#context
+    const readers = released.length > 0 ? peers.others().filter(peers.isReader) : []
+    for (const [i, { name }] of readers.entries()) {
+      const addresses = released
+        .filter(address => this.#plan?.addresses.get(address)?.node === name)
+        .slice(0, maxAddresses)
+      const relay = fields.isRelayed ? name : (readers.at(i - 1)?.name ?? name)
+      for (const to of addresses.length > 0 ? new Set([name, relay]) : [])
+        void membership?.send?.(to, encodeMessage({ says: 'released', addresses, ...fields }))
     }
   }
 }

@@ -95,7 +95,14 @@ export class StickyOwners {
     const claimants = news.map(({ node }) => node)
     this.#publish(news, claimants)
     if (this.#claims.challengers.size > 0) this.#settling.within(settleMs)
-    if (this.byAddress !== before) changed()
+    if (this.byAddress === before) return
+    // The path from the claimant to the previous owner may be broken.
+    for (const claim of this.#alive.size <= maxSmallCluster ? claims : []) {
+      const previous = before.get(claim.address) ?? claim.node
+      if (previous !== claim.node && this.byAddress.get(claim.address) === claim.node)
+        this.#send([previous], [claim])
+    }
+    changed()
   }
 
   #settle(): void {
