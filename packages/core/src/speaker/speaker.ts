@@ -171,7 +171,7 @@ export class Speaker implements AsyncDisposable {
       prepare,
       changed: replan,
       reclaim,
-      isServing: () => announcers.vips.verified.length > 0,
+      isServing: () => announcers.vips.activeBy('verified').length > 0,
     })
     this.#rejoin = rejoin
     this.#overlaps = new Overlaps({ node, clock, membership, peers, ended: rejoin.contested })

@@ -26,10 +26,10 @@ export class HeldVips {
     return this.#withheld.has(address)
   }
 
-  /** The VIPs that this node, although isolated, is known to serve on a working link. */
-  get verified(): readonly string[] {
+  /** The VIPs that this node serves although it is isolated: `verified` on a working link, `unanswered` on a link that receives. */
+  activeBy(cause: 'verified' | 'unanswered'): readonly string[] {
     return this.probers.flatMap(runner =>
-      runner.status().flatMap(({ address, vip }) => (vip?.cause === 'verified' ? address : [])),
+      runner.status().flatMap(({ address, vip }) => (vip?.cause === cause ? address : [])),
     )
   }
 

@@ -66,13 +66,14 @@ const keepMs = 600_000
  *
  * - `serving`: it was isolated, but its neighbours replied and no other host answered for its VIPs.
  * - `connected`: it has not lost most of its peers.
+ * - `receiving`: it was isolated, but received frames, and no other host answered for its VIPs.
  * - `none`: it was isolated, on the smaller side, paused or down.
  */
-export type Evidence = 'serving' | 'connected' | 'none'
+export type Evidence = 'serving' | 'connected' | 'receiving' | 'none'
 
 /** How often a node outbids a challenger. If both nodes were `connected`, the earlier owner has the last bid. */
 const maxDefences = (evidence: Evidence, isEarlier: boolean): number =>
-  ({ serving: 3, connected: isEarlier ? 2 : 1, none: 0 })[evidence]
+  ({ serving: 4, connected: isEarlier ? 3 : 2, receiving: 1, none: 0 })[evidence]
 
 /**
  * The replicated table behind sticky ownership. Each owner claims the addresses that it was elected for,
@@ -92,7 +93,7 @@ export class OwnershipClaims {
   readonly #challenges = new Map<string, OwnershipClaim>()
   /** The number of recent defences of each address, and the time of the last. */
   readonly #defences = new Map<string, number>()
-  #defendedAt = 0
+  #defendedAt = Number.NEGATIVE_INFINITY
   /** The claims of this node for addresses that it has stopped holding. They are not shared, and yield to any takeover. */
   readonly #released = new WeakSet<OwnershipClaim>()
   #planned: ReadonlyMap<string, unknown> = new Map()
@@ -116,6 +117,11 @@ export class OwnershipClaims {
     return [...this.#claims.values()].filter(
       claim => this.#planned.has(claim.address) && !this.#released.has(claim),
     )
+  }
+
+  /** Whether this node has just outbid a challenger. */
+  get isDefending(): boolean {
+    return this.#clock.now() - this.#defendedAt <= defenceMs
   }
 
   /** The nodes whose claims wait for `settle`. */
@@ -175,7 +181,7 @@ export class OwnershipClaims {
   ): readonly OwnershipClaim[] {
     const defences: OwnershipClaim[] = []
     const now = this.#clock.now()
-    if (now - this.#defendedAt > defenceMs) this.#defences.clear()
+    if (!this.isDefending) this.#defences.clear()
     for (const [key, claim] of this.#challenges) {
       const { address } = claim
       const known = this.#claims.get(address)

@@ -25,7 +25,7 @@ interface StickyOwnersContext {
   readonly changed: () => void
 }
 
-type Vips = Pick<HeldVips, 'withholds' | 'verified'>
+type Vips = Pick<HeldVips, 'withholds' | 'activeBy'>
 
 /** Maximum number of claims per broadcast, which must fit into a gossip packet. */
 const maxClaims = 12
@@ -69,7 +69,7 @@ export class StickyOwners {
   readonly #lost = new Set<string>()
   /** When this node was last isolated, on the smaller side, paused or down, and the addresses that it served nevertheless. */
   #outageAt = Number.NEGATIVE_INFINITY
-  #served: ReadonlySet<string> = new Set()
+  #served: ReadonlyMap<string, Evidence | undefined> = new Map()
   /** Gives a challenger that has released its claim the time to concede, and this node the time to learn that it was replaced. */
   readonly #settling: Debounce
 
@@ -94,7 +94,7 @@ export class StickyOwners {
     const news = replies.filter(({ node }) => claims.length <= maxClaims || node !== self)
     const claimants = news.map(({ node }) => node)
     this.#publish(news, claimants)
-    if (this.#claims.challengers.size > 0) this.#settling.within(settleMs)
+    if (this.#claims.challengers.size > 0) this.#settling.within(this.#claims.isDefending ? 0 : settleMs)
     if (this.byAddress === before) return
     // The path from the claimant to the previous owner may be broken.
     for (const claim of this.#alive.size <= maxSmallCluster ? claims : []) {
@@ -110,7 +110,7 @@ export class StickyOwners {
     const now = clock.now()
     if (this.#lost.size > this.#alive.size || this.#wasIsolated) this.#noteOutage()
     const evidenceFor = (address: string): Evidence =>
-      now - this.#outageAt >= defenceMs ? 'connected' : this.#served.has(address) ? 'serving' : 'none'
+      now - this.#outageAt >= defenceMs ? 'connected' : (this.#served.get(address) ?? 'none')
     const { stickyOwners: before, challengers } = this.#claims
     const defences = this.#claims.settle(node, this.#alive, evidenceFor, now - rejoin.contestedAt < defenceMs)
     this.#publish(defences, challengers)
@@ -134,7 +134,7 @@ export class StickyOwners {
   /** Records that an outage has lasted until now. */
   #noteOutage(): void {
     const now = this.#context.clock.now()
-    if (now - this.#outageAt >= defenceMs && !this.#wasIsolated) this.#served = new Set()
+    if (now - this.#outageAt >= defenceMs && !this.#wasIsolated) this.#served = new Map()
     this.#outageAt = now
   }
 
@@ -169,9 +169,11 @@ export class StickyOwners {
     const owners = plannedOwnersOf(plan, vips)
     if (isAway || isIsolated || this.#wasIsolated) this.#noteOutage()
     if (isAway || isIsolated) {
-      const verified = new Set(isAway ? [] : vips.verified)
-      this.#served = new Set(
-        [...owners].flatMap(([address, { vip = address }]) => (verified.has(vip) ? address : [])),
+      const evidence = new Map<string, Evidence>()
+      for (const vip of vips.activeBy('unanswered')) evidence.set(vip, 'receiving')
+      for (const vip of vips.activeBy('verified')) evidence.set(vip, 'serving')
+      this.#served = new Map(
+        isAway ? [] : [...owners].map(([address, { vip = address }]) => [address, evidence.get(vip)]),
       )
     }
     this.#claims.release(node, address => !isAway && owners.get(address)?.node === node)
