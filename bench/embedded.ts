@@ -1,3 +1,4 @@
+import { measureLoad } from './support/address-load.ts'
 import { FailoverLab, type Fault } from './support/failover-lab.ts'
 import type { BenchResult } from './support/result.ts'
 import { count } from './support/settings.ts'
@@ -11,17 +12,19 @@ type Measured = keyof typeof faults
 
 /**
  * Compares the failover time of `createSpeaker` with that of `carillon run`: the outage that a client, probing every 5 ms, sees
- * when the owner of an IPv4 VIP fails, with three nodes. `CARILLON_BENCH_RUNS` sets the runs per fault (5).
+ * when the owner of an IPv4 VIP fails, with three nodes. Also measures the cost of 10,000 addresses.
+ * `CARILLON_BENCH_RUNS` sets the runs per fault (5).
  */
 export async function run(): Promise<BenchResult[]> {
   const [ours, program] = [await measure(embedded()), await measure(carillon('fast'))]
-  return (Object.keys(faults) as Measured[]).map(fault => ({
+  const failovers = (Object.keys(faults) as Measured[]).map(fault => ({
     name: faults[fault],
     product: 'createSpeaker',
     ...summary(ours[fault]),
     unit: 'ms',
     peer: { name: 'carillon run', ...summary(program[fault]) },
   }))
+  return [...failovers, ...(await measureLoad())]
 }
 
 async function measure(kind: SpeakerKind): Promise<Record<Measured, number[]>> {

@@ -25,8 +25,9 @@ await followInformer(nodes, list => speaker.setNodes(list)).synced
 
 // This node becomes eligible with its first list, so a restart during an API server outage takes no IP offline.
 let errors = new Map<string, string>()
-followInformer(ips, list => {
-  const invalid = speaker.setAddresses(list.map(({ metadata, spec }) => ({ ...spec, key: metadata.name })))
+followInformer(ips, (list, { revision }) => {
+  const entries = list.map(({ metadata, spec }) => ({ ...spec, key: metadata.name }))
+  const invalid = speaker.setAddresses(entries, { revision })
   errors = new Map(invalid.map(({ key, field, message }) => [key, `${field}: ${message}`]))
 })
 process.once('SIGTERM', () => void speaker.close().then(() => exit()))

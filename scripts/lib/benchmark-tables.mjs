@@ -99,6 +99,27 @@ peak RSS of nft. Detours are removed by a second update, once the moved connecti
     ],
   },
   {
+    title: 'Embedded speaker',
+    topic: 'embedded',
+    method: `Three hosts. The first rows are the downtime of one VIP, with a request every 5 ms. The others have 10,000 addresses. CPU is that of each main
+thread from the call until 1.5 s after the announcement, so it includes the row "no call".`,
+    products: ['createSpeaker', 'carillon run'],
+    rows: [
+      { name: 'link cut' },
+      { name: 'kill -9' },
+      { name: 'SIGTERM' },
+      ...[
+        'all at once: until every node reports all as announced',
+        'all at once: addresses acquired twice',
+        'CPU: no call',
+        'CPU: list unchanged',
+        'CPU: one address added',
+        'CPU: AddressPool.assign, all new',
+        'requests for one shared health check URL',
+      ].map(name => ({ name, only: ['createSpeaker'] })),
+    ],
+  },
+  {
     title: 'False failures',
     topic: 'gossip',
     method: 'Reports of a healthy peer as failed, summed over five members. memberlist has its LAN defaults.',

@@ -1,6 +1,6 @@
 import type { Advertisement, AnnouncementStatus } from '@carillon/model'
-import { type AddressBytes, CarillonError, familyOf, tryParseAddress } from '@carillon/runtime'
-import { sameList } from '@carillon/runtime/unstable'
+import { CarillonError, familyOf, tryParseAddress } from '@carillon/runtime'
+import { isUnicast, sameList } from '@carillon/runtime/unstable'
 import { readInterfaces } from './options.ts'
 import { OwnedAddress } from './owned.ts'
 import type { Protocol } from './protocol.ts'
@@ -38,14 +38,6 @@ export function readAdvertisement(
   const owned = known?.owned ?? new OwnedAddress(address, interfaces)
   owned.interfaces = interfaces
   return { advertisement, owned, rejection: undefined, status }
-}
-
-/** Neither multicast, broadcast, unspecified, loopback nor "this network". */
-function isUnicast(bytes: AddressBytes): boolean {
-  const first = bytes[0] as number
-  if (bytes.length === 4)
-    return first !== 0 && first !== 127 && (first < 224 || (first >= 240 && bytes.some(b => b !== 255)))
-  return first !== 0xff && bytes.subarray(0, 15).some(byte => byte !== 0)
 }
 
 /** Whether two advertisements of an address select the same interfaces. */

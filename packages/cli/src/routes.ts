@@ -1,6 +1,7 @@
 import type { SpeakerStatus } from '@carillon/core'
 import type { PlannedAnnouncement } from '@carillon/model'
 import { compareText } from '@carillon/runtime/unstable'
+import { serviceName } from './service-name.ts'
 
 /** A route of a node to one peer. */
 export interface RouteDocument {
@@ -53,7 +54,7 @@ export function routesOf({ node, services, announcers }: SpeakerStatus): readonl
     })
   }
   for (const { namespace, name, announcements } of services)
-    for (const entry of announcements) of(entry, `${namespace}/${name}`)
+    for (const entry of announcements) of(entry, serviceName({ namespace, name }))
   return [...routes.values()]
     .map(route => ({ ...route, also: [...(also.get(route.prefix) ?? [])].sort(compareText) }))
     .sort((a, b) => compareText(a.prefix, b.prefix) || compareText(a.peer, b.peer))

@@ -18,6 +18,8 @@ export const topics = {
   faults: 1 << 20,
   /** VIPs that the sender has released to the receiver: `speaker/announcers/overlaps.ts`. */
   released: 4096,
+  /** The addresses that an embedded speaker really announces. Handled in `@carillon/speaker`. */
+  outcomes: 16 << 20,
   /** The hash buckets in which a node has connections, for direct server return. Handled in `@carillon/host`. */
   claims: 16 << 20,
   /** Request and response for a node's state, shown on the dashboard. Handled in `@carillon/speaker`. */

@@ -7,6 +7,8 @@
 export { leaseStatus } from './leases/lease-status.ts'
 export { isMemberMac, mayBeNodeMac } from './leases/peer-macs.ts'
 export { ManifestReader } from './source/manifest.ts'
+export type { SourceList } from './source/source.ts'
 export { maxDrainTimeMs, routeConvergenceMs } from './speaker/announcers/route-drain.ts'
+export { entryLabel } from './speaker/election/newest-list.ts'
 export { type NodeReport, peerAddress, type SessionReport } from './speaker/peer-report.ts'
 export { PoolGauges } from './speaker/pool-gauges.ts'

@@ -26,9 +26,12 @@ export {
 } from '@carillon/group'
 export { CarillonError, type Logger } from '@carillon/runtime'
 export {
+  type AddressEntry,
   type AddressEvent,
   type AddressExplanation,
+  type AddressState,
   type AnnouncerDefinition,
+  type AnnouncerFactory,
   arp,
   type BgpAnnouncerOptions,
   type BgpPeerOptions,
@@ -44,11 +47,14 @@ export {
   holdAddress,
   type InvalidAddress,
   informerSource,
+  type ListOptions,
   type NodeDescription,
   type NodeSelector,
   type NodeVerdict,
   ndp,
+  type SpeakerStatus,
   type VipSpeaker,
   type VipSpeakerEvents,
   type VirtualAddress,
+  type VirtualAddressGroup,
 } from '@carillon/speaker'

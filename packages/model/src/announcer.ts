@@ -21,6 +21,9 @@ export interface Advertisement {
   readonly address: string
   /** `namespace/name` of each Service behind it, sorted. */
   readonly services: readonly string[]
+  /** With `setAddresses`: the key of the entry, and its `data`. */
+  readonly key?: string
+  readonly data?: unknown
   /**
    * Protocol-specific options.
    *

@@ -29,9 +29,10 @@ export { describeInvalid } from './ownership/describe.ts'
 export { canServe, chosenEndpoints, serviceOf } from './ownership/endpoints.ts'
 export { explainRanking } from './ownership/explain.ts'
 export { healthyNodes } from './ownership/healthy-nodes.ts'
-export { dutyOf, everyAddress, sameInability } from './ownership/node-metadata.ts'
+export { dutyOf, everyAddress, isRevision, sameInability } from './ownership/node-metadata.ts'
 export { latestProtocolVersion, protocolVersions } from './ownership/protocol-version.ts'
 export { segmentsOf, withAddressesOf } from './ownership/segments.ts'
+export { cachedServiceKey } from './ownership/verdict.ts'
 export {
   expiredLast,
   LocalPrefixTracker,

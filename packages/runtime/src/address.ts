@@ -167,3 +167,11 @@ export function formatEndpoint({
 }): string {
   return familyOf(address) === 6 ? `[${address}]:${port}` : `${address}:${port}`
 }
+
+/** Neither multicast, broadcast, unspecified, loopback nor "this network". */
+export function isUnicast(bytes: AddressBytes): boolean {
+  const first = bytes[0] as number
+  if (bytes.length === 4)
+    return first !== 0 && first !== 127 && (first < 224 || (first >= 240 && bytes.some(b => b !== 255)))
+  return first !== 0xff && bytes.subarray(0, 15).some(byte => byte !== 0)
+}

@@ -4,6 +4,7 @@
  * @packageDocumentation
  */
 
+export { isUnicast } from './address.ts'
 export { msUntilAligned, setAlignedInterval } from './aligned-interval.ts'
 export { sumWords } from './bytes.ts'
 export { coalesce, cooldownFactor, Debounce } from './debounce.ts'
@@ -11,16 +12,17 @@ export { digestOf, headOf } from './election/digest.ts'
 export { checkKnownOptions, checkMisspelledOptions } from './known-options.ts'
 export { localAddressFor } from './local-address.ts'
 export { toLogger } from './logger.ts'
+export type {
+  ArpSettings,
+  ArpSettingsFile,
+  Loopback,
+  LoopbackChange,
+  MarkedAddress,
+} from './loopback.ts'
 export { globalAddress, hostOnlyInterfaces, isHostOnly, mainAddress } from './main-address.ts'
 export { moduleFile } from './module-file.ts'
-export {
-  type ArpSettings,
-  type ArpSettingsFile,
-  type Loopback,
-  type LoopbackChange,
-  type MarkedAddress,
-  platformOf,
-} from './platform.ts'
+export { isOverLoopback, isOwnHost } from './own-host.ts'
+export { platformOf } from './platform.ts'
 export { toMetrics } from './registry-metrics.ts'
 export { areInOneSubnet } from './subnet.ts'
 export { AliveMembers } from './thread/alive-members.ts'
@@ -35,6 +37,8 @@ export {
 export { openWorkerChannel, startNetworkWorker, threadModule } from './thread/network-worker.ts'
 export { managePriority, raisePriority } from './thread/realtime-priority.ts'
 export { RunQueueDelay } from './thread/run-queue-delay.ts'
+export { guardAgainstStalls } from './thread/stall-guard.ts'
+export { StallWatchdog } from './thread/stall-watchdog.ts'
 export { forwardingTelemetry, minLogLevel, type Telemetry, writeTelemetry } from './thread/telemetry.ts'
 export { type ThreadConnector, threadConnector } from './thread/thread-connector.ts'
 export type { NetworkThreadHost, NetworkWorkerHost } from './thread/worker-module.ts'

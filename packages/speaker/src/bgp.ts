@@ -2,7 +2,7 @@ import { type BgpOptions, bgp as bgpAnnouncer } from '@carillon/bgp'
 import type { AnnouncerFactory, BFDProfileSpec, ClosableAnnouncer } from '@carillon/model'
 import { CarillonError, canonicalAddress, systemClock } from '@carillon/runtime'
 import { checkKnownOptions, definedFields } from '@carillon/runtime/unstable'
-import { addressNames } from './address-resources.ts'
+import { addressNames } from './addresses/address-resources.ts'
 import { configErrors } from './config-errors.ts'
 import type { Optional } from './virtual-address.ts'
 
@@ -54,11 +54,40 @@ const peerFields = {
   bfd: 'bfdProfile',
 } as const satisfies Record<keyof BgpPeerOptions, string>
 
-const resources = new WeakMap<AnnouncerFactory, readonly object[]>()
+/** The validated options of a `bgp` call. */
+export interface BgpDefinition {
+  readonly options: Omit<BgpAnnouncerOptions, 'peers'>
+  /** BGPPeers and BFDProfiles. */
+  readonly resources: readonly object[]
+}
+
+const definitions = new WeakMap<AnnouncerFactory, BgpDefinition>()
+
+/** Undefined unless `bgp` has created the announcer. */
+export const definitionOf = (announcer: AnnouncerFactory): BgpDefinition | undefined =>
+  definitions.get(announcer)
 
 /** The BGPPeers and BFDProfiles of the announcers that `bgp` has created. */
 export const peerResourcesOf = (announcers: readonly AnnouncerFactory[]): readonly object[] =>
-  announcers.flatMap(announcer => resources.get(announcer) ?? [])
+  announcers.flatMap(announcer => definitionOf(announcer)?.resources ?? [])
+
+/** As `peerResourcesOf`, for other peers. Throws `BAD_OPTIONS`. */
+export function withPeers(
+  announcers: readonly AnnouncerFactory[],
+  peers: readonly BgpPeerOptions[],
+): readonly object[] {
+  const definition = announcers.map(definitionOf).find(Boolean)
+  if (!definition)
+    throw new TypeError('setPeers sets BGP peers, so it needs bgp({ asn }) in the option announcers')
+  return readPeers(definition.options.asn, peers)
+}
+
+function readPeers(asn: number | undefined, peers: readonly BgpPeerOptions[]): readonly object[] {
+  const objects = peers.flatMap((peer, index) => peerResources(asn, peer, `peers[${index}]`))
+  const [conflict] = configErrors(objects)
+  if (conflict) throw badOptions('peers', conflict.message)
+  return objects
+}
 
 /**
  * Announces addresses by BGP from every eligible node, so that routers can balance traffic with ECMP. Throws `BAD_OPTIONS`.
@@ -76,16 +105,14 @@ export function bgp(options: BgpAnnouncerOptions = {}): AnnouncerFactory<Closabl
     neighbors: 'peers',
   })
   const { asn, peers = [], ...rest } = options
-  const objects = peers.flatMap((peer, index) => peerResources(asn, peer, `peers[${index}]`))
-  const [conflict] = configErrors(objects)
-  if (conflict) throw badOptions('peers', conflict.message)
+  const resources = readPeers(asn, peers)
   const inThisThread = bgpAnnouncer(rest)
   // BFD runs in a thread of its own, so that its sessions survive a busy main thread. That thread cannot use an injected clock.
   const create: AnnouncerFactory<ClosableAnnouncer> = context =>
     context.clock === systemClock
       ? bgpAnnouncer({ ...rest, bfdNetwork: { module: import.meta.resolve('@carillon/sockets') } })(context)
       : inThisThread(context)
-  resources.set(create, objects)
+  definitions.set(create, { options: { asn, ...rest }, resources })
   return create
 }
 

@@ -232,6 +232,10 @@ describe('healthCheck', () => {
 describe('invalid addresses', () => {
   it.each([
     [{ address: '10.0.0.300' }, 'address', 'must be an IP address'],
+    [{ address: '0.0.0.0' }, 'address', 'must be a unicast address'],
+    [{ addresses: ['10.0.0.7', '224.0.0.5'] }, 'addresses[1]', 'must be a unicast address'],
+    [{ addresses: [] }, 'addresses', 'at least one'],
+    [{ address: 'fd00::7', bgp: false }, 'address', 'add ndp()'],
     [{ address: web.address }, 'address', 'already used by web'],
     [{ address: '10.0.0.7', nodeSelectr: {} }, '', 'did you mean "nodeSelector"'],
     [
@@ -246,7 +250,7 @@ describe('invalid addresses', () => {
     const speaker = await create('a', { announcers: [arp(), bgp()] })
     const reported: unknown[] = []
     speaker.on('invalid', invalid => reported.push(invalid))
-    const list = [{ key: 'wrong', ...entry } as VirtualAddress, web]
+    const list = [web, { key: 'wrong', ...entry } as VirtualAddress]
     const expected = [{ key: 'wrong', field, message: expect.stringContaining(message) }]
     expect(speaker.setAddresses(list)).toEqual(expected)
     expect(speaker.setAddresses(list)).toEqual(expected)
@@ -263,6 +267,10 @@ describe('start and options', () => {
     [{ stiky: true }, 'did you mean "sticky"'],
     [{ peers: '10.0.0.2' }, 'peers must be a list'],
     [{ bind: 7946 }, 'bind must be an endpoint'],
+    [{ announcers: [arp] }, 'such as [arp(), ndp()]'],
+    [{ key: '' }, 'not empty'],
+    [{ key: 'secret', keyFile: 'file' }, 'cannot be combined'],
+    [{ stallTimeoutMs: 5 }, 'stallTimeoutMs must be'],
     [{ announcers: [] }, 'announcers must be a list'],
     [{ sticky: true, spread: true }, 'cannot be combined'],
   ])('rejects %j', async (options, message) => {

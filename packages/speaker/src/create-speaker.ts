@@ -3,12 +3,15 @@ import { maxDrainTimeMs } from '@carillon/core/unstable'
 import { type ProfileName, profiles } from '@carillon/gossip'
 import { canonicalAddress } from '@carillon/runtime'
 import { checkKnownOptions, definedFields } from '@carillon/runtime/unstable'
-import { AddressHealth } from './address-health.ts'
-import { AddressSource } from './address-source.ts'
-import { peerResourcesOf } from './bgp.ts'
+import { AddressHealth } from './addresses/address-health.ts'
+import { AddressList } from './addresses/address-list.ts'
+import { AddressSource } from './addresses/address-source.ts'
+import { peerResourcesOf, withPeers } from './bgp.ts'
 import { EmbeddedSpeaker } from './embedded-speaker.ts'
 import {
+  announcersOf,
   environmentOf,
+  expectDuration,
   expectOption,
   type HostOptions,
   hasLoopback,
@@ -16,9 +19,10 @@ import {
   protocolsOf,
 } from './environment.ts'
 import { GatedSource } from './gated-source.ts'
-import { openNode } from './node/open-node.ts'
+import { openGuestNode } from './guest-node.ts'
 import type { VipSpeaker } from './vip-speaker.ts'
 import type { Optional } from './virtual-address.ts'
+import { rewordFor } from './wording.ts'
 
 /** Options of `createSpeaker`. */
 export interface CreateSpeakerOptions
@@ -35,6 +39,8 @@ export interface CreateSpeakerOptions
       advertise: Optional<{ address: string; port: number }>
       /** A file with the secret that encrypts gossip, as for `carillon run --gossip-key-file`. It is watched for key rotation. */
       keyFile: string
+      /** The content of such a file, instead of `keyFile`. */
+      key: string | Uint8Array
       /** Speakers with different labels ignore each other. @default none, as for `carillon run` */
       label: string
       /** The speed of failure detection. @default 'fast' */
@@ -52,6 +58,11 @@ export interface CreateSpeakerOptions
        * 60,000. @default 1500
        */
       bgpDrainTimeMs: number
+      /**
+       * If an announcer has failed for an address for this many milliseconds, this node takes the lowest priority for that address
+       * for ten minutes. @default none: the owner keeps retrying
+       */
+      failOverAfterMs: number
       /** Also elects nodes labelled `node.kubernetes.io/exclude-from-external-load-balancers`. */
       ignoreExcludeLb: boolean
       /**
@@ -67,7 +78,7 @@ const optionNames: readonly (keyof CreateSpeakerOptions)[] = [
   ...hostOptionNames,
   ...(['peers', 'bind', 'advertise', 'keyFile', 'label', 'profile', 'sticky', 'spread'] as const),
   ...(['holdDownMs', 'whenIsolated', 'ignoreExcludeLb', 'source', 'standalone'] as const),
-  'bgpDrainTimeMs',
+  ...(['bgpDrainTimeMs', 'failOverAfterMs', 'key'] as const),
 ]
 const aliases = {
   seeds: 'peers',
@@ -93,11 +104,12 @@ const aliases = {
  * speaker.setAddresses([{ address: '10.0.0.100' }])
  * ```
  */
-export async function createSpeaker(options: CreateSpeakerOptions = {}): Promise<VipSpeaker> {
+export async function createSpeaker<Data = unknown>(
+  options: CreateSpeakerOptions = {},
+): Promise<VipSpeaker<Data>> {
   checkOptions(options)
   const environment = environmentOf(options)
-  const { healthCheckIntervalMs, ...common } = environment
-  const { clock, log, announcers } = environment
+  const { clock, log, announcers, healthCheckIntervalMs } = environment
   const { peers = [], advertise, keyFile, label, profile = 'fast', source, standalone = !source } = options
   const {
     sticky,
@@ -117,26 +129,44 @@ export async function createSpeaker(options: CreateSpeakerOptions = {}): Promise
   const addresses = source ? undefined : new AddressSource(bgpPeers)
   const gate = new GatedSource(source ?? (addresses as AddressSource))
   const health = new AddressHealth(clock, healthCheckIntervalMs)
-  const node = await openNode({
-    ...common,
-    ...definedFields({ sticky, spread, holdDownMs, whenIsolated, ignoreExcludeLb, bgpDrainTimeMs }),
-    ...(accept && { accept: { how: 'local' } }),
-    gossip: {
-      bind,
-      profile,
-      join: peers,
-      discover: async () => discovered,
-      nameOption: 'the option name',
-      keyOption: 'the option keyFile',
-      ...definedFields({ keyFile, label, advertise: advertise && definedFields(advertise) }),
+  const reword = rewordFor(addresses)
+  const key = options.key === undefined ? undefined : Buffer.from(options.key)
+  const node = await openGuestNode(
+    {
+      ...environment,
+      ...definedFields({ sticky, spread, holdDownMs, whenIsolated, ignoreExcludeLb, bgpDrainTimeMs }),
+      ...(accept && { accept: { how: 'local' } }),
+      gossip: {
+        bind,
+        profile,
+        join: peers,
+        discover: async () => discovered,
+        nameOption: 'the option name',
+        keyOption: 'the option keyFile or key',
+        ...definedFields({ keyFile, label, advertise: advertise && definedFields(advertise) }),
+        ...(key && { keyFile: 'the option key', readKey: async () => key }),
+      },
+      source: gate,
+      standalone,
+      assignments: standalone ? 'allocate' : 'adopt',
+      health,
     },
-    source: gate,
-    standalone,
-    assignments: standalone ? 'allocate' : 'adopt',
+    reword,
+  )
+  const own = announcersOf(node.speaker, environment)
+  const embedded = new EmbeddedSpeaker({
+    node,
+    clock,
+    log,
     health,
+    gate,
+    discovered,
+    reword,
+    plain: addresses && { source: addresses, list: new AddressList(protocolsOf(own)) },
+    announcers: new Set(own.map(({ name }) => name)),
+    failOverAfterMs: options.failOverAfterMs,
+    readPeers: routers => withPeers(announcers, routers),
   })
-  const protocols = protocolsOf(node.speaker, environment)
-  const embedded = new EmbeddedSpeaker({ node, addresses, health, protocols, gate, discovered, log })
   if (source) gate.open()
   return embedded
 }
@@ -182,6 +212,8 @@ function checkOptions(options: CreateSpeakerOptions): void {
     "'announce' or 'silent'",
     whenIsolated,
   )
+  expectDuration('failOverAfterMs', options.failOverAfterMs, 0)
+  checkKey(options)
   if (sticky && spread)
     throw new TypeError('sticky and spread cannot be combined: spread moves addresses to a joining node')
   if (!source && standalone !== undefined) throw new TypeError('standalone needs the option source')
@@ -197,4 +229,12 @@ function checkOptions(options: CreateSpeakerOptions): void {
     expectOption(isValid, name, "an endpoint such as { address: '10.0.0.1', port: 7946 }", endpoint)
     checkKnownOptions(name, endpoint, ['address', 'port'], { host: 'address' })
   }
+}
+
+/** The messages must not show the key. */
+function checkKey({ key, keyFile }: CreateSpeakerOptions): void {
+  if (key === undefined) return
+  if (keyFile !== undefined) throw new TypeError('key and keyFile cannot be combined')
+  if (!(typeof key === 'string' || key instanceof Uint8Array) || key.length === 0)
+    throw new TypeError('key must be a string or a Uint8Array that is not empty')
 }

@@ -1,52 +1,67 @@
 import type { SpeakerStatus } from '@carillon/core'
-import { canonicalAddress, EventEmitter, type Logger } from '@carillon/runtime'
-import type { AddressHealth } from './address-health.ts'
-import type { AddressSource } from './address-source.ts'
+import { canonicalAddress, type Logger } from '@carillon/runtime'
+import { ListInput } from './addresses/list-input.ts'
+import type { BgpPeerOptions } from './bgp.ts'
 import { type AddressExplanation, explainAddress } from './explain-address.ts'
 import type { GatedSource } from './gated-source.ts'
-import type { SpeakerNode } from './node/open-node.ts'
-import { type AddressEvent, Ownership } from './ownership.ts'
-import { type Protocols, readAddresses } from './read-addresses.ts'
+import { type HttpHandler, httpHandler } from './http-handler.ts'
+import type { AddressEvent } from './ownership.ts'
+import { plainStatus } from './plain-status.ts'
 import { readNodes } from './read-nodes.ts'
+import { SpeakerEmitter } from './speaker-emitter.ts'
+import type { AddressState } from './states/address-state.ts'
+import { Observer, type ObserverParts } from './states/observer.ts'
 import type { VipSpeaker, VipSpeakerEvents } from './vip-speaker.ts'
-import type { InvalidAddress, NodeDescription, VirtualAddress } from './virtual-address.ts'
+import type { AddressEntry, InvalidAddress, ListOptions, NodeDescription } from './virtual-address.ts'
+import { rewordAll } from './wording.ts'
 
 /** The parts that `createSpeaker` has opened. */
-export interface VipSpeakerParts {
-  readonly node: SpeakerNode
-  /** Absent if the program has its own `source`. */
-  readonly addresses: AddressSource | undefined
-  readonly health: AddressHealth
-  readonly protocols: Protocols
+export interface VipSpeakerParts extends ObserverParts {
   readonly gate: GatedSource
   /** The IPs of the other nodes from `setNodes`, which gossip joins when it starts. */
   readonly discovered: string[]
+  readonly readPeers: (peers: readonly BgpPeerOptions[]) => readonly object[]
   readonly log: Logger
 }
 
 /** Implements `VipSpeaker` on top of a `Speaker`. */
-export class EmbeddedSpeaker implements VipSpeaker {
+export class EmbeddedSpeaker extends SpeakerEmitter implements VipSpeaker {
   readonly name: string
-  readonly events: EventEmitter<VipSpeakerEvents> = new EventEmitter()
   readonly ready: Promise<void>
+  readonly httpHandler: HttpHandler
   readonly #parts: VipSpeakerParts
-  readonly #ownership: Ownership
+  readonly #observer: Observer
+  readonly #input: ListInput | undefined
   readonly #started: Promise<void>
-  /** The Service of each key. */
-  #services: ReadonlyMap<string, string> = new Map()
-  #reportedInvalid: ReadonlySet<string> = new Set()
+  /** Resolves the pending calls of `drain`. */
+  readonly #drains: (() => void)[] = []
   #closed: Promise<void> | undefined
 
   constructor(parts: VipSpeakerParts) {
-    const { node, addresses, log } = parts
+    super()
+    const { node, plain, health, gate, log } = parts
     const { speaker, cluster } = node
     this.#parts = parts
     this.name = speaker.node
-    this.#ownership = new Ownership(
-      speaker,
-      service => (addresses ? addresses.keys.get(service) : service),
-      this.#emit,
-    )
+    this.#observer = new Observer(parts, { emit: this.#emit, adopt: userOf => this.#input?.adopt(userOf) })
+    this.#input =
+      plain &&
+      new ListInput({
+        ...plain,
+        speaker,
+        health,
+        invalid: entry => this.#reportInvalid(entry),
+        changed: this.#observer.invalidate,
+        complete: () => gate.open(),
+      })
+    this.httpHandler = httpHandler({
+      // A drain is deliberate, and must not stall a rolling update.
+      isReady: () => !this.#closed && speaker.plan !== undefined && (speaker.ready || health.isDrained),
+      isClosed: () => this.#closed !== undefined,
+      status: of => this.#status(of),
+      log,
+    })
+    speaker.events.on('plan:changed', () => this.#checkDrains())
     this.#started = node.start()
     this.ready = this.#started.then(
       () => void cluster?.failed.catch(error => log.error({ err: error }, 'this node announces nothing')),
@@ -60,89 +75,127 @@ export class EmbeddedSpeaker implements VipSpeaker {
 
   /** Listeners run outside the speaker's plan, so they may call `setAddresses`, and their exceptions cannot break the plan. */
   readonly #emit = (name: keyof VipSpeakerEvents, event: object): void =>
-    queueMicrotask(() => this.events.emit(name, event as never))
+    queueMicrotask(() => this.emit(name, event))
 
   get held(): readonly AddressEvent[] {
-    return this.#ownership.held
+    return this.#observer.held
   }
 
-  on<Name extends keyof VipSpeakerEvents>(name: Name, listener: VipSpeakerEvents[Name]): this {
-    this.events.on(name, listener as never)
-    return this
+  get states(): readonly AddressState[] {
+    return [...this.#observer.states.values()]
   }
 
-  off<Name extends keyof VipSpeakerEvents>(name: Name, listener: VipSpeakerEvents[Name]): this {
-    this.events.off(name, listener as never)
-    return this
+  setAddresses(addresses: Iterable<AddressEntry>, options: ListOptions = {}): readonly InvalidAddress[] {
+    const { list } = this.#plain('setAddresses')
+    if (this.#closed) list.set(addresses)
+    else this.#input?.set(addresses, options)
+    return list.invalid
   }
 
-  setAddresses(addresses: Iterable<VirtualAddress>): readonly InvalidAddress[] {
-    const { protocols, health, gate } = this.#parts
-    const source = this.#source('setAddresses')
-    const { valid, invalid } = readAddresses(addresses, protocols)
-    if (this.#closed) return invalid
-    this.#report(invalid)
-    source.setAddresses(valid)
-    this.#services = new Map([...source.keys].map(([service, key]) => [key, service]))
-    // A changed key causes no new plan.
-    this.#ownership.update()
-    void health.set(valid).then(() => gate.open())
-    return invalid
-  }
-
-  #report(invalid: readonly InvalidAddress[]): void {
-    const before = this.#reportedInvalid
-    this.#reportedInvalid = new Set(invalid.map(entry => JSON.stringify(entry)))
-    for (const entry of invalid) {
-      if (before.has(JSON.stringify(entry))) continue
-      const { key, field, message } = entry
-      this.#parts.log.warn({ key, field, cause: message }, 'an invalid address is not announced')
-      this.#emit('invalid', entry)
-    }
+  #reportInvalid(entry: InvalidAddress): void {
+    const { plain, log } = this.#parts
+    const { key, field, message: cause } = entry
+    const result = plain?.list.entries.has(key)
+      ? 'leaves the last valid entry of its key active'
+      : 'is not announced'
+    log.warn({ key, field, cause }, `an invalid address ${result}`)
+    this.#emit('invalid', entry)
   }
 
   setNodes(nodes: Iterable<NodeDescription>): void {
     const { discovered, node } = this.#parts
-    const { objects, addresses } = readNodes(nodes)
-    this.#source('setNodes').setNodes(objects)
+    const { objects, hostnames, addresses } = readNodes(nodes)
+    this.#plain('setNodes').source.setNodes(objects, hostnames)
     const others = addresses.filter(({ name }) => name !== this.name).map(({ address }) => address)
     const before = new Set(discovered.splice(0, discovered.length, ...others))
     if (!this.#closed) node.cluster?.join(others.filter(address => !before.has(address)))
   }
 
-  #source(method: string): AddressSource {
-    const { addresses } = this.#parts
-    if (!addresses)
+  setPeers(peers: readonly BgpPeerOptions[]): void {
+    this.#plain('setPeers').source.setPeers(this.#parts.readPeers(peers))
+  }
+
+  #plain(method: string): NonNullable<VipSpeakerParts['plain']> {
+    const { plain } = this.#parts
+    if (!plain)
       throw new TypeError(`${method} cannot be used with the option source, which provides the resources`)
-    return addresses
+    return plain
+  }
+
+  state(keyOrAddress: string): AddressState | undefined {
+    const { states } = this.#observer
+    const address = canonicalAddress(keyOrAddress) ?? ''
+    return (
+      states.get(keyOrAddress) ??
+      states.get(this.#parts.plain?.list.keyOf(address) ?? this.#serviceOf(keyOrAddress))
+    )
   }
 
   owner(keyOrAddress: string): string | undefined {
     const { plan } = this.#parts.node.speaker
-    const address = canonicalAddress(keyOrAddress)
-    if (address !== undefined && !this.#services.has(keyOrAddress)) return plan?.addresses.get(address)?.node
-    return plan?.services.get(this.#serviceOf(keyOrAddress))?.owner
+    const address = this.#addressOf(keyOrAddress)
+    return address === undefined
+      ? plan?.services.get(keyOrAddress)?.owner
+      : plan?.addresses.get(address)?.node
   }
 
   explain(keyOrAddress: string): AddressExplanation | undefined {
-    const { addresses, node } = this.#parts
-    const { speaker } = node
+    const { plain, node, reword } = this.#parts
+    const { plan } = node.speaker
+    const state = this.state(keyOrAddress)
     return (
-      speaker.plan && explainAddress(speaker.plan, this.#serviceOf(keyOrAddress), addresses !== undefined)
+      plan &&
+      rewordAll(explainAddress(plan, this.#serviceOf(keyOrAddress), plain !== undefined, state), reword)
     )
   }
 
+  #addressOf(keyOrAddress: string): string | undefined {
+    return this.#parts.plain?.list.entries.get(keyOrAddress)?.addresses[0] ?? canonicalAddress(keyOrAddress)
+  }
+
   #serviceOf(keyOrAddress: string): string {
-    const address = canonicalAddress(keyOrAddress) ?? ''
+    const { plain, node } = this.#parts
+    const address = this.#addressOf(keyOrAddress) ?? ''
     return (
-      this.#services.get(keyOrAddress) ??
-      this.#parts.node.speaker.plan?.addresses.get(address)?.services[0] ??
+      plain?.source.serviceOf(address) ??
+      node.speaker.plan?.addresses.get(address)?.services[0] ??
       keyOrAddress
     )
   }
 
   status(): SpeakerStatus {
-    return this.#parts.node.speaker.status()
+    return this.#status(undefined)
+  }
+
+  #status(of: string | undefined): SpeakerStatus {
+    const { plain, node, reword } = this.#parts
+    return plain ? plainStatus(node.speaker, plain, reword, of) : rewordAll(node.speaker.status(of), reword)
+  }
+
+  drain(): Promise<void> {
+    return (
+      this.#closed ??
+      new Promise(resolve => {
+        this.#drains.push(resolve)
+        this.#parts.health.isDrained = true
+        this.#checkDrains()
+      })
+    )
+  }
+
+  undrain(): void {
+    this.#parts.health.isDrained = false
+    this.#resolveDrains()
+  }
+
+  #checkDrains(): void {
+    const { speaker } = this.#parts.node
+    if (this.#drains.length > 0 && this.held.length + speaker.announcements('bgp').length === 0)
+      this.#resolveDrains()
+  }
+
+  #resolveDrains(): void {
+    for (const resolve of this.#drains.splice(0)) resolve()
   }
 
   close(): Promise<void> {
@@ -153,10 +206,12 @@ export class EmbeddedSpeaker implements VipSpeaker {
   async #close(): Promise<void> {
     const { node, gate } = this.#parts
     gate.abort()
+    this.#observer.stop()
     // A start that has passed the gate may still open sockets.
     await this.#started.catch(() => {})
     await node.close()
-    this.#ownership.releaseAll()
+    this.#observer.releaseAll()
+    this.#resolveDrains()
   }
 
   [Symbol.asyncDispose](): Promise<void> {

@@ -3,7 +3,7 @@ import { hostname } from 'node:os'
 import { inspect } from 'node:util'
 import { arp, ndp } from '@carillon/arp'
 import type { Speaker } from '@carillon/core'
-import type { AnnouncerContext, AnnouncerFactory } from '@carillon/model'
+import type { Announcer, AnnouncerContext, AnnouncerFactory, Protocol } from '@carillon/model'
 import { roleOf } from '@carillon/model/unstable'
 import {
   type Clock,
@@ -16,7 +16,8 @@ import {
 } from '@carillon/runtime'
 import { platformOf, toLogger, toMetrics } from '@carillon/runtime/unstable'
 import { systemNetwork } from '@carillon/sockets'
-import type { Protocols } from './read-addresses.ts'
+import type { Protocols } from './addresses/entry-reader.ts'
+import { bgp } from './bgp.ts'
 import type { Optional } from './virtual-address.ts'
 
 /** Options that `createSpeaker` and `holdAddress` share. */
@@ -32,6 +33,12 @@ export type HostOptions = Optional<{
   accept: boolean
   /** @default 1000 */
   healthCheckIntervalMs: number
+  /**
+   * If the main thread is blocked for this many milliseconds, this node gives up its addresses until the thread runs again. At
+   * least 100. It also limits the BGP hold time, to no less than 3 s.
+   * @default none: a blocked program keeps its addresses
+   */
+  stallTimeoutMs: number
   /** `console`, a pino logger, or a `Logger`. @default warnings and errors go to the console */
   log: LoggerLike
   /** A prom-client registry, or a `Metrics`. */
@@ -49,6 +56,7 @@ export const hostOptionNames: readonly (keyof HostOptions)[] = [
   'announcers',
   'accept',
   'healthCheckIntervalMs',
+  'stallTimeoutMs',
   'log',
   'metrics',
   'network',
@@ -61,6 +69,7 @@ export interface Environment extends AnnouncerContext {
   readonly announcers: readonly AnnouncerFactory[]
   readonly version: string
   readonly healthCheckIntervalMs: number
+  readonly stallTimeoutMs: number | undefined
 }
 
 /** Throws a `TypeError` unless an option is valid. */
@@ -68,9 +77,18 @@ export function expectOption(isValid: boolean, name: string, expected: string, v
   if (!isValid) throw new TypeError(`${name} must be ${expected}, not ${inspect(value)}`)
 }
 
+/** Throws a `TypeError` unless an option is absent, or a time that a timer can wait. */
+export function expectDuration(name: string, ms: number | undefined, minMs: number): void {
+  const isValid = ms === undefined || (typeof ms === 'number' && ms >= minMs && ms < 2 ** 31)
+  expectOption(isValid, name, `a number of milliseconds from ${minMs} to 2^31 - 1`, ms)
+}
+
 /** Whether the network belongs to a real or simulated kernel, as `accept` requires. */
 export const hasLoopback = ({ network }: HostOptions): boolean =>
   !network || platformOf(network) !== undefined
+
+/** These return an announcer, and are easily passed in its place. */
+const builders: readonly unknown[] = [arp, ndp, bgp]
 
 /** Validates the options and applies their defaults. */
 export function environmentOf(options: HostOptions): Environment {
@@ -79,18 +97,23 @@ export function environmentOf(options: HostOptions): Environment {
     announcers = [arp(), ndp()],
     healthCheckIntervalMs = 1000,
     accept = false,
+    stallTimeoutMs,
     log,
     metrics,
   } = options
   const { network = systemNetwork(), clock = systemClock, random = Math.random } = options
   expectOption(typeof name === 'string' && name !== '', 'name', "a string such as 'node-a'", name)
   const areFactories =
-    Array.isArray(announcers) && announcers.length > 0 && announcers.every(item => typeof item === 'function')
+    Array.isArray(announcers) &&
+    announcers.length > 0 &&
+    announcers.every(item => typeof item === 'function' && !builders.includes(item))
   expectOption(areFactories, 'announcers', 'a list such as [arp(), ndp()]', announcers)
   expectOption(typeof accept === 'boolean', 'accept', 'true or false', accept)
   expectOption(healthCheckIntervalMs >= 10, 'healthCheckIntervalMs', 'at least 10', healthCheckIntervalMs)
+  expectDuration('stallTimeoutMs', stallTimeoutMs, 100)
   return {
     node: name,
+    stallTimeoutMs,
     announcers,
     healthCheckIntervalMs,
     network,
@@ -111,10 +134,12 @@ function packageVersion(): string {
   }
 }
 
-/** The protocols of the program's announcers. They precede the announcers of local delivery. */
-export function protocolsOf(speaker: Speaker, { announcers }: Environment): Protocols {
-  const protocols = speaker.announcers
-    .slice(0, announcers.length)
-    .map(announcer => roleOf(announcer).advertises)
-  return { layer2: protocols.includes('layer2'), bgp: protocols.includes('bgp') }
+/** The program's announcers. They precede the announcers of local delivery. */
+export const announcersOf = (speaker: Speaker, { announcers }: Environment): readonly Announcer[] =>
+  speaker.announcers.slice(0, announcers.length)
+
+export function protocolsOf(announcers: readonly Announcer[]): Protocols {
+  const familiesOf = (protocol: Protocol): Protocols[Protocol] =>
+    announcers.flatMap(announcer => (roleOf(announcer).advertises === protocol ? announcer.families : []))
+  return { layer2: familiesOf('layer2'), bgp: familiesOf('bgp') }
 }

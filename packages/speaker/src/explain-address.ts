@@ -1,4 +1,5 @@
 import { explain, type Plan, type Protocol, type SilenceReason } from '@carillon/model'
+import type { AddressState } from './states/address-state.ts'
 
 /** Whether a node announces an address by one protocol, and the reason if it does not. */
 export interface NodeVerdict {
@@ -17,7 +18,7 @@ export interface AddressExplanation {
   /** The eligible nodes in failover order, starting with the owner. */
   readonly failoverOrder: readonly string[]
   readonly nodes: readonly NodeVerdict[]
-  /** Why no node may announce the address, for example because it belongs to a node. */
+  /** Why the address has the state `failed`, for example because it belongs to a node. */
   readonly problem?: string
 }
 
@@ -32,10 +33,13 @@ export function explainAddress(
   plan: Plan,
   service: string,
   isPlain: boolean,
+  state: AddressState | undefined,
 ): AddressExplanation | undefined {
   const explanation = explain(plan, service)
   if (!explanation) return undefined
   const nodes = explanation.nodes.map(({ node, protocol, verdict, meaning }): NodeVerdict => {
+    if (verdict.speak && state?.reason === 'AnnouncementFailed' && (state.owner ?? node) === node)
+      return { node, protocol, announces: false, reason: 'cannotAnnounce', message: state.message }
     if (verdict.speak) return { node, protocol, announces: true }
     const message = (isPlain ? plainMessages[verdict.because] : undefined) ?? meaning?.sentence ?? ''
     return { node, protocol, announces: false, reason: verdict.because, message }
@@ -45,5 +49,6 @@ export function explainAddress(
     failoverOrder: explanation.succession.map(({ node }) => node),
     nodes,
     ...(explanation.reason && { problem: explanation.reason.message }),
+    ...(state?.state === 'failed' && { problem: state.message }),
   }
 }

@@ -8,6 +8,7 @@ import type { EventEmitter } from '@carillon/runtime'
  */
 export class GatedSource implements Source {
   readonly events: EventEmitter<SourceEvents>
+  readonly addressList: Source['addressList']
   readonly refresh?: () => Promise<unknown>
   readonly answers?: () => Promise<boolean>
   readonly locate?: (problems: readonly Problem[]) => readonly Problem[]
@@ -28,6 +29,7 @@ export class GatedSource implements Source {
   constructor(source: Source) {
     this.#source = source
     this.events = source.events
+    this.addressList = source.addressList
     if (source.refresh) this.refresh = source.refresh.bind(source)
     if (source.answers) this.answers = source.answers.bind(source)
     if (source.locate) this.locate = source.locate.bind(source)

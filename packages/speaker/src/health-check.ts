@@ -51,9 +51,13 @@ export class HealthMonitor implements Disposable {
     })
   }
 
-  /** Undefined while the check passes. */
+  get hasResult(): boolean {
+    return this.#hasResult
+  }
+
+  /** Undefined until the first result, and while the check passes. */
   get failure(): string | undefined {
-    return this.#hasResult ? this.#loop.failure : 'the health check has no result yet'
+    return this.#hasResult ? this.#loop.failure : undefined
   }
 
   get isBusy(): boolean {

@@ -9,9 +9,12 @@ import {
   parseAddress,
 } from '@carillon/runtime'
 import { checkKnownOptions, hashOf } from '@carillon/runtime/unstable'
-import { AddressSource } from './address-source.ts'
+import { AddressSource } from './addresses/address-source.ts'
+import { type Entry, EntryReader, type Protocols } from './addresses/entry-reader.ts'
 import { peerResourcesOf } from './bgp.ts'
 import {
+  announcersOf,
+  type Environment,
   environmentOf,
   expectOption,
   type HostOptions,
@@ -19,11 +22,13 @@ import {
   hostOptionNames,
   protocolsOf,
 } from './environment.ts'
+import { openGuestNode } from './guest-node.ts'
 import { HealthMonitor } from './health-check.ts'
-import { openNode, type SpeakerNode } from './node/open-node.ts'
+import type { SpeakerNode } from './node/open-node.ts'
 import type { NodeOptions } from './node/options.ts'
-import { type Protocols, readAddresses, type ValidAddress } from './read-addresses.ts'
+import { shareSessions } from './shared-sessions.ts'
 import type { VirtualAddress } from './virtual-address.ts'
+import { type Reword, rewordAll, rewordFor } from './wording.ts'
 
 /** Options of `holdAddress`. While `healthCheck` fails, the address is withdrawn. */
 export interface HoldAddressOptions
@@ -38,9 +43,6 @@ export interface HeldAddress extends AsyncDisposable {
   close(): Promise<void>
 }
 
-/** The kernel removes the address from lo this long after the process has died. */
-const lifetimeSeconds = 10
-
 /** How long `holdAddress` waits for an interface to announce on. */
 const announceTimeoutMs = 5000
 
@@ -53,6 +55,8 @@ const maxHostBits = 8
 /**
  * Announces an address from this host, without an election, and accepts its connections. Use it for the VIP of a leader, or for
  * an anycast address. If the process is killed, the host stops answering ARP and NDP for the address immediately.
+ *
+ * Calls with equal `bgp` options share their sessions.
  *
  * Resolves when clients on the segment can connect. It does not wait for BGP sessions, custom announcers, or a failing
  * `healthCheck`. Rejects if this host cannot announce the address, for example without CAP_NET_RAW or CAP_NET_ADMIN.
@@ -80,30 +84,36 @@ export async function holdAddress(address: string, options: HoldAddressOptions =
   })
   const target = parseTarget(address)
   const environment = environmentOf(options)
-  const { healthCheckIntervalMs, ...common } = environment
+  const { healthCheckIntervalMs, clock, metrics } = environment
   const { healthCheck, accept = hasLoopback(options) } = options
-  const source = new AddressSource(peerResourcesOf(common.announcers))
-  const parts = { ...common, source, standalone: true, checkOwners: false }
-  const node = await (accept ? openWithMark(parts, target.addresses[0] ?? '') : openNode(parts))
+  const source = new AddressSource(peerResourcesOf(environment.announcers))
+  const reword = rewordFor(source)
+  const shared = environment.announcers.map(create =>
+    shareSessions(create, options.network ?? globalThis, metrics),
+  )
+  const parts = { ...environment, announcers: shared, source, standalone: true, checkOwners: false }
+  const node = await (accept
+    ? openWithMark(parts, target.addresses[0] ?? '', reword)
+    : openGuestNode(parts, reword))
   const { speaker } = node
   let monitor: HealthMonitor | undefined
   const close = (): Promise<void> => {
     monitor?.[Symbol.dispose]()
     return node.abort()
   }
-  const announcers = speaker.announcers.slice(0, common.announcers.length)
+  const announcers = announcersOf(speaker, environment)
   try {
-    const addresses = addressesOf(target, options, protocolsOf(speaker, environment))
-    const update = (): void => source.setAddresses(monitor?.failure === undefined ? addresses : [])
+    const addresses = addressesOf(target, options, protocolsOf(announcers))
+    const update = (): void => source.setEntries(monitor?.failure === undefined ? addresses : [])
     if (healthCheck !== undefined)
-      monitor = new HealthMonitor(healthCheck, healthCheckIntervalMs, common.clock, update)
+      monitor = new HealthMonitor(healthCheck, healthCheckIntervalMs, clock, update)
     await monitor?.started
     update()
     await node.start()
-    if (monitor?.failure === undefined) await untilReachable(speaker, address, common.clock)
+    if (monitor?.failure === undefined) await untilReachable(speaker, address, clock)
   } catch (error) {
     await close()
-    throw error
+    throw rewordAll(error, reword)
   }
   return {
     get isAnnounced() {
@@ -145,37 +155,39 @@ function addressesOf(
   { addresses, prefixLength }: Target,
   { healthCheck, layer2, bgp }: HoldAddressOptions,
   protocols: Protocols,
-): readonly ValidAddress[] {
+): readonly Entry[] {
   const isPrefix = prefixLength !== undefined
-  if (isPrefix && (!protocols.bgp || bgp === false))
+  if (isPrefix && (protocols.bgp.length === 0 || bgp === false))
     throw new TypeError(
       'only BGP can announce a prefix: pass announcers: [bgp({ asn, peers })], or omit the prefix length',
     )
-  const entries = addresses.map(address => ({
-    address,
-    healthCheck,
-    layer2: isPrefix ? (false as const) : layer2,
-    bgp,
-  }))
-  const {
-    valid,
-    invalid: [error],
-  } = readAddresses(entries, protocols)
-  if (error) throw new TypeError(`${error.field || error.key}: ${error.message}`)
-  return isPrefix
-    ? valid.map(entry => ({ ...entry, policy: { bgp: { ...entry.policy.bgp, prefixLength } } }))
-    : valid
+  const reader = new EntryReader(protocols)
+  return addresses.map(address => {
+    const entry = reader.read(address, { address, healthCheck, layer2: isPrefix ? false : layer2, bgp })
+    if ('field' in entry)
+      throw entry.field === 'address'
+        ? cannotHold(address, entry.message)
+        : new TypeError(`${entry.field || address}: ${entry.message}`)
+    if (!isPrefix) return entry
+    const policy = { bgp: { ...entry.policies[familyOf(address)].bgp, prefixLength } }
+    return { ...entry, policies: { 4: policy, 6: policy } }
+  })
+}
+
+function cannotHold(address: string, reason: string, cause?: unknown): CarillonError {
+  return new CarillonError('CANNOT_ANNOUNCE', `cannot hold ${address}: ${reason}`, { address }, { cause })
 }
 
 /** The mark depends on the address, so that a restarted holder adopts its leftovers. If it is taken, the next one is used. */
-async function openWithMark(options: NodeOptions, address: string): Promise<SpeakerNode> {
+async function openWithMark(
+  options: NodeOptions & Environment,
+  address: string,
+  reword: Reword,
+): Promise<SpeakerNode> {
   for (let attempt = 0; ; attempt++) {
     const gossipPort = 1 + (((hashOf(address) >>> 0) + attempt) % markCount)
     try {
-      return await openNode({
-        ...options,
-        accept: { how: 'local', gossipPort, lifetimeSeconds },
-      })
+      return await openGuestNode({ ...options, accept: { how: 'local', gossipPort } }, reword)
     } catch (error) {
       const isTaken = error instanceof CarillonError && error.details.gossipPort === gossipPort
       if (!isTaken || attempt === markCount) throw error
@@ -185,8 +197,7 @@ async function openWithMark(options: NodeOptions, address: string): Promise<Spea
 
 /** Resolves when ARP or NDP and local delivery have applied the address. Rejects as soon as that is impossible. */
 function untilReachable(speaker: Speaker, address: string, clock: Clock): Promise<void> {
-  const failure = (reason: string, cause?: unknown): CarillonError =>
-    new CarillonError('CANNOT_ANNOUNCE', `cannot hold ${address}: ${reason}`, { address }, { cause })
+  const failure = (reason: string, cause?: unknown): CarillonError => cannotHold(address, reason, cause)
   const awaited = speaker.announcers.filter(
     ({ name, speakers, ability }) =>
       name.startsWith('accept') || (speakers === 'one' && ability !== undefined),

@@ -10,18 +10,24 @@ export {
   defineAnnouncer,
   followInformer,
   informerSource,
+  type SpeakerStatus,
 } from '@carillon/core'
+export type { AnnouncerFactory } from '@carillon/model'
 export { type BgpAnnouncerOptions, type BgpPeerOptions, bgp } from './bgp.ts'
 export { codes } from './codes.ts'
 export { type CreateSpeakerOptions, createSpeaker } from './create-speaker.ts'
 export type { AddressExplanation, NodeVerdict } from './explain-address.ts'
 export { type HeldAddress, type HoldAddressOptions, holdAddress } from './hold-address.ts'
 export type { AddressEvent } from './ownership.ts'
+export type { AddressState } from './states/address-state.ts'
 export type { VipSpeaker, VipSpeakerEvents } from './vip-speaker.ts'
 export type {
+  AddressEntry,
   HealthCheck,
   InvalidAddress,
+  ListOptions,
   NodeDescription,
   NodeSelector,
   VirtualAddress,
+  VirtualAddressGroup,
 } from './virtual-address.ts'

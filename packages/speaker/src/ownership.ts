@@ -1,4 +1,5 @@
-import type { Speaker } from '@carillon/core'
+import type { Plan } from '@carillon/model'
+import type { LocalOutcomes } from './states/outcome.ts'
 
 /** An address with its key. With a `source`, the key is the `namespace/name` of a Service. */
 export interface AddressEvent {
@@ -26,88 +27,79 @@ type Emit = <Name extends keyof OwnershipEvents>(
   event: Parameters<OwnershipEvents[Name]>[0],
 ) => void
 
-const idOf = ({ key, address }: AddressEvent): string => `${address} ${key}`
+/** The key of a Service. */
+type KeyOf = (service: string) => string
 
-/** Derives ownership events from a speaker's plans. For each address, `acquired` and `released` alternate. */
+/** The keys that use an address. Only the Services of a `source` can share one. */
+interface Users {
+  readonly keys: readonly string[]
+  readonly owner?: string | undefined
+}
+
+const isUsedBy = ({ keys }: Users, services: readonly string[], keyOf: KeyOf): boolean =>
+  keys.length === services.length && services.every((service, i) => keys[i] === keyOf(service))
+
+const unused: Users = { keys: [] }
+
+/** Derives ownership events. For each key and address, `acquired` and `released` alternate. */
 export class Ownership {
-  readonly #speaker: Speaker
-  readonly #keyOf: (service: string) => string | undefined
   readonly #emit: Emit
-  #held = new Map<string, AddressEvent>()
-  #owners = new Map<string, AddressEvent & { readonly owner: string }>()
+  readonly #held = new Map<string, Users>()
+  readonly #owners = new Map<string, Users>()
+  #keyOf: KeyOf = service => service
 
-  /** @param keyOf the key of a Service; undefined if its address has been removed since the plan */
-  constructor(speaker: Speaker, keyOf: (service: string) => string | undefined, emit: Emit) {
-    this.#speaker = speaker
-    this.#keyOf = keyOf
+  constructor(emit: Emit) {
     this.#emit = emit
-    speaker.events.on('plan:changed', () => this.update())
-    speaker.events.on('addresses:contested', () => {
-      for (const event of this.#held.values()) emit('acquired', { ...event, again: true })
-    })
   }
 
   /** The addresses that this node announces. */
   get held(): readonly AddressEvent[] {
-    return [...this.#held.values()]
+    return [...this.#held].flatMap(([address, { keys }]) => keys.map(key => ({ key, address })))
   }
 
-  update(): void {
-    this.#setOwners()
-    this.#setHeld(this.#announced())
-  }
-
-  /** Reports every address as released, after the speaker has closed. */
-  releaseAll(): void {
-    this.#setHeld([])
-  }
-
-  #setOwners(): void {
-    const before = this.#owners
-    this.#owners = new Map()
-    for (const { address, services, node: owner } of this.#speaker.plan?.addresses.values() ?? []) {
-      if (owner === undefined) continue
-      for (const event of this.#eventsFor(address, services)) {
-        const previous = before.get(idOf(event))?.owner
-        before.delete(idOf(event))
-        this.#owners.set(idOf(event), { ...event, owner })
-        if (owner !== previous) this.#emit('ownerChanged', { ...event, owner, previous })
-      }
+  /** @param keyOf must keep returning the keys that the plan was made for */
+  setPlan({ addresses }: Plan, keyOf: KeyOf): void {
+    this.#keyOf = keyOf
+    for (const { address, services, node: owner } of addresses.values()) {
+      const before = this.#owners.get(address) ?? unused
+      if (before.owner !== owner || !isUsedBy(before, services, keyOf))
+        this.#setOwner(address, before, { keys: services.map(keyOf), owner })
     }
-    for (const { owner: previous, ...event } of before.values())
-      this.#emit('ownerChanged', { ...event, owner: undefined, previous })
+    if (this.#owners.size > addresses.size)
+      for (const [address, before] of this.#owners)
+        if (!addresses.has(address)) this.#setOwner(address, before, unused)
   }
 
-  /**
-   * Reads the announcers' input rather than the plan, because a paused node is elected but silent. An address without a layer 2
-   * election counts on every node that announces it by BGP.
-   */
-  #announced(): readonly AddressEvent[] {
-    const speaker = this.#speaker
-    const elected = speaker
-      .announcements('layer2')
-      .flatMap(({ advertisement: { address, services } }) => this.#eventsFor(address, services))
-    const routed = speaker
-      .announcements('bgp')
-      .flatMap(({ advertisement }) => advertisement.services)
-      .flatMap(name => speaker.plan?.services.get(name) ?? [])
-      .filter(service => !service.protocols.includes('layer2'))
-      .flatMap(service => service.addresses.flatMap(address => this.#eventsFor(address, [service.key])))
-    return [...elected, ...routed]
+  #setOwner(address: string, before: Users, after: Users): void {
+    if (after === unused) this.#owners.delete(address)
+    else this.#owners.set(address, after)
+    for (const key of new Set([...after.keys, ...before.keys])) {
+      const [previous, owner] = [before, after].map(users =>
+        users.keys.includes(key) ? users.owner : undefined,
+      )
+      if (owner !== previous) this.#emit('ownerChanged', { key, address, owner, previous })
+    }
   }
 
-  #setHeld(events: readonly AddressEvent[]): void {
-    const before = this.#held
-    this.#held = new Map(events.map(event => [idOf(event), event]))
-    for (const [id, event] of before) if (!this.#held.has(id)) this.#emit('released', event)
-    for (const [id, event] of this.#held)
-      if (!before.has(id)) this.#emit('acquired', { ...event, again: false })
+  setHeld(held: LocalOutcomes['held']): void {
+    for (const [address, before] of this.#held) if (!held.has(address)) this.#hold(address, before, unused)
+    for (const [address, services] of held) {
+      const before = this.#held.get(address) ?? unused
+      if (!isUsedBy(before, services, this.#keyOf))
+        this.#hold(address, before, { keys: services.map(this.#keyOf) })
+    }
   }
 
-  #eventsFor(address: string, services: readonly string[]): readonly AddressEvent[] {
-    return services.flatMap(service => {
-      const key = this.#keyOf(service)
-      return key === undefined ? [] : { key, address }
-    })
+  #hold(address: string, before: Users, after: Users): void {
+    if (after === unused) this.#held.delete(address)
+    else this.#held.set(address, after)
+    for (const key of before.keys) if (!after.keys.includes(key)) this.#emit('released', { key, address })
+    for (const key of after.keys)
+      if (!before.keys.includes(key)) this.#emit('acquired', { key, address, again: false })
+  }
+
+  /** Emits `acquired` again for every held address. */
+  repeat(): void {
+    for (const event of this.held) this.#emit('acquired', { ...event, again: true })
   }
 }

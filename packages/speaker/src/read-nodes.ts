@@ -5,6 +5,8 @@ import type { NodeDescription } from './virtual-address.ts'
 /** Converts nodes to Node objects with only the fields that elections use, and lists their IPs. Throws for a node without a name. */
 export function readNodes(nodes: Iterable<NodeDescription>): {
   readonly objects: readonly object[]
+  /** The hostname labels that differ from the node name. */
+  readonly hostnames: ReadonlyMap<string, string>
   readonly addresses: readonly { readonly name: string; readonly address: string }[]
 } {
   const all = [...nodes].map(plainNode).sort((a, b) => compareText(a.name, b.name))
@@ -15,6 +17,11 @@ export function readNodes(nodes: Iterable<NodeDescription>): {
       metadata: { name, labels: { 'kubernetes.io/hostname': name, ...labels } },
       status: { addresses: address === undefined ? [] : [{ type: 'InternalIP', address }] },
     })),
+    hostnames: new Map(
+      all
+        .map(({ name, labels }) => [name, labels?.['kubernetes.io/hostname'] ?? name] as const)
+        .filter(([name, hostname]) => name !== hostname),
+    ),
     addresses: all.flatMap(({ name, address }) => (address === undefined ? [] : { name, address })),
   }
 }

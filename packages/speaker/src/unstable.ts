@@ -4,7 +4,7 @@
  * @packageDocumentation
  */
 
-export { addressNames, addressResources } from './address-resources.ts'
+export { addressNames, addressResources } from './addresses/address-resources.ts'
 export type { GossipMembership } from './node/gossip-membership.ts'
 export { checkGossipPortFree } from './node/gossip-port.ts'
 export type { CloseOptions } from './node/lifecycle.ts'

@@ -1,17 +1,23 @@
+import type { EventEmitter as NodeEventEmitter } from 'node:events'
 import type { SpeakerStatus } from '@carillon/core'
 import type { EventEmitter } from '@carillon/runtime'
+import type { BgpPeerOptions } from './bgp.ts'
 import type { AddressExplanation } from './explain-address.ts'
+import type { HttpHandler } from './http-handler.ts'
 import type { AddressEvent, OwnershipEvents } from './ownership.ts'
-import type { InvalidAddress, NodeDescription, VirtualAddress } from './virtual-address.ts'
+import type { AddressState } from './states/address-state.ts'
+import type { AddressEntry, InvalidAddress, ListOptions, NodeDescription } from './virtual-address.ts'
 
 /** Events of a `VipSpeaker`. */
 export interface VipSpeakerEvents extends OwnershipEvents {
   /** An entry of `setAddresses` is invalid. Emitted and logged once for each mistake. */
   invalid: (address: InvalidAddress) => void
+  /** A key is new, or its state has changed. Emitted on every node. */
+  stateChanged: (state: AddressState) => void
 }
 
 /** A member of a cluster of speakers that announces virtual IPs (VIPs). Create it with `createSpeaker`. */
-export interface VipSpeaker extends AsyncDisposable {
+export interface VipSpeaker<Data = unknown> extends AsyncDisposable, NodeEventEmitter {
   /** The name of this node. */
   readonly name: string
   readonly events: EventEmitter<VipSpeakerEvents>
@@ -22,21 +28,34 @@ export interface VipSpeaker extends AsyncDisposable {
   readonly ready: Promise<void>
   /** The addresses that this node announces. */
   readonly held: readonly AddressEvent[]
+  /** The state of every key. Empty once the speaker closes. */
+  readonly states: readonly AddressState[]
+  /** Serves `/healthz`, `/readyz` and the read-only `/api/v1/status`, which `carillon status` and `explain` query. */
+  readonly httpHandler: HttpHandler
+  once<Name extends keyof VipSpeakerEvents>(name: Name, listener: VipSpeakerEvents[Name]): this
   on<Name extends keyof VipSpeakerEvents>(name: Name, listener: VipSpeakerEvents[Name]): this
   off<Name extends keyof VipSpeakerEvents>(name: Name, listener: VipSpeakerEvents[Name]): this
   /**
    * Replaces the complete list of addresses, and returns its invalid entries. This node joins the cluster, and becomes eligible,
    * only after the first call.
    */
-  setAddresses(addresses: Iterable<VirtualAddress>): readonly InvalidAddress[]
+  setAddresses(addresses: Iterable<AddressEntry<Data>>, options?: ListOptions): readonly InvalidAddress[]
   /** Replaces the labels of all nodes, for `nodeSelector`. Nodes with an IP are also used as `peers`. Call it before `setAddresses`. */
   setNodes(nodes: Iterable<NodeDescription>): void
+  /** Replaces the `peers` of `bgp({ asn })`. Unchanged sessions stay up. Throws `BAD_OPTIONS`, and then changes nothing. */
+  setPeers(peers: readonly BgpPeerOptions[]): void
+  /** Whether a key or an address is really announced, and why not. Undefined if it is not in the list. */
+  state(keyOrAddress: string): AddressState | undefined
   /** The node that is elected for a key or an address. */
   owner(keyOrAddress: string): string | undefined
   /** Why that node is elected, and the others are not. Undefined for an unknown key, and before `ready`. */
   explain(keyOrAddress: string): AddressExplanation | undefined
   /** Members, announcers, BGP sessions, faults and recent events, as `carillon status --json` shows them. */
   status(): SpeakerStatus
+  /** Makes this node ineligible, even for addresses that no other node can take. Resolves once it announces nothing, or is undrained. */
+  drain(): Promise<void>
+  /** Makes a drained node eligible again. */
+  undrain(): void
   /** Hands all addresses over to other nodes, and leaves the cluster. */
   close(): Promise<void>
 }

@@ -7,7 +7,10 @@ export type Optional<Options> = { readonly [Name in keyof Options]?: Options[Nam
  * A health check: an `http:`, `https:` or `tcp:` URL, or a function. The function fails if it returns `false`, throws, or
  * outlasts its signal.
  */
-export type HealthCheck = string | ((signal: AbortSignal) => boolean | Promise<boolean>)
+export type HealthCheck =
+  | string
+  | ((signal: AbortSignal) => boolean | Promise<boolean>)
+  | ((signal: AbortSignal) => void | Promise<void>)
 
 /** A Kubernetes label selector. */
 export type NodeSelector = Optional<{
@@ -32,11 +35,13 @@ export type BgpAnnouncing = Optional<{
 }>
 
 /** A virtual IP (VIP), with the rules for its election. Every node must be given the same addresses. */
-export interface VirtualAddress {
+export interface VirtualAddress<Data = unknown> {
   /** An IPv4 or IPv6 address. */
   readonly address: string
   /** Identifies the address in events and queries. @default the address */
   readonly key?: string | undefined
+  /** Passed to custom announcers. Replace the value to change it, which repeats the claim. */
+  readonly data?: Data | undefined
   /**
    * The eligible nodes: labels that must match, or a label selector. Labels come from `setNodes`; every node has
    * `kubernetes.io/hostname`.
@@ -53,6 +58,25 @@ export interface VirtualAddress {
   readonly bgp?: BgpAnnouncing | false | undefined
 }
 
+/** Several VIPs that always have the same owner, such as an IPv4 and an IPv6 address. */
+export interface VirtualAddressGroup<Data = unknown> extends Omit<VirtualAddress<Data>, 'address'> {
+  readonly key: string
+  readonly addresses: readonly string[]
+}
+
+/** An entry of `setAddresses`. */
+export type AddressEntry<Data = unknown> = VirtualAddress<Data> | VirtualAddressGroup<Data>
+
+/** Options of `setAddresses`. */
+export interface ListOptions {
+  /**
+   * An integer that grows with each version of the list, such as a Kubernetes `resourceVersion`. A node with an older list
+   * releases the entries that a newer list has deleted or changed.
+   * @default none: an address is announced for as long as any node lists it
+   */
+  readonly revision?: number | bigint | string | undefined
+}
+
 /** A node with labels, for `nodeSelector`: a plain object, or a Kubernetes Node. */
 export type NodeDescription =
   | { readonly name: string; readonly labels?: LabelMap | undefined; readonly address?: string | undefined }
@@ -61,7 +85,7 @@ export type NodeDescription =
       status: Optional<{ addresses: readonly { type: string; address: string }[] }>
     }>
 
-/** An entry of `setAddresses` that is invalid, and therefore not announced. */
+/** An entry of `setAddresses` that is invalid. The last valid entry of its key stays active, if there is one. */
 export interface InvalidAddress {
   readonly key: string
   /** The invalid field, such as `address` or `bgp.communities`; empty for the entry as a whole. */

@@ -1,5 +1,5 @@
 import { execFile } from 'node:child_process'
-import { cpSync, mkdirSync, readFileSync, rmSync } from 'node:fs'
+import { cpSync, mkdirSync, readdirSync, readFileSync, rmSync } from 'node:fs'
 import { join } from 'node:path'
 import { execPath } from 'node:process'
 import { fileURLToPath } from 'node:url'
@@ -38,7 +38,7 @@ export async function buildExampleImage(options: {
     rmSync(join(root, path), { recursive: true, force: true })
 
   const tarballs = await packPackages(join(folder, 'packed'))
-  for (const file of ['package.json', 'tsconfig.json', 'controller.ts'])
+  for (const file of readdirSync(example).filter(file => /(?<!\.test)\.(json|ts)$/.test(file)))
     cpSync(join(example, file), join(app, file))
   const [library = '', ...needed] = withSiblings('@carillon/library').map(other => tarballs[other] ?? '')
   cpSync(library, join(app, 'carillon.tgz'))

@@ -34,15 +34,17 @@ export class Router {
       routes.clear()
       stream.destroy()
     }
+    let negotiatedMs = holdTimeMs
     let cancelHoldTimer = this.#clock.after(holdTimeMs, end)
     const keepAlive = (): void => {
       if (stream.destroyed) return
       send({ type: 'keepalive' })
-      this.#clock.after(holdTimeMs / 3, keepAlive)
+      this.#clock.after(negotiatedMs / 3, keepAlive)
     }
     const receive = (message: Message): void => {
       cancelHoldTimer()
-      cancelHoldTimer = this.#clock.after(holdTimeMs, end)
+      if (message.type === 'open') negotiatedMs = Math.min(holdTimeMs, 1000 * message.holdTime)
+      cancelHoldTimer = this.#clock.after(negotiatedMs, end)
       if (message.type === 'open') {
         this.#sessions.get(peer)?.end()
         this.#sessions.set(peer, { routes, end })

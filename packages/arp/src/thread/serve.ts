@@ -69,7 +69,7 @@ export function serve(port: ThreadPort, host: NetworkThreadHost): void {
       )
       const network = await host.network(module)
       const context = { node, clock, network, log, metrics, random }
-      const isSilent = (): boolean => host.members.get(node)?.mayBeReplaced ?? false
+      const isSilent = (): boolean => host.members.get(node)?.mayBeReplaced || host.stalls.has(node)
       const opened = new Layer2Announcer(
         protocol === 'arp' ? arpProtocol : ndpProtocol,
         parseOptions(options),

@@ -6,26 +6,28 @@ import { abbreviate, announcementLines, groupRoutes } from '../announcement-line
 import type { QueryOptions } from '../command-line/flags/queries.ts'
 import { faultText } from '../faults.ts'
 import { byOwner } from '../placements.ts'
+import { serviceName } from '../service-name.ts'
 import { sessionLine } from '../sessions.ts'
 import { type Printer, paint } from '../terminal.ts'
 import { findServices } from './where.ts'
 
 /** `carillon explain`: 0 if a node announces the Service, 1 otherwise. */
 export async function explain(what: string, options: QueryOptions, terminal: Printer): Promise<number> {
-  if (!/^[^/]+\/[^/]+$/.test(what) && canonicalAddress(what) === undefined) {
+  // Only an embedded speaker has names without a namespace.
+  const { status, services } = await findServices(what, options.getStatus).catch(error => {
+    if (/^[^/]+\/[^/]+$/.test(what) || canonicalAddress(what) !== undefined) throw error
     const [first = 'web', second] = what.split('/').filter(part => part !== '')
     const suggestion = second === undefined ? `default/${first}` : `${first}/${second}`
     throw new CarillonError('USAGE', `${what}: specify a Service with its namespace, such as ${suggestion}`, {
       what,
     })
-  }
-  const { status, services } = await findServices(what, options.getStatus)
+  })
   const [service, ...others] = services
   if (others.length > 0) {
-    const names = services.map(({ namespace, name }) => `${namespace}/${name}`).join(' and ')
+    const names = services.map(serviceName).join(' and ')
     throw new CarillonError('USAGE', `${names} share ${what}: specify one of them`, { what })
   }
-  const key = `${service.namespace}/${service.name}`
+  const key = serviceName(service)
   const announced = service.announcements.length > 0
   const { faults = [] } = status
   if (options.json) {
@@ -33,14 +35,16 @@ export async function explain(what: string, options: QueryOptions, terminal: Pri
     return announced ? 0 : 1
   }
   const line = (label: string, text: string): void => terminal.print(`${label.padEnd(12)}${text}`)
-  line('Service', paint(terminal, 'bold', key))
+  line(service.namespace === '' ? 'Key' : 'Service', paint(terminal, 'bold', key))
   line(
     'State',
     service.reason ? `${service.state}, ${service.reason.code}: ${service.reason.message}` : service.state,
   )
   line(
     'Addresses',
-    service.addresses.length > 0 ? `${service.addresses.join(', ')} from pool ${service.pool}` : 'none',
+    service.addresses.length > 0
+      ? `${service.addresses.join(', ')}${service.pool ? ` from pool ${service.pool}` : ''}`
+      : 'none',
   )
   for (const part of byOwner(service)) {
     if (part.owner === null) continue
@@ -85,6 +89,8 @@ function reasonOf(part: SpeakerStatus['services'][number]): string {
   const hasOtherSubnets = silent.some(({ because }) => because === 'otherSubnet')
   if (succession.length < 2) return 'the only eligible node'
   if (decision === 'claim' && placements) return 'so that the addresses of the Service are on different nodes'
+  if (decision === 'claim' && part.namespace === '') return 'kept by the option sticky or placed by spread'
+  if (decision === 'preference' && part.namespace === '') return 'preferred by preferredNodes'
   if (decision === 'claim') return 'kept by --sticky or placed by --spread'
   if (decision === 'preference') return 'preferred by the preferredNodeSelectors of an L2Advertisement'
   if (decision === 'place')

@@ -6,6 +6,7 @@ import { faultLines, leftTo } from '../faults.ts'
 import { leaseLines } from '../lease-lines.ts'
 import { membershipLines } from '../membership-lines.ts'
 import { byOwner } from '../placements.ts'
+import { serviceName } from '../service-name.ts'
 import { sessionTable } from '../sessions.ts'
 import { type Printer, paint, table } from '../terminal.ts'
 import { ago, duration } from '../time.ts'
@@ -43,7 +44,7 @@ function show(current: SpeakerStatus, terminal: Printer): void {
   if (services.length > 0) {
     terminal.print('')
     const rows = services.flatMap(byOwner).map(service => [
-      `${service.namespace}/${service.name}`,
+      serviceName(service),
       service.addresses.join(', ') || '-',
       leftTo(service, current.faults) ??
         (announcersOf(service, current.node, terminal) || (service.addresses.length > 0 ? 'none' : '-')),

@@ -6,6 +6,7 @@ import type { GetStatus } from '../client.ts'
 import type { QueryOptions } from '../command-line/flags/queries.ts'
 import { faultLines, leftTo } from '../faults.ts'
 import { byOwner } from '../placements.ts'
+import { serviceName } from '../service-name.ts'
 import type { Printer } from '../terminal.ts'
 import { ago } from '../time.ts'
 
@@ -30,13 +31,10 @@ export async function findServices(what: string, getStatus: GetStatus): Promise<
   const status = await getStatus(what)
   const address = canonicalAddress(what)
   const [first, ...rest] = status.services.filter(service =>
-    address === undefined
-      ? `${service.namespace}/${service.name}` === what
-      : service.addresses.includes(address),
+    address === undefined ? serviceName(service) === what : service.addresses.includes(address),
   )
   if (first) return { status, services: [first, ...rest] }
-  const names = async (): Promise<readonly string[]> =>
-    (await getStatus()).services.map(({ namespace, name }) => `${namespace}/${name}`)
+  const names = async (): Promise<readonly string[]> => (await getStatus()).services.map(serviceName)
   const why =
     address === undefined
       ? `${status.node}: ${unknownService(what, await names())}`
@@ -57,7 +55,7 @@ export async function where(what: string, options: QueryOptions, terminal: Print
   const { faults = [] } = status
   if (options.json) {
     const found = services.map(service => ({
-      service: `${service.namespace}/${service.name}`,
+      service: serviceName(service),
       state: service.state,
       addresses: service.addresses,
       ...ownerOf(service),
@@ -74,7 +72,7 @@ export async function where(what: string, options: QueryOptions, terminal: Print
       const held = service.addresses.join(', ') || 'no address'
       for (const { prefix, nodes, peers } of groupRoutes(service.announcements))
         terminal.print(
-          `${service.namespace}/${service.name} (${held}): ${abbreviate(nodes)} ${nodes.length === 1 ? 'announces' : 'announce'} ${prefix} by BGP to ${abbreviate(peers)}`,
+          `${serviceName(service)} (${held}): ${abbreviate(nodes)} ${nodes.length === 1 ? 'announces' : 'announce'} ${prefix} by BGP to ${abbreviate(peers)}`,
         )
       for (const part of byOwner(service))
         if (address === undefined || part.addresses.includes(address))
@@ -87,8 +85,8 @@ export async function where(what: string, options: QueryOptions, terminal: Print
 
 /** Describes which node holds the addresses on layer 2. Yields nothing if they are only announced by BGP. */
 function* placeLine(part: ServiceStatus, { faults, now }: SpeakerStatus): Iterable<string> {
-  const { namespace, name, addresses, owner, since, announcements, reason } = part
-  const service = `${namespace}/${name}`
+  const { addresses, owner, since, announcements, reason } = part
+  const service = serviceName(part)
   const held = `${service} (${addresses.join(', ') || 'no address'})`
   const other = leftTo(part, faults)
   if (owner === null) {

@@ -1,4 +1,4 @@
-import { isOverLoopback } from './own-host.ts'
+import { isOverLoopback } from '@carillon/runtime/unstable'
 
 /** The paths that a port exposes to the network, such as `/metrics`; undefined for all paths. */
 export type OpenPaths = readonly string[] | undefined

@@ -1,9 +1,9 @@
 import { once } from 'node:events'
 import { connect } from 'node:net'
 import { text } from 'node:stream/consumers'
+import { isOwnHost } from '@carillon/runtime/unstable'
 import { afterAll, beforeAll, describe, expect, it } from 'vitest'
 import { prometheusMetrics } from './metrics.ts'
-import { isOwnHost } from './own-host.ts'
 import { type HttpServer, serveHttp } from './server.ts'
 
 describe('isOwnHost', () => {

@@ -25,6 +25,13 @@ export interface KindInformer {
  * Invalid objects are `problems` of the snapshot. An outage emits `source:failed`, and the last snapshot stays active.
  */
 export function informerSource(informers: readonly KindInformer[], options: InformerOptions = {}): Source {
+  if (
+    !Array.isArray(informers) ||
+    !informers.every(entry => entry?.apiVersion && entry.kind && entry.informer)
+  )
+    throw new TypeError(
+      "informerSource takes a list such as [{ apiVersion: 'v1', kind: 'Service', informer }]",
+    )
   return new InformerSource(informers, informerSettings('informerSource', options))
 }
 

@@ -1,3 +1,4 @@
+import { isRevision } from '@carillon/model/unstable'
 import { type Clock, consoleLogger, type Logger, type LoggerLike, systemClock } from '@carillon/runtime'
 import { backOffMs, checkKnownOptions, Debounce, toLogger } from '@carillon/runtime/unstable'
 
@@ -36,12 +37,12 @@ const coalesceMs = 10
 
 /**
  * Starts an informer of `@kubernetes/client-node`, and restarts it within three seconds after each error. Calls `onList`
- * with all objects: first after a successful list request, even an empty one, and then after changes. During an API
+ * with all objects and their revision, for `setAddresses`: first after a successful list request, even an empty one, and then after changes. During an API
  * server outage, `onList` is not called. An error thrown by `onList` is logged. Do not start or stop the informer yourself.
  */
 export function followInformer<T>(
   informer: InformerLike<T>,
-  onList: (objects: readonly T[]) => void,
+  onList: (objects: readonly T[], list: { readonly revision: string | undefined }) => void,
   options: InformerOptions = {},
 ): InformerSubscription {
   return new InformerFollower(informer, { ...informerSettings('followInformer', options), onList })
@@ -56,7 +57,7 @@ export function informerSettings(subject: string, options: InformerOptions): { l
 interface FollowerOptions<T> {
   readonly log: Logger
   readonly clock: Clock
-  readonly onList: (objects: readonly T[]) => void
+  readonly onList: (objects: readonly T[], list: { readonly revision: string | undefined }) => void
   /** Called once per outage. */
   readonly onOutage?: (reason: string) => void
 }
@@ -161,7 +162,9 @@ export class InformerFollower<T> implements InformerSubscription {
   #deliver(): void {
     this.#isSynced = true
     this.#resolveSynced()
-    this.#guarded(() => this.#options.onList(this.#informer.list()))
+    const version = this.#informer.latestResourceVersion?.()
+    const revision = isRevision(version) ? version : undefined
+    this.#guarded(() => this.#options.onList(this.#informer.list(), { revision }))
   }
 
   #guarded(listener: () => unknown): void {

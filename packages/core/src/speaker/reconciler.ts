@@ -95,7 +95,7 @@ export class Reconciler implements Disposable {
     this.#allocator =
       options.assignments === 'adopt'
         ? new StatusAssignments(classes)
-        : new Allocator({ ...classes, standalone })
+        : (options.source.addressList?.allocator ?? new Allocator({ ...classes, standalone }))
     options.health?.events.on('health:changed', replan)
     this.#unhealthy = new UnhealthyAddresses(options.health)
     this.#peerHealth = sticky && options.health ? new PeerHealth(clock, peers, changed) : undefined
@@ -109,6 +109,7 @@ export class Reconciler implements Disposable {
       membership,
       peers,
       standalone,
+      list: options.source.addressList,
       classes,
       spread: Boolean(spread),
       sticky: Boolean(sticky),
@@ -214,7 +215,7 @@ export class Reconciler implements Disposable {
     const electionInputs = this.#metadata.update(this.#conditions.own, { ...common, snapshot })
     this.#divergentNodes = electionInputs.apart ?? noNames
     return this.#planner.update({
-      snapshot: this.#withDelayedEndpoints(snapshot, electionInputs.rules),
+      snapshot: this.#withDelayedEndpoints(this.#metadata.withoutOutdated(snapshot), electionInputs.rules),
       config,
       allocation,
       ...common,

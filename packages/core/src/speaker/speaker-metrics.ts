@@ -7,6 +7,9 @@ import type { AnnouncerRunner } from './announcers/announcer-runner.ts'
 import type { AnnouncerSet } from './announcers/announcer-set.ts'
 import { PoolGauges } from './pool-gauges.ts'
 
+const namesOf = ({ key, services }: Advertisement): readonly string[] =>
+  key === undefined ? services : [key]
+
 /** Metrics of the speaker's loop, under MetalLB's names where it has them. */
 export class SpeakerMetrics {
   readonly #node: string
@@ -55,10 +58,10 @@ export class SpeakerMetrics {
     const node = this.#node
     const { removed, added } = diffLists(before, desired)
     for (const advertisement of removed)
-      for (const service of advertisement.services)
+      for (const service of namesOf(advertisement))
         this.#announced.remove({ service, protocol, node, ip: withoutHostPrefix(advertisement.address) })
     for (const advertisement of added.filter(isForThisNode))
-      for (const service of advertisement.services)
+      for (const service of namesOf(advertisement))
         this.#announced.set(1, { service, protocol, node, ip: withoutHostPrefix(advertisement.address) })
   }
 }

@@ -129,7 +129,7 @@ export class Speaker implements AsyncDisposable {
     this.#hostPrefixes = new HostPrefixes({ network: options.network, clock, log, changed })
     this.#classes = { ...(loadBalancerClass !== undefined && { loadBalancerClass }), alsoUnclassed }
     this.#configuration = new ConfigTracker(log, metrics, problems => source.locate?.(problems) ?? problems)
-    this.#metrics = new SpeakerMetrics(metrics, node, options.assignments !== 'adopt')
+    this.#metrics = new SpeakerMetrics(metrics, node, options.assignments !== 'adopt' && !source.addressList)
     this.#owners = new OwnerTracker(clock, report, name => membership?.silentMs?.(name))
     this.#failoverLog = new FailoverLog(clock, log, `${node} ${this.startedAt.getTime()}`)
     this.#failoverMetrics = new FailoverMetrics(metrics, node)

@@ -43,3 +43,6 @@ export const handoverMs = 50
 
 /** How long flags or election configs may differ before a warning, because they are rolled out host by host. */
 export const rolloutMs = 5000
+
+/** Nodes get the same objects or address list up to three seconds apart. The rest is for gossip. */
+export const skewMs = 3500

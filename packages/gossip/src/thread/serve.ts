@@ -91,6 +91,7 @@ export function serve(port: ThreadPort, host: NetworkThreadHost): void {
     for (const event of eventNames)
       emitter.on(event, (...values: readonly unknown[]) => {
         if (event === 'membership:changed') host.livingMembers.tell(name, member?.alive())
+        if (event === 'stalled') host.stalls.begin(port, name)
         batcher.event([event, ...values.map(value => (value instanceof Uint8Array ? value.slice() : value))])
       })
     const opened = start(emitter)
@@ -119,6 +120,7 @@ export function serve(port: ThreadPort, host: NetworkThreadHost): void {
     await afterChanges(undefined)
     // A rejection means that the channel has closed, which also closes the member.
     await mainThread.ask('ping').catch(() => {})
+    host.stalls.end(port)
   }
 
   async function prepareState(join: boolean): Promise<void> {

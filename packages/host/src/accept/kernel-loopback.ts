@@ -2,9 +2,12 @@ import type { Loopback } from '@carillon/runtime/unstable'
 import { changeLoopback, loopbackAddresses } from '@carillon/sockets/unstable'
 import { KernelArpSettings } from './arp-settings.ts'
 
+/** Shared, so that the last speaker of a process restores the interfaces that the first has configured. */
+const arp = new KernelArpSettings()
+
 /** The real loopback interface. */
 export const kernelLoopback = (): Loopback => ({
   list: loopbackAddresses,
   change: changeLoopback,
-  arp: new KernelArpSettings(),
+  arp,
 })

@@ -87,6 +87,11 @@ export class LocalDelivery implements Delivery {
     }
   }
 
+  /** Removes the kernel state. Needed only if no speaker has taken over `announcers`. */
+  async close(): Promise<void> {
+    await Promise.all(this.#announcers.map(announcer => announcer.close()))
+  }
+
   /** Whether an endpoint fails its TCP health check. */
   isFailed(endpoint: TargetEndpoint): boolean {
     return this.#backend.isFailed?.(endpoint) ?? false

@@ -1,8 +1,9 @@
 import { CarillonError, type Clock, type Logger } from '@carillon/runtime'
-import type { ArpSettings, Loopback, LoopbackChange } from '@carillon/runtime/unstable'
+import { type ArpSettings, type Loopback, type LoopbackChange, sameSet } from '@carillon/runtime/unstable'
 import type { KernelReconciler } from '../reconciler/kernel-reconciler.ts'
 import { decodeMark, encodeMark, type Mark, markedPort, settingsToRestore, strict } from './arp-settings.ts'
 import type { DeliveryBackend } from './delivery-backend.ts'
+import { AddressRenewal, type OpenRenewal, type Renewal } from './renewal.ts'
 
 export interface LoopbackOptions {
   readonly loopback: Loopback
@@ -12,6 +13,8 @@ export interface LoopbackOptions {
   readonly gossipPort: number
   /** See `LocalDeliveryOptions`. */
   readonly lifetimeSeconds?: number | undefined
+  /** @default the lifetime is renewed in this thread */
+  readonly openRenewal?: OpenRenewal | undefined
   /** Restores the addresses and ARP settings if another program changes them. Absent: nothing is restored. */
   readonly keeper?: Pick<KernelReconciler, 'add'>
 }
@@ -54,7 +57,7 @@ export class LoopbackBackend implements DeliveryBackend {
   #wanted: ReadonlySet<string> = new Set()
   #originalArp: ArpSettings = { ignore: 0, announce: 0 }
   #cancelRetry: (() => void) | undefined
-  #cancelRenewal: (() => void) | undefined
+  #renewal: Renewal | undefined
   #registrations: readonly Disposable[] = []
   #changes: Promise<unknown> = Promise.resolve()
 
@@ -82,7 +85,7 @@ export class LoopbackBackend implements DeliveryBackend {
       await this.#removeMarker()
       throw error
     }
-    this.#scheduleRenewal()
+    this.#renewal = this.#openRenewal()
     const { keeper } = this.#options
     if (!keeper) return
     this.#registrations = [
@@ -115,6 +118,7 @@ export class LoopbackBackend implements DeliveryBackend {
   }
 
   accept(addresses: ReadonlySet<string>): void {
+    if (!sameSet(addresses, this.#wanted)) this.#renewal?.set([...addresses])
     this.#wanted = addresses
     for (const address of this.#foreign) if (!this.#wanted.has(address)) this.#foreign.delete(address)
     for (const address of this.#errors.keys()) if (!this.#wanted.has(address)) this.#errors.delete(address)
@@ -172,18 +176,12 @@ export class LoopbackBackend implements DeliveryBackend {
     }
   }
 
-  /** Restarts the lifetime of this speaker's addresses after a quarter of it. */
-  #scheduleRenewal(): void {
-    const { clock, lifetimeSeconds } = this.#options
-    if (lifetimeSeconds === undefined) return
-    const renew = async (): Promise<void> => {
-      const ours = [...(await this.#listOurs())].filter(address => this.#wanted.has(address))
-      await this.#change(ours.map(address => ({ ...this.#addition(address), replace: true })))
-    }
-    this.#cancelRenewal = clock.after(250 * lifetimeSeconds, () => {
-      this.#track(renew())
-      this.#scheduleRenewal()
-    })
+  #openRenewal(): Renewal | undefined {
+    const { loopback, clock, lifetimeSeconds, openRenewal } = this.#options
+    if (lifetimeSeconds === undefined) return undefined
+    const settings = { port: this.#port, lifetimeSeconds }
+    const missing = (): void => this.#track(this.#reconcile())
+    return openRenewal?.(settings, missing) ?? new AddressRenewal(loopback, clock, settings, missing)
   }
 
   #removeLater(): void {
@@ -264,7 +262,7 @@ export class LoopbackBackend implements DeliveryBackend {
       await this.#change([{ add: false, address: this.#marker }])
   }
 
-  #track(change: Promise<void>): void {
+  #track(change: Promise<unknown>): void {
     const done = change.catch(error =>
       this.#options.log.error({ err: error }, 'cannot update the addresses on lo'),
     )
@@ -275,7 +273,7 @@ export class LoopbackBackend implements DeliveryBackend {
     for (const registration of this.#registrations) registration[Symbol.dispose]()
     this.#registrations = []
     this.#cancelRetry?.()
-    this.#cancelRenewal?.()
+    this.#renewal?.close()
     this.#wanted = new Set()
     await this.#changes
     const { clock, loopback } = this.#options
@@ -283,10 +281,10 @@ export class LoopbackBackend implements DeliveryBackend {
       await new Promise<void>(resolve => clock.after(lingerMs, resolve))
       await this.#remove([...this.#held])
     }
-    // If another speaker runs on this host, it still needs strict ARP, and restores the settings when it
-    // stops.
+    // Another speaker on this host still needs strict ARP. The marker goes first, or two speakers that stop together
+    // would each leave the settings to the other.
+    await this.#removeMarker()
     const isAlone = (await this.#listMarked()).every(({ mark }) => mark.port === this.#port)
     if (isAlone) await loopback.arp.write(this.#updateOriginalArp())
-    await this.#removeMarker()
   }
 }

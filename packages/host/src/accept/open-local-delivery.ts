@@ -40,6 +40,8 @@ export interface LocalDeliveryOptions {
   readonly keeper?: Pick<KernelReconciler, 'add'>
 }
 
+type KernelDeliveryOptions = LocalDeliveryOptions & Pick<LoopbackOptions, 'openRenewal'>
+
 function createBackend({
   how,
   checksEndpoints,
@@ -48,8 +50,9 @@ function createBackend({
   source,
   log,
   lifetimeSeconds,
+  openRenewal,
   keeper = openKernelReconciler({ log }),
-}: LocalDeliveryOptions): DeliveryBackend {
+}: KernelDeliveryOptions): DeliveryBackend {
   const common = {
     clock: systemClock,
     log,
@@ -69,7 +72,7 @@ function createBackend({
     })
   }
   return new SourceRangeBackend(
-    new LoopbackBackend({ ...common, lifetimeSeconds, loopback: kernelLoopback() }),
+    new LoopbackBackend({ ...common, lifetimeSeconds, openRenewal, loopback: kernelLoopback() }),
     common,
   )
 }
@@ -78,7 +81,12 @@ function createBackend({
  * Makes this host accept packets for its VIPs. Rejects if this process lacks the privileges, or another
  * speaker has the same gossip port.
  */
-export async function openLocalDelivery(options: LocalDeliveryOptions): Promise<LocalDelivery> {
+export function openLocalDelivery(options: LocalDeliveryOptions): Promise<LocalDelivery> {
+  return openKernelDelivery(options)
+}
+
+/** `openLocalDelivery` with its internal options. */
+export async function openKernelDelivery(options: KernelDeliveryOptions): Promise<LocalDelivery> {
   const lock = await lockHostState(options.gossipPort)
   try {
     const backend = createBackend(options)

@@ -55,6 +55,7 @@ export function limitsOf(
   addresses: readonly ServedAddress[],
   unlisted: UnlistedFamily = 'deny',
 ): readonly SourceRangeLimit[] {
+  if (!snapshot.services.some(({ spec }) => spec.loadBalancerSourceRanges?.length)) return []
   const services = servicesByKey(snapshot)
   return addresses.flatMap(({ address, services: keys }) =>
     keys.flatMap(key => {

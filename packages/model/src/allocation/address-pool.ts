@@ -103,9 +103,10 @@ export class AddressPool {
 
     // The moves may have freed a recorded address that was taken in the first pass.
     for (const { name } of requests) grant(name, recorded.get(name))
+    const freeAddresses = this.#free(owners)
     for (const { name } of requests) {
       if (grants.has(name) || refused.has(name)) continue
-      const free = this.#firstFree(owners)
+      const free = freeAddresses.next().value
       if (free === undefined) refused.set(name, 'every address of the pool is in use: add some, or free one')
       grant(name, free)
     }
@@ -121,12 +122,11 @@ export class AddressPool {
     )
   }
 
-  #firstFree(owners: ReadonlyMap<string, string>): string | undefined {
+  *#free(owners: ReadonlyMap<string, string>): Generator<string, undefined> {
     for (const { family, first, last } of this.#ranges)
       for (let value = first; value <= last; value++) {
         const address = formatAddress(numberToAddress(value, family))
-        if (!owners.has(address)) return address
+        if (!owners.has(address)) yield address
       }
-    return undefined
   }
 }

@@ -46,6 +46,8 @@ export interface NodeConditions {
 export interface NodeMetadata extends NodeConditions {
   /** Hash of the speaker's election config. Speakers with equal hashes elect the same owners. */
   readonly knows: string
+  /** The revision of the address list behind `knows`, as a decimal number. Only an embedded speaker has one. */
+  readonly revision?: string | undefined
   /** The highest election protocol version that the speaker supports. Encoding always writes `latestProtocolVersion`. */
   readonly rules?: number
   /** The speaker is configured to spread addresses evenly. Takes effect only if all speakers set it. */
@@ -76,6 +78,10 @@ const maxReasonLength = 120
 const shortReasonLength = 30
 
 const roles: readonly SpeakerRole[] = ['ipv4', 'ipv6', 'bgp']
+
+/** Whether a value is a valid `NodeMetadata.revision`. */
+export const isRevision = (value: unknown): value is string =>
+  typeof value === 'string' && /^\d{1,20}$/.test(value)
 
 const encoder = new TextEncoder()
 
@@ -127,6 +133,7 @@ function shrinkSubnets(subnets: readonly string[], excess: number): readonly str
 export function encodeNodeMetadata(metadata: NodeMetadata): Uint8Array {
   const {
     knows,
+    revision,
     spread,
     sticky,
     standsBy,
@@ -150,6 +157,7 @@ export function encodeNodeMetadata(metadata: NodeMetadata): Uint8Array {
     const document = {
       carillon: latestProtocolVersion,
       knows,
+      revision,
       ...(spread && { spread: spreadVersion }),
       ...(sticky && { sticky }),
       ...(standsBy && { standsBy }),
@@ -193,6 +201,7 @@ export function decodeNodeMetadata(meta: Uint8Array | undefined): NodeMetadata |
   const {
     carillon,
     knows,
+    revision,
     spread,
     sticky,
     standsBy,
@@ -211,6 +220,7 @@ export function decodeNodeMetadata(meta: Uint8Array | undefined): NodeMetadata |
   if (!isRecord(unable) || !isRecord(without)) return undefined
   return {
     knows,
+    ...(isRevision(revision) && { revision }),
     rules: carillon,
     ...(spread === spreadVersion && { spread: true as const }),
     ...(sticky === true && { sticky }),

@@ -3,7 +3,6 @@ import { compareText, sameList, sameMap, sameSet } from '@carillon/runtime/unsta
 import { heldOf } from '../allocation/assignment.ts'
 import type { StandbyAddress } from '../announcer.ts'
 import type { Holding } from '../deprecated.ts'
-import type { Service } from '../resources/index.ts'
 import { AdvertisementLists } from './advertisement-lists.ts'
 import { HealthCheckFailures } from './bgp/health-check-failures.ts'
 import { type Route, sameBgpIntent } from './bgp/intent.ts'
@@ -32,7 +31,7 @@ import { Plan, type PlanState } from './plan.ts'
 import type { PlanInputs } from './plan-inputs.ts'
 import { latestProtocolVersion, protocolVersions } from './protocol-version.ts'
 import { heldBy, isSynced, type ServiceRecord, sameRecord, sameVisibleState } from './record.ts'
-import { serviceKey } from './verdict.ts'
+import { cachedServiceKey } from './verdict.ts'
 
 /** Computes a single plan. */
 export function plan(inputs: PlanInputs): Plan {
@@ -88,8 +87,6 @@ export class Planner {
   readonly #bgpPools = new BgpPools()
   readonly #elections = new Elections()
   readonly #standby = new StandbyAddresses()
-  /** Cached keys: a Map lookup is much faster with the identical string than with an equal one. */
-  readonly #keys = new WeakMap<Service, string>()
   /** One change detector for each cached step of `update`. */
   readonly #changed = {
     evaluation: changeDetector(),
@@ -187,7 +184,7 @@ export class Planner {
     this.#common = common
     const records = new Map<string, ServiceRecord>()
     for (const service of snapshot.services) {
-      const key = this.#keyOf(service)
+      const key = cachedServiceKey(service)
       const assignment = allocation.services.get(key)
       if (!assignment) continue
       const known = this.#state.records.get(key)
@@ -200,12 +197,6 @@ export class Planner {
       records.set(key, isUnchanged ? known : evaluate(key, service, assignment, common))
     }
     return records
-  }
-
-  #keyOf(service: Service): string {
-    const key = this.#keys.get(service) ?? serviceKey(service)
-    this.#keys.set(service, key)
-    return key
   }
 
   /** Runs the elections of each Service. Nodes with endpoints for every Service on a shared address are preferred. */

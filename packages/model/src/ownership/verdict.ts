@@ -185,3 +185,15 @@ export function runChecks<Intent>(
   const evaluated = failed < 0 ? checks : checks.slice(0, failed + 1)
   return evaluated.map(({ because }, i) => ({ gate: because, passed: i !== failed }))
 }
+
+const keys = new WeakMap<object, string>()
+
+/** `serviceKey` for an immutable Service. A Map lookup is much faster with the identical string than with an equal one. */
+export function cachedServiceKey(service: Parameters<typeof serviceKey>[0]): string {
+  let key = keys.get(service)
+  if (key === undefined) {
+    key = serviceKey(service)
+    keys.set(service, key)
+  }
+  return key
+}

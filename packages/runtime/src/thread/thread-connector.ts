@@ -11,7 +11,8 @@ export type ThreadConnector = <Remote extends Procedures<Remote>>(
   events: ChannelEvents,
 ) => Channel<Remote>
 
-interface Dependencies {
+/** The injected objects that decide whether a network thread can be used. */
+export interface ThreadDependencies {
   readonly network: Network
   readonly clock?: Clock
   readonly random?: () => number
@@ -25,7 +26,7 @@ interface Dependencies {
  * @param onMissingFile called if only the missing file prevents the use of a worker
  */
 export function threadConnector(
-  { network, clock = systemClock, random = Math.random }: Dependencies,
+  { network, clock = systemClock, random = Math.random }: ThreadDependencies,
   module: NetworkWorkerModule & { readonly url: URL | undefined },
   onMissingFile?: () => void,
 ): ThreadConnector | undefined {

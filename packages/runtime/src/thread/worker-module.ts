@@ -1,9 +1,11 @@
 import type { Clock } from '../clock.ts'
+import type { Loopback } from '../loopback.ts'
 import type { MembershipState } from '../membership.ts'
 import type { Network } from '../network.ts'
 import { AliveMembers } from './alive-members.ts'
 import type { ThreadPort } from './channel.ts'
 import type { RunQueueDelay } from './run-queue-delay.ts'
+import { Stalls } from './stalls.ts'
 
 /** The state that the modules in the network worker share. */
 export interface NetworkWorkerHost {
@@ -17,6 +19,9 @@ export interface NetworkWorkerHost {
 
 /** The shared state, with the thread's sources of time and randomness. */
 export interface NetworkThreadHost extends NetworkWorkerHost {
+  readonly stalls: Stalls
+  /** Only in a simulated process. */
+  readonly loopback?: Loopback
   readonly clock: Clock
   readonly random: () => number
   /** Calls `run` once the thread has handled its pending I/O. */
@@ -25,11 +30,15 @@ export interface NetworkThreadHost extends NetworkWorkerHost {
 
 /** Adds the initial shared state to the dependencies of a network thread. */
 export const createThreadHost = (
-  dependencies: Pick<NetworkThreadHost, 'network' | 'clock' | 'random' | 'defer' | 'runQueueDelay'>,
+  dependencies: Pick<
+    NetworkThreadHost,
+    'network' | 'loopback' | 'clock' | 'random' | 'defer' | 'runQueueDelay'
+  >,
 ): NetworkThreadHost => ({
   ...dependencies,
   livingMembers: new AliveMembers(),
   members: new Map(),
+  stalls: new Stalls(),
 })
 
 /** A module that runs in the network worker. */

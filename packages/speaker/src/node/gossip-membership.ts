@@ -22,7 +22,7 @@ import {
   type Network,
   systemClock,
 } from '@carillon/runtime'
-import { listed, sameList, whyUnreadable } from '@carillon/runtime/unstable'
+import { definedFields, listed, sameList, whyUnreadable } from '@carillon/runtime/unstable'
 import { EventEmitter } from 'eventemitter3'
 
 /** Options of the gossip of a speaker. */
@@ -46,6 +46,7 @@ export interface GossipMembershipOptions {
   readonly config?: string
   readonly label?: string
   readonly profile: ProfileName
+  readonly stallTimeoutMs?: number | undefined
   /**
    * The flag that sets the name of this node, for messages.
    * @default '--node'
@@ -167,10 +168,18 @@ export class GossipMembership implements Membership, ClusterChannel, AsyncDispos
     const { keyFile: path, readKey: read } = this.#options
     if (path !== undefined && read) {
       const { log } = this.#options
-      const settings = { path, keyring: this.#keyring, format: 'metallb', pollMs: keyPollMs, log } as const
+      const settings = {
+        path,
+        keyring: this.#keyring,
+        format: 'metallb',
+        pollMs: keyPollMs,
+        log,
+        clock: this.#clock,
+      } as const
       this.#keyFile = await KeyFile.open({ ...settings, read })
     }
-    const { node, network, log, metrics, bind, advertise, join, label, profile } = this.#options
+    const { node, network, log, metrics, bind, advertise, join, label, profile, stallTimeoutMs } =
+      this.#options
     const onMessage = (message: Uint8Array): void => {
       for (const handle of this.#handlers) {
         try {
@@ -203,7 +212,7 @@ export class GossipMembership implements Membership, ClusterChannel, AsyncDispos
       ...configured,
       // LZW would cost more CPU time than all other work on a packet.
       settings: { deadNodeReclaimMs: reclaimMs, enableCompression: false, ...this.#config?.settings },
-      ...(label === undefined ? {} : { label }),
+      ...definedFields({ label, stallTimeoutMs }),
     })
     this.#gossip = gossip
     const members = metrics.gauge('carillon_gossip_members', 'Alive gossip members, including this node')

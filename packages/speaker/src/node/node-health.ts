@@ -12,7 +12,7 @@ export function nodeHealth(
   return {
     events: drain.events,
     get isDrained() {
-      return isWitness || drain.isDrained
+      return isWitness || drain.isDrained || health?.isDrained === true
     },
     failureOf: (service, address) => health?.failureOf(service, address),
     isBusy: (service, address) => health?.isBusy?.(service, address) ?? false,

@@ -1,8 +1,14 @@
 import { Speaker } from '@carillon/core'
 import { type KernelReconciler, openKernelReconciler, reconcileRoutes } from '@carillon/host'
-import { type LocalDelivery, openLocalDelivery } from '@carillon/host/accept'
+import type { LocalDelivery } from '@carillon/host/accept'
 import type { DirectReturn } from '@carillon/host/direct-return'
-import { openSimulatedDelivery, usualGossipPort, VipHooks } from '@carillon/host/unstable'
+import {
+  openKernelDelivery,
+  openSimulatedDelivery,
+  renewalInThread,
+  usualGossipPort,
+  VipHooks,
+} from '@carillon/host/unstable'
 import type { AnnouncerContext } from '@carillon/model'
 import { systemClock } from '@carillon/runtime'
 import { platformOf, RunQueueDelay } from '@carillon/runtime/unstable'
@@ -12,6 +18,7 @@ import { Reports } from '../queries/reports.ts'
 import { RouteFailures, routesOf } from '../queries/route-failures.ts'
 import { GossipMembership } from './gossip-membership.ts'
 import { checkGossipPortFree } from './gossip-port.ts'
+import { limitHoldTime } from './hold-time.ts'
 import { type Lifecycle, lifecycleOf, type NodeParts } from './lifecycle.ts'
 import { nodeHealth } from './node-health.ts'
 import type { GossipSettings, NodeOptions } from './options.ts'
@@ -40,12 +47,16 @@ export async function openNode(options: NodeOptions): Promise<SpeakerNode> {
     random,
     network: isSystem ? reconcileRoutes(network, reconciler) : network,
   }
-  const cluster = options.gossip && (await prepareGossip(options.gossip, context))
-  const parts = await openParts(options, context, cluster, reconciler).catch(async error => {
-    // Its file watchers would keep the process alive.
-    await cluster?.[Symbol.asyncDispose]()
+  const cluster = options.gossip && (await prepareGossip(options.gossip, context, options.stallTimeoutMs))
+  let delivery: LocalDelivery | undefined
+  let parts: NodeParts
+  try {
+    delivery = await openDelivery(options, context, reconciler)
+    parts = await openParts(options, context, cluster, delivery, reconciler)
+  } catch (error) {
+    await Promise.allSettled([cluster?.[Symbol.asyncDispose](), delivery?.close()])
     throw error
-  })
+  }
   const queries = { node, clock, metrics, channel: cluster }
   return {
     ...parts,
@@ -56,29 +67,37 @@ export async function openNode(options: NodeOptions): Promise<SpeakerNode> {
   }
 }
 
-async function prepareGossip(settings: GossipSettings, context: AnnouncerContext): Promise<GossipMembership> {
+async function prepareGossip(
+  settings: GossipSettings,
+  context: AnnouncerContext,
+  stallTimeoutMs: number | undefined,
+): Promise<GossipMembership> {
   const { network, clock } = context
   await checkGossipPortFree(network, settings.bind)
   // The waits of the real process say nothing about injected time.
   const schedstat = clock === systemClock ? undefined : (platformOf(network)?.schedstat ?? (() => ''))
   const startDelayMs = (): number => new RunQueueDelay(clock, schedstat).totalMs
-  return GossipMembership.prepare({ ...settings, ...context, startDelayMs })
+  return GossipMembership.prepare({ ...settings, ...context, startDelayMs, stallTimeoutMs })
 }
 
 async function openParts(
   options: NodeOptions,
   context: AnnouncerContext,
   cluster: GossipMembership | undefined,
+  delivery: LocalDelivery | undefined,
   keeper: KernelReconciler,
 ): Promise<NodeParts> {
   const { sticky, directReturn: which, hooks = { onMove: [], onRelease: [] }, ...rest } = options
-  const delivery = await openDelivery(options, context, keeper)
+  const { stallTimeoutMs } = options
+  const announcers = options.announcers.map(create =>
+    stallTimeoutMs ? limitHoldTime(create, stallTimeoutMs) : create,
+  )
   const health = nodeHealth(options, context.clock)
   const speaker = new Speaker({
     ...rest,
     ...context,
     health,
-    announcers: [...options.announcers, ...(delivery?.announcers ?? [])],
+    announcers: [...announcers, ...(delivery?.announcers ?? [])],
     directReturn: which !== undefined,
     prepare: plan => Promise.all([delivery?.prepare(plan), options.prepare?.(plan), direct?.prepare(plan)]),
     ...(delivery && { delivery }),
@@ -106,13 +125,21 @@ async function openParts(
 
 async function openDelivery(
   { accept, gossip, source }: NodeOptions,
-  { node, network, clock, log }: AnnouncerContext,
+  context: AnnouncerContext,
   keeper: KernelReconciler,
 ): Promise<LocalDelivery | undefined> {
   if (!accept) return undefined
-  const common = { gossipPort: gossip?.bind.port ?? usualGossipPort, checksEndpoints: false, log, ...accept }
+  const { node, network, clock, log } = context
+  const openRenewal = accept.lifetimeSeconds === undefined ? undefined : renewalInThread(context)
+  const common = {
+    openRenewal,
+    gossipPort: gossip?.bind.port ?? usualGossipPort,
+    checksEndpoints: false,
+    log,
+    ...accept,
+  }
   const loopback = platformOf(network)?.loopback
   return loopback
     ? openSimulatedDelivery({ ...common, loopback, clock })
-    : openLocalDelivery({ ...common, node, source, keeper })
+    : openKernelDelivery({ ...common, node, source, keeper })
 }

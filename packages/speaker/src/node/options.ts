@@ -9,7 +9,7 @@ type Injected = 'network' | 'clock' | 'random'
 /** The gossip options that differ between the callers of `openNode`. */
 export type GossipSettings = Omit<
   GossipMembershipOptions,
-  Injected | 'node' | 'log' | 'metrics' | 'startDelayMs'
+  Injected | 'node' | 'log' | 'metrics' | 'startDelayMs' | 'stallTimeoutMs'
 >
 
 /** Health checks that a node starts before it joins, and stops when it leaves. */
@@ -39,6 +39,8 @@ export interface NodeOptions
   readonly directReturn?: 'all' | 'annotated'
   /** Enables egress IPs, except for these destinations. */
   readonly egress?: { readonly except: readonly string[] }
+  /** If the main thread is blocked for this long, the node stops serving its VIPs until the thread runs again. */
+  readonly stallTimeoutMs?: number | undefined
   readonly hooks?: Notifiers
   /** Whether the whole host is shutting down, so that BGP peers must not keep its routes. */
   readonly isHostStopping?: () => Promise<boolean>

@@ -9,6 +9,8 @@ export const withoutHostPrefix = (address: string): string =>
 /** An advertisement with the state that its announcer reports. */
 export interface Announcement {
   readonly advertisement: Advertisement
+  /** The name of the announcer. */
+  readonly announcer?: string
   readonly status: AnnouncementStatus
 }
 
@@ -33,7 +35,7 @@ export function announcementsOf(
       const status = next?.address === address ? next : map?.get(address)
       // A VRRP backup may already have taken over an address that it is not elected for.
       if (status && (status.state === 'announced' || isForThisNode(advertisement)))
-        found.push({ advertisement, status })
+        found.push({ advertisement, status, announcer: runner.announcer.name })
     }
   }
   return found

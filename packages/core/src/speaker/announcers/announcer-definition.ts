@@ -3,7 +3,9 @@ import { nearest } from '@carillon/model/unstable'
 import { CarillonError, type Family } from '@carillon/runtime'
 
 /** The second argument of `claim` and `release`. */
-export interface ClaimContext extends Pick<Advertisement, 'services' | 'options'> {
+export interface ClaimContext<Data = unknown> extends Pick<Advertisement, 'services' | 'options' | 'key'> {
+  /** With `setAddresses`: the `data` of the entry. `release` gets the key and data of the claim that it undoes. */
+  readonly data?: Data
   /** Name of this node. */
   readonly node: string
   /**
@@ -14,20 +16,20 @@ export interface ClaimContext extends Pick<Advertisement, 'services' | 'options'
 }
 
 /** The argument of `defineAnnouncer`. */
-export interface AnnouncerDefinition extends Partial<AnnouncerRole> {
+export interface AnnouncerDefinition<Data = unknown> extends Partial<AnnouncerRole> {
   /** Unique within a speaker: lower-case letters, digits and hyphens, starting with a letter. */
   readonly name: string
   /**
    * Points the address at this node, replacing any other owner. Must be idempotent, because it is repeated.
-   * Throw to have it retried. A failing claim is `failed` in the status, and does not cause a failover.
+   * Throw to have it retried. A failing claim is `failed` in the status, and causes a failover only with `failOverAfterMs`.
    */
-  claim(address: string, context: ClaimContext): Promise<unknown> | unknown
+  claim(address: string, context: ClaimContext<Data>): Promise<unknown> | unknown
   /**
    * Undoes a claim, which may have failed. The next owner may have claimed the address already, so change
    * nothing unless the address points at `context.node`. Throw to have it retried. Omit it if an address
    * without an owner needs no cleanup.
    */
-  release?(address: string, context: ClaimContext): Promise<unknown> | unknown
+  release?(address: string, context: ClaimContext<Data>): Promise<unknown> | unknown
   /**
    * The nodes that claim an address: `one` (the elected node) or `each` (every eligible node).
    * @default 'one'

@@ -1,3 +1,4 @@
+import { isDeepStrictEqual } from 'node:util'
 import type {
   AddressAnswer,
   AddressConflict,
@@ -27,7 +28,7 @@ const unrestricted: AnnouncerCapability = {}
 /** Compares by identity. Lists for VRRP standby are rebuilt for each plan, so they are compared by content. */
 function sameAdvertisements(a: readonly Advertisement[], b: readonly Advertisement[] | undefined): boolean {
   if (a === b) return true
-  return a[0]?.options.elected !== undefined && JSON.stringify(a) === JSON.stringify(b)
+  return a[0]?.options.elected !== undefined && isDeepStrictEqual(a, b)
 }
 
 /**

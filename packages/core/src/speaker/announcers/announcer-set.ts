@@ -6,6 +6,7 @@ import type { SpeakerOptions } from '../options.ts'
 import type { AnnouncePolicy } from '../rejoin/policy.ts'
 import { AnnouncerRunner } from './announcer-runner.ts'
 import { HeldVips } from './held-vips.ts'
+import { KeyedAdvertisements } from './keyed-advertisements.ts'
 import { hasRoutes, RouteDrain } from './route-drain.ts'
 import { RouteGate } from './route-gate.ts'
 
@@ -60,6 +61,7 @@ export class AnnouncerSet implements AsyncDisposable {
   readonly #routers: readonly AnnouncerRunner[]
   readonly #gate: RouteGate | undefined
   readonly #drain: RouteDrain
+  readonly #keyed: KeyedAdvertisements
   #prepared: Promise<void> | undefined
 
   constructor(options: SpeakerOptions, context: AnnouncerSetContext) {
@@ -67,6 +69,7 @@ export class AnnouncerSet implements AsyncDisposable {
     const { failoverLog, report, changed } = context
     this.#options = options
     this.#context = context
+    this.#keyed = new KeyedAdvertisements(options.source.addressList)
     this.runners = options.announcers.map(factory => {
       const announcer = factory({ node, clock, network, log, metrics, random })
       announcer.events.on('announcement:changed', changed)
@@ -123,7 +126,7 @@ export class AnnouncerSet implements AsyncDisposable {
   apply(plan: Plan, settings: AnnouncerSettings, { isPaused, probesFirst, standsBy }: ApplyOptions): void {
     const { failoverLog, changed } = this.#context
     this.#probesFirst = probesFirst
-    let isChanged = this.vips.update(plan.advertisementsFor(this.#options.node, 'one'), {
+    let isChanged = this.vips.update(this.#keyed.of(plan.advertisementsFor(this.#options.node, 'one')), {
       isPaused,
       probesFirst,
     })
@@ -152,7 +155,7 @@ export class AnnouncerSet implements AsyncDisposable {
   #plannedFor(runner: AnnouncerRunner, plan: Plan): readonly Advertisement[] {
     const { vips } = this
     if (!answersLocally(runner.announcer) || vips.probers.includes(runner))
-      return plan.advertisementsFor(this.#options.node, roleOf(runner.announcer))
+      return this.#keyed.of(plan.advertisementsFor(this.#options.node, roleOf(runner.announcer)))
     return this.#delivering.includes(runner) ? vips.accepted : vips.held
   }
 
@@ -160,7 +163,7 @@ export class AnnouncerSet implements AsyncDisposable {
   #routesOf(plan: Plan): readonly Advertisement[] {
     if (this.#routers.length === 0) return noAdvertisements
     const { node } = this.#options
-    const planned = plan.advertisementsFor(node, 'each')
+    const planned = this.#keyed.of(plan.advertisementsFor(node, 'each'))
     return this.#drain.routes(this.#gate?.filter(planned) ?? planned, isExcluded(plan.nodes.get(node)))
   }
 

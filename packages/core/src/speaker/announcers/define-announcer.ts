@@ -23,8 +23,8 @@ interface Entry {
   status: AnnouncementStatus
   /** False for an invalid address, which is never claimed. */
   readonly isValid: boolean
-  /** Whether `claim` was ever called. A failed or aborted call may have taken effect too. */
-  needsRelease: boolean
+  /** The argument of the last `claim`. A failed or aborted call may have taken effect too. */
+  claimed?: Advertisement | undefined
   /** Number of consecutive failed calls. */
   failures: number
   /** Number of successful claims since the last `#restart`. */
@@ -170,7 +170,6 @@ class DefinedAnnouncer implements ClosableAnnouncer {
       advertisement,
       status,
       isValid,
-      needsRelease: false,
       failures: 0,
       claims: 0,
       isStale: false,
@@ -195,7 +194,7 @@ class DefinedAnnouncer implements ClosableAnnouncer {
     if (this.#desired.has(entry)) {
       const queue = entry.status.state === 'pending' ? this.#urgent : this.#queue
       if (entry.isValid && !this.#isShuttingDown) queue.add(entry)
-    } else if (entry.needsRelease && this.#definition.release) this.#queue.add(entry)
+    } else if (entry.claimed && this.#definition.release) this.#queue.add(entry)
     else this.#entries.delete(entry.status.address)
   }
 
@@ -220,12 +219,15 @@ class DefinedAnnouncer implements ClosableAnnouncer {
 
   async #call(entry: Entry): Promise<void> {
     const { node, clock } = this.#context
-    const { address, services, options } = entry.advertisement
-    const kind = this.#desired.has(entry) ? 'claim' : 'release'
+    const { advertisement, claimed = advertisement } = entry
+    // The data of an earlier key may name a record, such as a DNS name, that the next claim does not replace.
+    const isReused = claimed.key !== advertisement.key && claimed.data !== undefined
+    const kind = this.#desired.has(entry) && !isReused ? 'claim' : 'release'
+    entry.claimed = kind === 'claim' ? advertisement : claimed
+    const { address, ...described } = entry.claimed
     const call = new AbortController()
     const { signal } = call
     entry.call = call
-    entry.needsRelease = true
     const cancelTimeout = clock.after(this.#timeoutMs, () => {
       const error = new DOMException(`timed out after ${this.#timeoutMs} ms`, 'TimeoutError')
       call.abort(error)
@@ -238,9 +240,7 @@ class DefinedAnnouncer implements ClosableAnnouncer {
     let succeeded = false
     try {
       // The executor turns a synchronous throw into a rejection, so `#dispatch` does not recurse.
-      await new Promise(resolve =>
-        resolve(this.#definition[kind]?.(address, { node, signal, services, options })),
-      )
+      await new Promise(resolve => resolve(this.#definition[kind]?.(address, { ...described, node, signal })))
       succeeded = !signal.aborted
     } catch (error) {
       if (!signal.aborted) this.#fail(entry, kind, error)
@@ -252,9 +252,9 @@ class DefinedAnnouncer implements ClosableAnnouncer {
     if (this.#entries.get(address) !== entry) return
     const { random } = this.#context
     const { refreshMs = 60_000 } = this.#definition
-    if (entry.isStale) this.#restart(entry)
+    if (succeeded && kind === 'release') entry.claimed = undefined
+    if (entry.isStale || !entry.claimed) this.#restart(entry)
     else if (!succeeded) this.#queueAfter(backOffMs({ ...retryBackOff, random }, ++entry.failures), entry)
-    else if (kind === 'release') this.#entries.delete(address)
     else {
       entry.failures = 0
       if (refreshMs)
@@ -269,8 +269,8 @@ class DefinedAnnouncer implements ClosableAnnouncer {
     const { address } = entry.status
     const level = entry.failures === 0 ? 'warn' : 'debug'
     this.#context.log[level]({ err: cause, announcer: this.name, address }, `cannot ${kind} the address`)
-    if (kind === 'release') return
-    const message = `${this.name} cannot claim ${address}: ${cause instanceof Error ? cause.message : String(cause)}`
+    if (kind === 'release' && (entry.isStale || !this.#desired.has(entry))) return
+    const message = `${this.name} cannot ${kind} ${address}: ${cause instanceof Error ? cause.message : String(cause)}`
     this.#setStatus(
       entry,
       failed(address, new CarillonError('CLAIM_FAILED', message, { address }, { cause })),
@@ -306,7 +306,7 @@ function failed(address: string, error: CarillonError): AnnouncementStatus {
  * Creates an announcer from two functions, for an external system that stores the owner of an address: DNS, a
  * hosting provider's API, or a cloud route table. Throws `BAD_OPTIONS`.
  *
- * - `claim` is called when this node acquires an address, when its Services or options change, after a
+ * - `claim` is called when this node acquires an address, when its Services, options or data change, after a
  *   partition or a pause, and when a peer joins. `release` is called when this node loses the address or closes.
  * - Failed calls are retried with exponential back-off of up to 30 seconds. On one node, calls for one address
  *   never overlap.
@@ -326,7 +326,9 @@ function failed(address: string, error: CarillonError): AnnouncementStatus {
  * })
  * ```
  */
-export function defineAnnouncer(definition: AnnouncerDefinition): AnnouncerFactory<ClosableAnnouncer> {
+export function defineAnnouncer<Data = unknown>(
+  definition: AnnouncerDefinition<Data>,
+): AnnouncerFactory<ClosableAnnouncer> {
   checkDefinition(definition)
   return context => new DefinedAnnouncer(definition, context)
 }

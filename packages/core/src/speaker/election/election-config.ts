@@ -6,11 +6,11 @@ import {
   type EndpointSlice,
   type Node,
   type Service,
-  serviceKey,
 } from '@carillon/model'
 import {
   annotationsWith,
   type CompiledSelector,
+  cachedServiceKey,
   compiled,
   type Requirement,
   readResource,
@@ -187,7 +187,7 @@ export class ElectionConfigWriter {
     if (hosts) {
       const { allocation, snapshot } = hosts
       for (const service of snapshot.services) {
-        const assignment = allocation.services.get(serviceKey(service))
+        const assignment = allocation.services.get(cachedServiceKey(service))
         if (assignment?.state === 'assigned')
           items.push(this.#item(service, assignment, () => writeService(service, assignment)))
       }
@@ -265,7 +265,7 @@ export function readElectionConfig({ items }: ElectionConfig): Required<Election
     else if (resource?.kind === 'Service' && isAssignment(value)) {
       services.push(resource)
       const { addresses, pool, poolAddresses } = value
-      assignments.set(serviceKey(resource), {
+      assignments.set(cachedServiceKey(resource), {
         state: 'assigned',
         addresses,
         pool,

@@ -36,7 +36,7 @@ const publishing = (...digests: readonly string[]): ReadonlyMap<string, NodeMeta
 
 const context = { snapshot: emptySnapshot, alive: new Set(['me', 'other-0']) }
 
-function setup(standalone = true) {
+function setup() {
   const clock = new FakeClock()
   const log = new RecordingLogger()
   const asked: { readonly to: string; readonly view: string }[] = []
@@ -44,7 +44,7 @@ function setup(standalone = true) {
     node: 'me',
     clock,
     log,
-    standalone,
+    standalone: true,
     classes: {},
     send: (to, message) => asked.push({ to, view: message.view }),
     changed: () => {},
@@ -127,13 +127,5 @@ describe('ElectionConfigs', () => {
       expect.stringContaining('malformed election data'),
       expect.stringContaining('cannot parse the election data'),
     ])
-  })
-
-  it('allows peers three seconds to catch up in Kubernetes', async () => {
-    const { clock, views: configs } = setup(false)
-    configs.setOwn(theirs)
-    expect(configs.update(publishing(ours.digest), context).divergentNodes.size).toBe(0)
-    await clock.advanceAsync(3000)
-    expect(configs.update(publishing(ours.digest), context).divergentNodes.size).toBe(1)
   })
 })

@@ -1,9 +1,10 @@
-import type { ClassOptions, NodeMetadata } from '@carillon/model'
+import type { ClassOptions, NodeMetadata, Service } from '@carillon/model'
 import { better, type Clock, type Logger, type Winner } from '@carillon/runtime'
 import { Debounce, sameList, sameSet, type UnknownRecord } from '@carillon/runtime/unstable'
 import { digestOfItems, type ElectionConfig } from './election-config.ts'
 import { type ElectionConfigMessage, readElectionConfigMessage } from './election-config-message.ts'
 import { type ElectionContext, GroupElection } from './group-election.ts'
+import { NewestList, type RevisedList } from './newest-list.ts'
 
 export interface ElectionConfigsOptions {
   readonly node: string
@@ -29,12 +30,6 @@ export interface Divergence {
 }
 
 const noDivergence: Divergence = { divergentNodes: new Set(), rivals: new Map(), waiting: false }
-
-/**
- * Speakers in Kubernetes see the same objects with a small skew. For this long after a change, a peer that
- * still has the previous election config counts as up to date.
- */
-const syncMs = 3000
 
 /** Interval between repeated requests for an election config. */
 const retryMs = 1000
@@ -65,8 +60,9 @@ export class ElectionConfigs {
   readonly #updates: Debounce
   #own = ''
   #offered = ''
-  /** This node's previous config, and the end of its `syncMs` grace period. */
-  #previous = { digest: '', until: 0 }
+  readonly #newest = new NewestList()
+  /** The members that have the config of this node. */
+  #ownGroup: readonly string[] = []
   #divergence: Divergence = noDivergence
   #winners: readonly ReadonlyMap<string, Winner>[] = []
 
@@ -84,22 +80,24 @@ export class ElectionConfigs {
   /** Returns the item list with this hash, or requests it from the member and returns undefined. */
   find(member: string, digest: string): ElectionConfig | undefined {
     const config = this.#configs.get(digest)
-    if (!config) this.#request(member, digest, 0)
+    if (!config) this.#request(member, digest)
     return config
   }
 
   /** Sets the election config of this node. */
   setOwn(config: ElectionConfig): void {
     if (config.digest === this.#own) return
-    const { clock, standalone } = this.#options
-    if (this.#own !== '' && !standalone) this.#previous = { digest: this.#own, until: clock.now() + syncMs }
     this.#own = config.digest
     this.#remember(config)
   }
 
   /** Groups the alive members by config hash and computes each group's winners. The result changes only when its content does. */
-  update(metadataByNode: ReadonlyMap<string, NodeMetadata>, context: ElectionContext): Divergence {
-    const { node, clock } = this.#options
+  update(
+    metadataByNode: ReadonlyMap<string, NodeMetadata>,
+    context: ElectionContext,
+    revision?: string,
+  ): Divergence {
+    const { node } = this.#options
     const members = new Map<string, Set<string>>()
     const divergentNodes = new Set<string>()
     let waiting = false
@@ -111,19 +109,17 @@ export class ElectionConfigs {
       if (name === node || drained) continue
       const digest = this.#effectiveDigest(name, knows)
       if (digest === this.#own) continue
-      const remainingMs = digest === this.#previous.digest ? this.#previous.until - clock.now() : 0
-      if (remainingMs > 0) {
-        this.#updates.within(remainingMs)
-        continue
-      }
       divergentNodes.add(name)
       if (digest === undefined) waiting = true
       else members.set(digest, (members.get(digest) ?? new Set()).add(name))
     }
     const candidates = [node, ...metadataByNode.keys()]
+    this.#ownGroup = candidates.filter(name => !divergentNodes.has(name))
+    this.#newest.update(this.#listsOf(metadataByNode, context.snapshot.services, revision))
     const winners = [...members].flatMap(([digest, names]) => {
       const outsiders = new Set(candidates.filter(name => !names.has(name)))
-      return this.#electionOf(digest)?.winners(context, outsiders) ?? []
+      const election = this.#electionOf(digest)
+      return election?.winners(context, outsiders, this.#newest.current(election.services, names)) ?? []
     })
     const before = this.#divergence
     if (
@@ -140,6 +136,27 @@ export class ElectionConfigs {
     return this.#divergence
   }
 
+  /** The known address lists that have a revision, by node. */
+  #listsOf(
+    metadataByNode: ReadonlyMap<string, NodeMetadata>,
+    own: readonly Service[],
+    ownRevision: string | undefined,
+  ): ReadonlyMap<string, RevisedList> {
+    const { node } = this.#options
+    const lists = new Map<string, RevisedList>()
+    for (const [name, { knows, revision, drained }] of metadataByNode) {
+      if (name === node || revision === undefined || drained) continue
+      const services = knows === this.#own ? own : this.#electionOf(knows)?.services
+      if (services) lists.set(name, { revision, services })
+    }
+    return ownRevision === undefined ? lists : lists.set(node, { revision: ownRevision, services: own })
+  }
+
+  /** The Services of this node that are not outdated; see `NewestList`. Call it after `update`. */
+  current(services: readonly Service[]): readonly Service[] {
+    return this.#newest.current(services, this.#ownGroup)
+  }
+
   /** Cancels requests for configs that no alive member publishes, and evicts unused configs beyond `maxConfigs`. */
   #prune(metadataByNode: ReadonlyMap<string, NodeMetadata>): void {
     for (const name of this.#last.keys()) if (!metadataByNode.has(name)) this.#last.delete(name)
@@ -149,7 +166,9 @@ export class ElectionConfigs {
         details === undefined ? knows : [knows, details],
       ),
     )
-    for (const digest of this.#due.keys()) if (!known.has(digest)) this.#due.delete(digest)
+    // `find` repeats its request for as long as the config is needed.
+    const now = this.#options.clock.now()
+    for (const [digest, due] of this.#due) if (!known.has(digest) && now > due) this.#due.delete(digest)
     const used = new Set([this.#own, this.#offered, ...known, ...this.#last.values()])
     for (const digest of this.#configs.keys()) {
       if (this.#configs.size <= maxConfigs) break
@@ -165,18 +184,15 @@ export class ElectionConfigs {
       this.#last.set(member, knows)
       return knows
     }
-    const before = this.#last.get(member)
-    // With Kubernetes, delay the request: this node is probably about to read the same objects itself.
-    this.#request(member, knows, before === undefined || this.#options.standalone ? 0 : syncMs)
-    return before
+    this.#request(member, knows)
+    return this.#last.get(member)
   }
 
-  #request(member: string, digest: string, delayMs: number): void {
+  #request(member: string, digest: string): void {
     const { clock, node, send } = this.#options
     const now = clock.now()
-    const due = this.#due.get(digest) ?? now + delayMs
+    const due = this.#due.get(digest) ?? now
     if (now < due) {
-      this.#due.set(digest, due)
       this.#updates.within(due - now)
       return
     }

@@ -37,21 +37,28 @@ export class GroupElection {
     this.#statusAssignments = standalone ? undefined : new StatusAssignments(classes)
   }
 
+  /** Empty unless standalone. */
+  get services(): Snapshot['services'] {
+    return this.#inputs.hosts.snapshot.services
+  }
+
   /**
    * Returns the group's best candidate for each address. The map is reused while the inputs are unchanged.
    *
    * @param apart all nodes outside the group
+   * @param services the part of `services` that is not outdated
    */
   winners(
     { snapshot, ...context }: ElectionContext,
     apart: ReadonlySet<string>,
+    services: Snapshot['services'],
   ): ReadonlyMap<string, Winner> {
     const { config, ignoreExcludeLb, hosts } = this.#inputs
     const adopted = this.#statusAssignments?.update({ services: snapshot.services, config })
     const allocation: Allocation = adopted ?? { ...hosts.allocation, changed: [], pools: [] }
     const plan = this.#planner.update({
       ...context,
-      snapshot: adopted ? snapshot : { ...emptySnapshot, ...hosts.snapshot },
+      snapshot: adopted ? snapshot : { ...emptySnapshot, ...hosts.snapshot, services },
       config: { ...config, peers: [], bfdProfiles: new Map() },
       allocation,
       apart,

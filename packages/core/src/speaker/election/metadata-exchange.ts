@@ -1,4 +1,4 @@
-import type { ClassOptions, L2Ad, LabelMap } from '@carillon/model'
+import type { ClassOptions, L2Ad, LabelMap, Snapshot } from '@carillon/model'
 import {
   decodeNodeMetadata,
   encodeNodeMetadata,
@@ -9,13 +9,16 @@ import {
 } from '@carillon/model'
 import { dutyOf, latestProtocolVersion, protocolVersions, sameInability } from '@carillon/model/unstable'
 import type { Clock, Logger, Membership } from '@carillon/runtime'
+import type { SourceList } from '../../source/source.ts'
 import { encodeMessage, SpeakerMessages } from '../../speaker-messages.ts'
 import { compactRanges, expandRanges } from '../eligibility/compact-ranges.ts'
 import type { Peers } from '../peers.ts'
+import { ConfigSkew } from './config-skew.ts'
 import { type ElectionConfigInputs, ElectionConfigWriter } from './election-config.ts'
 import type { ElectionConfigMessage } from './election-config-message.ts'
 import { ElectionConfigs } from './election-configs.ts'
 import type { ElectionContext } from './group-election.ts'
+import { isNewer } from './newest-list.ts'
 
 export interface MetadataExchangeOptions {
   readonly node: string
@@ -24,6 +27,7 @@ export interface MetadataExchangeOptions {
   readonly membership: Membership | undefined
   readonly peers: Peers
   readonly standalone: boolean
+  readonly list?: SourceList | undefined
   readonly classes: ClassOptions
   /** Feature flags of this speaker, published as the `NodeMetadata` fields of the same names. */
   readonly spread: boolean
@@ -54,6 +58,8 @@ export class MetadataExchange {
   readonly #options: MetadataExchangeOptions
   readonly #writer = new ElectionConfigWriter()
   readonly #configs: ElectionConfigs
+  /** Absent with manifests, which are edited host by host. */
+  readonly #skew: ConfigSkew | undefined
   #conditions: ReadonlyMap<string, NodeConditions> = new Map()
   /** The last published metadata: its input, its encoding, and the possibly truncated value that peers decode. */
   #published:
@@ -74,6 +80,8 @@ export class MetadataExchange {
     const send = (member: string, message: ElectionConfigMessage): void =>
       void membership?.send?.(member, encodeMessage(message))
     this.#configs = new ElectionConfigs({ node, clock, log, standalone, classes, send, changed })
+    const fetch = (peer: string, digest: string): boolean => this.#configs.find(peer, digest) !== undefined
+    this.#skew = standalone && !options.list ? undefined : new ConfigSkew(clock, changed, fetch)
     if (membership) SpeakerMessages.of(membership).on('view', message => this.#configs.receive(message))
   }
 
@@ -88,12 +96,18 @@ export class MetadataExchange {
     const config = this.#writer.write(inputs)
     this.#configs.setOwn(config)
     const { from, metadata: before } = this.#published ?? {}
-    if (from !== conditions || before?.knows !== config.digest || Boolean(before.held) !== inHoldDown) {
+    if (
+      from !== conditions ||
+      before?.knows !== config.digest ||
+      Boolean(before.held) !== inHoldDown ||
+      this.#isRevisionDue(before)
+    ) {
       const { compacted, details } = compactRanges(conditions)
       if (details) this.#configs.offer(details)
       const meta = encodeNodeMetadata({
         ...compacted,
         knows: config.digest,
+        revision: this.#options.list?.revision,
         ...(details && { details: details.digest }),
         ...(spread && { spread }),
         ...(sticky && { sticky }),
@@ -110,6 +124,24 @@ export class MetadataExchange {
     membership?.takePart?.(!(mayHaveMetalLbPeers && risksWrongElection(inputs.config, labels, conditions)))
   }
 
+  /** Each status write raises the revision, so it is published without a new config only if it decides which list is newer. */
+  #isRevisionDue({ knows, revision }: NodeMetadata): boolean {
+    const { list, peers } = this.#options
+    if (list?.revision === revision) return false
+    return (
+      isNewer(revision, list?.revision) ||
+      [...peers.metadataByNode().values()].some(
+        peer => peer.knows !== knows && isNewer(peer.revision, revision),
+      )
+    )
+  }
+
+  /** Removes the Services that a newer address list has deleted or changed. Call it after `update`. */
+  withoutOutdated(snapshot: Snapshot): Snapshot {
+    const services = this.#configs.current(snapshot.services)
+    return services === snapshot.services ? snapshot : { ...snapshot, services }
+  }
+
   /**
    * Computes the planner inputs from the current metadata of all members.
    *
@@ -117,7 +149,9 @@ export class MetadataExchange {
    */
   update(own: NodeConditions, context: Omit<ElectionContext, 'inabilities' | 'rules'>): ElectionInputs {
     const { node, peers } = this.#options
-    const metadataByNode = this.#options.peers.metadataByNode()
+    const published = peers.metadataByNode()
+    const metadataByNode =
+      (this.#published && this.#skew?.hide(this.#published.metadata, published)) ?? published
     const isCompatibilityMode = this.#options.peers.isCompatibilityMode
     // During a rolling update, all speakers use the lowest protocol version so that they elect the same
     // owners.
@@ -153,11 +187,15 @@ export class MetadataExchange {
       this.#waiting = false
       return { inabilities: this.#conditions, simple: isCompatibilityMode, rules: protocolVersions.metalLb }
     }
-    const divergence = this.#configs.update(metadataByNode, {
-      ...context,
-      inabilities: this.#conditions,
-      rules: protocolVersion,
-    })
+    const divergence = this.#configs.update(
+      metadataByNode,
+      {
+        ...context,
+        inabilities: this.#conditions,
+        rules: protocolVersion,
+      },
+      this.#options.list?.revision,
+    )
     this.#waiting = divergence.waiting
     const { divergentNodes, rivals } = divergence
     return {
@@ -217,6 +255,7 @@ export class MetadataExchange {
 
   [Symbol.dispose](): void {
     this.#configs[Symbol.dispose]()
+    this.#skew?.[Symbol.dispose]()
     this.#wake?.()
   }
 }

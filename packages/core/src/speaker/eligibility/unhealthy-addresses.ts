@@ -1,6 +1,7 @@
 import { type Allocation, addressToNumber, type Service, type ServiceHealth } from '@carillon/model'
+import { cachedServiceKey } from '@carillon/model/unstable'
 import { type Family, familyOf, parseAddress } from '@carillon/runtime'
-import { objectKey, sameMap } from '@carillon/runtime/unstable'
+import { sameMap } from '@carillon/runtime/unstable'
 
 /** Tracks the addresses whose health check fails on this node. */
 export class UnhealthyAddresses {
@@ -26,7 +27,7 @@ export class UnhealthyAddresses {
     if (!health) return this.#last
     const failures = new Map<string, string>()
     for (const service of services)
-      for (const address of assignments.get(objectKey(service.metadata))?.addresses ?? []) {
+      for (const address of assignments.get(cachedServiceKey(service))?.addresses ?? []) {
         const why = health.failureOf(service, address)
         if (why === undefined || (toleratesBusy(address) && health.isBusy?.(service, address))) continue
         failures.set(address, why)

@@ -1,6 +1,6 @@
 import type { Clock } from '../../clock.ts'
 import { CarillonError } from '../../errors.ts'
-import type { ArpSettings, ArpSettingsFile, Loopback, LoopbackChange, MarkedAddress } from '../../platform.ts'
+import type { ArpSettings, ArpSettingsFile, Loopback, LoopbackChange, MarkedAddress } from '../../loopback.ts'
 
 /** The loopback interface and the ARP sysctls of a simulated kernel. */
 export class MemoryLoopback implements Loopback {

@@ -1,6 +1,7 @@
 import type { Clock } from '../../clock.ts'
+import type { Loopback } from '../../loopback.ts'
 import type { Network } from '../../network.ts'
-import { type Loopback, type Platform, platformKey } from '../../platform.ts'
+import { type Platform, platformKey } from '../../platform.ts'
 import { RunQueueDelay } from '../../thread/run-queue-delay.ts'
 import { createThreadHost } from '../../thread/worker-module.ts'
 import type { MemoryHost } from '../memory-network/host.ts'
@@ -39,6 +40,7 @@ export class MemoryProcess {
     const workerNetwork = threadNetwork(host, this.#sockets, worker, native)
     const shared = createThreadHost({
       network: async () => workerNetwork,
+      loopback,
       clock: worker.clock,
       random,
       defer: run => void time.after(0, () => worker.enter(run)),

@@ -1,5 +1,5 @@
 import { type NetworkInterfaceInfo, networkInterfaces } from 'node:os'
-import { canonicalAddress } from '@carillon/runtime'
+import { canonicalAddress } from './address.ts'
 
 const isLoopback = (address: string): boolean => address.startsWith('127.') || address === '::1'
 

@@ -1,4 +1,4 @@
-import type { Clock } from '@carillon/runtime'
+import type { Clock } from '../clock.ts'
 
 /** Longest interval between pings, in milliseconds. */
 const maxIntervalMs = 1000

@@ -1,6 +1,7 @@
 import { createHash } from 'node:crypto'
+import { entryLabel } from '@carillon/core/unstable'
 import { formatAddress, maskAddress, parseAddress } from '@carillon/runtime'
-import type { BgpAnnouncing, Layer2Announcing, NodeSelector } from './virtual-address.ts'
+import type { BgpAnnouncing, Layer2Announcing, NodeSelector } from '../virtual-address.ts'
 
 /** Which nodes announce an address, and how. */
 export interface AddressPolicy {
@@ -18,7 +19,9 @@ export interface NamedAddress {
   readonly name: string
   readonly policy: AddressPolicy
   /** Addresses with the same sync group have one owner. */
-  readonly syncGroup?: string
+  readonly syncGroup?: string | undefined
+  /** See `entryLabel`. */
+  readonly entryHash?: string | undefined
 }
 
 const poolName = 'host-addresses'
@@ -48,7 +51,26 @@ export function addressNames(addresses: readonly string[]): readonly string[] {
  * Speakers compare a hash of these objects, so their names and layer 2 fields must stay the same across versions.
  */
 export function addressResources(addresses: readonly NamedAddress[]): readonly object[] {
-  const pools = new Map<string, { readonly policy: AddressPolicy; readonly addresses: string[] }>()
+  return [
+    ...[...poolsOf(addresses)].flatMap(([name, members]) =>
+      poolResources(
+        name,
+        members.map(({ address }) => address),
+        members[0].policy,
+      ),
+    ),
+    ...addresses.map(serviceResource),
+  ]
+}
+
+/** The addresses that share a pool. */
+export type PoolMembers<Member> = [Member, ...Member[]]
+
+/** Groups addresses into pools, by name. */
+export function poolsOf<Member extends NamedAddress>(
+  addresses: readonly Member[],
+): ReadonlyMap<string, PoolMembers<Member>> {
+  const pools = new Map<string, PoolMembers<Member>>()
   // Pools with preferred nodes come last.
   const ordered = addresses.toSorted(
     (a, b) => Number(hasPreference(a.policy)) - Number(hasPreference(b.policy)),
@@ -56,47 +78,69 @@ export function addressResources(addresses: readonly NamedAddress[]): readonly o
   const shared = [...new Set(addresses.map(({ policy }) => policy))].filter(policy => !hasPreference(policy))
   const digests = new Map(shared.map(policy => [policy, digestOf(policy)]))
   const isUniform = new Set(digests.values()).size < 2
-  for (const { address, name, policy } of ordered) {
+  for (const member of ordered) {
+    const { name, policy } = member
     const suffix = hasPreference(policy) ? `-${name}` : isUniform ? '' : `-${digests.get(policy)}`
-    const pool = pools.get(poolName + suffix) ?? { policy, addresses: [] }
-    pool.addresses.push(address)
-    pools.set(poolName + suffix, pool)
+    const pool = pools.get(poolName + suffix)
+    if (pool) pool.push(member)
+    else pools.set(poolName + suffix, [member])
   }
-  return [
-    ...[...pools].flatMap(([name, pool]) => poolResources(name, pool.addresses, pool.policy)),
-    ...addresses.map(({ address, name, syncGroup }) => ({
-      apiVersion: 'v1',
-      kind: 'Service',
-      metadata: {
-        name: serviceNameOf(name),
-        annotations: {
-          'metallb.io/loadBalancerIPs': address,
-          ...(syncGroup !== undefined && { 'carillon.io/sync-group': syncGroup }),
-        },
-      },
-      spec: { type: 'LoadBalancer' },
-    })),
-  ]
+  return pools
 }
+
+export const serviceResource = ({ address, name, syncGroup, entryHash }: NamedAddress): object => ({
+  apiVersion: 'v1',
+  kind: 'Service',
+  metadata: {
+    name: serviceNameOf(name),
+    ...(entryHash !== undefined && { labels: { [entryLabel]: entryHash } }),
+    annotations: {
+      'metallb.io/loadBalancerIPs': address,
+      ...(syncGroup !== undefined && { 'carillon.io/sync-group': syncGroup }),
+    },
+  },
+  spec: { type: 'LoadBalancer' },
+})
 
 const hasPreference = ({ preferredNodes = [] }: AddressPolicy): boolean => preferredNodes.length > 0
 
 /** JSON with sorted keys, so that the order in which a program writes fields does not matter. */
-const textOf = (policy: AddressPolicy): string =>
-  JSON.stringify(policy, (_, value: unknown) =>
+const textOf = (object: object): string =>
+  JSON.stringify(object, (_, value: unknown) =>
     value && typeof value === 'object' && !Array.isArray(value)
       ? Object.fromEntries(Object.entries(value).sort(([a], [b]) => (a < b ? -1 : 1)))
       : value,
   )
 
-const digestOf = (policy: AddressPolicy): string =>
-  createHash('sha256').update(textOf(policy)).digest('hex').slice(0, 16)
+export const digestOf = (object: object): string =>
+  createHash('sha256').update(textOf(object)).digest('hex').slice(0, 16)
+
+/** Lists consecutive IPv4 addresses as one range. Parsing joins them too, but at a far higher cost. */
+function joinedRanges(addresses: readonly string[]): readonly string[] {
+  const ranges: string[] = []
+  let first: string | undefined
+  for (const [i, address] of addresses.entries()) {
+    const at = address.lastIndexOf('.') + 1
+    first ??= address
+    if (at > 0 && addresses[i + 1] === address.slice(0, at) + (Number(address.slice(at)) + 1)) continue
+    ranges.push(`${first}-${address}`)
+    first = undefined
+  }
+  return ranges
+}
+
+interface PoolOptions {
+  /** The hostname label of each node, if it differs from the name. */
+  readonly hostnames?: ReadonlyMap<string, string>
+  readonly joinsRanges?: boolean
+}
 
 /** A pool of these addresses, and its advertisements. */
 export function poolResources(
   name: string,
   addresses: readonly string[],
   policy: AddressPolicy,
+  { hostnames, joinsRanges }: PoolOptions = {},
 ): readonly object[] {
   const { nodeSelector, preferredNodes = [], layer2, bgp } = policy
   const { prefixLength, ...attributes } = bgp ?? {}
@@ -110,14 +154,16 @@ export function poolResources(
     prefixLength === undefined
       ? `${address}-${address}`
       : `${formatAddress(maskAddress(parseAddress(address), prefixLength))}/${prefixLength}`
+  const ranges =
+    joinsRanges && prefixLength === undefined ? joinedRanges(addresses) : [...new Set(addresses.map(rangeOf))]
   const selection = { ipAddressPools: [name], ...(nodeSelector && { nodeSelectors: [nodeSelector] }) }
   const preferredNodeSelectors = preferredNodes.map((node, place) => ({
     weight: Math.max(1, 100 - 10 * place),
-    preference: { matchLabels: { 'kubernetes.io/hostname': node } },
+    preference: { matchLabels: { 'kubernetes.io/hostname': hostnames?.get(node) ?? node } },
   }))
   const aggregation = addresses[0]?.includes(':') ? 'aggregationLengthV6' : 'aggregationLength'
   return [
-    resource('IPAddressPool', { addresses: [...new Set(addresses.map(rangeOf))], autoAssign: false }),
+    resource('IPAddressPool', { addresses: ranges, autoAssign: false }),
     layer2 &&
       resource('L2Advertisement', {
         ...selection,

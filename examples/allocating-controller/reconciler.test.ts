@@ -1,0 +1,45 @@
+import assert from 'node:assert/strict'
+import { test } from 'node:test'
+import { createSpeaker } from 'carillon'
+import { AddressPool } from 'carillon/core'
+import { FakeClock, MemoryNetwork, RecordingLogger, seededRandom } from 'carillon/testing'
+import { entriesOf, reconcile, type VirtualIP } from './reconciler.ts'
+
+test('the statuses follow allocation, a crash and a deletion', async () => {
+  const clock = new FakeClock()
+  const network = new MemoryNetwork({ clock, random: seededRandom(1) })
+  async function start(name: string, id: number) {
+    const machine = network.machine(name, `10.0.0.${id}`, `fd00::${id}`)
+    const options = { name, peers: ['10.0.0.1'], log: new RecordingLogger() }
+    return { machine, speaker: await createSpeaker({ ...machine.spawn().options, ...options }) }
+  }
+  const [a, b, c] = await Promise.all([start('a', 1), start('b', 2), start('c', 3)])
+  const pools = ['10.0.0.100/31', 'fd00::100/120'].map(range => new AddressPool([range]))
+  const onNode = (node: string) => ({ nodeSelector: { 'kubernetes.io/hostname': node } })
+  const store = new Map<string, VirtualIP>([
+    ['web', { metadata: { name: 'web' }, spec: onNode('b') }],
+    ['db', { metadata: { name: 'db' }, spec: onNode('c') }],
+    ['mail', { metadata: { name: 'mail' }, spec: onNode('a') }],
+  ])
+  let revision = 0
+  /** Runs the controller for five seconds, with `a` as its leader. */
+  async function statuses(): Promise<string[]> {
+    for (let pass = 0; pass < 10; pass++, revision++) {
+      for (const { speaker } of [a, b, c]) speaker.setAddresses(entriesOf([...store.values()]), { revision })
+      await clock.run(500)
+      for (const object of reconcile([...store.values()], pools, a.speaker))
+        store.set(object.metadata.name, object)
+    }
+    return [...store.values()].map(
+      ({ status }) => `${status?.addresses} ${status?.node} ${status?.conditions[0]?.reason}`,
+    )
+  }
+
+  const web = '10.0.0.100,fd00::100 b Announced'
+  assert.deepEqual(await statuses(), [web, '10.0.0.101,fd00::101 c Announced', 'fd00::102 a PoolExhausted'])
+  assert.ok(b.machine.accepts('10.0.0.100') && b.machine.accepts('fd00::100'))
+  c.machine.crash()
+  assert.equal((await statuses())[1], '10.0.0.101,fd00::101 undefined NoEligibleNode')
+  store.delete('db')
+  assert.deepEqual(await statuses(), [web, '10.0.0.101,fd00::102 a Announced'])
+})

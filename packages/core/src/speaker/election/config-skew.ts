@@ -1,0 +1,84 @@
+import type { NodeMetadata } from '@carillon/model'
+import type { Clock } from '@carillon/runtime'
+import { Debounce } from '@carillon/runtime/unstable'
+import { skewMs } from '../timeouts.ts'
+
+/** The last agreement of this node with a peer. */
+interface Agreement {
+  readonly own: NodeMetadata
+  readonly peer: NodeMetadata
+  /** When the configs began to differ, and when the peer's config changed last. */
+  endedAt?: number
+  changedAt?: number
+  knows: string
+}
+
+/**
+ * Hides the differences between nodes that get the same election configs at different times. Otherwise the first node to learn
+ * of an address, and the last to learn of its deletion, would each be its only candidate, and acquire it.
+ *
+ * A peer that has agreed with this node counts as up to date while both keep receiving changes. It is divergent once the configs
+ * differ and either has not changed for `skewMs`.
+ */
+export class ConfigSkew implements Disposable {
+  readonly #clock: Clock
+  readonly #fetch: (peer: string, digest: string) => boolean
+  readonly #expiry: Debounce
+  readonly #agreements = new Map<string, Agreement>()
+  /** The configs that this node has replaced within `skewMs`, by hash. */
+  readonly #replaced = new Map<string, { readonly own: NodeMetadata; readonly endedAt: number }>()
+  #own: NodeMetadata | undefined
+  #changedAt = 0
+
+  /** @param fetch returns whether a peer's config has arrived, and requests it otherwise */
+  constructor(clock: Clock, changed: () => void, fetch: (peer: string, digest: string) => boolean) {
+    this.#fetch = fetch
+    this.#clock = clock
+    this.#expiry = new Debounce(clock, changed)
+  }
+
+  /** Returns the metadata that the members would publish without the skew. */
+  hide(own: NodeMetadata, members: ReadonlyMap<string, NodeMetadata>): ReadonlyMap<string, NodeMetadata> {
+    const now = this.#clock.now()
+    if (this.#own && this.#own.knows !== own.knows) {
+      this.#replaced.set(this.#own.knows, { own: this.#own, endedAt: now })
+      this.#changedAt = now
+    }
+    this.#own = own
+    for (const [knows, { endedAt }] of this.#replaced)
+      if (now >= endedAt + skewMs) this.#replaced.delete(knows)
+    for (const name of this.#agreements.keys()) if (!members.has(name)) this.#agreements.delete(name)
+    this.#expiry.cancel()
+    return new Map(Array.from(members, ([name, peer]) => [name, this.#withoutSkew(name, peer, own, now)]))
+  }
+
+  #withoutSkew(name: string, peer: NodeMetadata, own: NodeMetadata, now: number): NodeMetadata {
+    const { knows } = peer
+    const shared = knows === own.knows ? { own } : this.#replaced.get(knows)
+    if (shared) this.#agreements.set(name, { ...shared, peer, knows })
+    const agreement = this.#agreements.get(name)
+    if (!agreement || knows === own.knows) return peer
+    agreement.endedAt ??= now
+    if (agreement.knows !== knows) agreement.changedAt = now
+    agreement.knows = knows
+    const until = Math.max(agreement.endedAt, Math.min(this.#changedAt, agreement.changedAt ?? 0)) + skewMs
+    if (now >= until && this.#fetch(name, knows)) {
+      this.#agreements.delete(name)
+      return peer
+    }
+    if (now < until) this.#expiry.within(Math.ceil(until - now))
+    // A node publishes only the subnets of its addresses, so the first and the last address of a subnet change that too.
+    const added = [...(own.subnets ?? [])].filter(subnet => !agreement.own.subnets?.has(subnet))
+    const kept = [...(agreement.peer.subnets ?? [])].filter(subnet => !peer.lost?.has(subnet))
+    return {
+      ...peer,
+      knows: own.knows,
+      revision: undefined,
+      ...(peer.subnets && { subnets: new Set([...peer.subnets, ...kept, ...added]) }),
+    }
+  }
+
+  [Symbol.dispose](): void {
+    this.#expiry.cancel()
+  }
+}

@@ -1,0 +1,38 @@
+import { guardAgainstStalls } from '@carillon/runtime/unstable'
+import type { Environment } from './environment.ts'
+import { openNode, type SpeakerNode } from './node/open-node.ts'
+import type { NodeOptions } from './node/options.ts'
+import { scopedMetrics } from './scoped-metrics.ts'
+import { type Reword, rewordAll, rewordingLogger } from './wording.ts'
+
+/** The kernel checks lifetimes about once a second, so a VIP leaves lo within ten seconds of the end of the process. */
+const lifetimeSeconds = 8
+
+/** Opens a node inside another program: its VIPs expire without the process, and its gauges end with the node. */
+export async function openGuestNode(
+  options: NodeOptions & Environment,
+  reword: Reword,
+): Promise<SpeakerNode> {
+  const { accept, gossip, stallTimeoutMs } = options
+  const metrics = scopedMetrics(options.metrics)
+  // Gossip has its own watchdog.
+  const stopGuard =
+    stallTimeoutMs && !gossip ? await guardAgainstStalls(options, options.node, stallTimeoutMs) : undefined
+  const cleanUp = (): void => {
+    stopGuard?.()
+    metrics[Symbol.dispose]()
+  }
+  try {
+    const log = rewordingLogger(options.log, reword)
+    const node = await openNode({
+      ...options,
+      log,
+      metrics,
+      ...(accept && { accept: { ...accept, lifetimeSeconds } }),
+    })
+    return { ...node, close: () => node.close().finally(cleanUp), abort: () => node.abort().finally(cleanUp) }
+  } catch (error) {
+    cleanUp()
+    throw rewordAll(error, reword)
+  }
+}

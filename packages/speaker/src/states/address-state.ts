@@ -1,0 +1,97 @@
+import type { AddressFault } from '@carillon/core'
+import { type Plan, whyUnannounced } from '@carillon/model'
+import { type Outcomes, severity } from './outcome.ts'
+
+/** The state of a key, which is the same on all connected nodes. A Kubernetes condition takes `reason` and `message` as they are. */
+export interface AddressState {
+  readonly key: string
+  /** After an invalid edit: the addresses of the last valid entry, which are still announced. */
+  readonly addresses: readonly string[]
+  /** `announced` only once the owner has reported that all its announcers have succeeded. */
+  readonly state: 'pending' | 'announced' | 'failed'
+  /** The elected node. Undefined if no node is eligible, or if the addresses use only BGP. */
+  readonly owner: string | undefined
+  /**
+   * - `Electing` (pending): this node has not applied the entry, for example before it has joined, or because its list is outdated.
+   * - `Announcing` (pending): the owner has not reported success yet.
+   * - `Invalid`: the entry has a mistake.
+   * - `NoEligibleNode`: no node can announce an address.
+   * - `AnnouncementFailed`: an announcer of the owner has failed.
+   * - `Unreachable`: another device uses an address, or the owner's replies do not arrive.
+   */
+  readonly reason:
+    | 'Announced'
+    | 'Electing'
+    | 'Announcing'
+    | 'Invalid'
+    | 'NoEligibleNode'
+    | 'AnnouncementFailed'
+    | 'Unreachable'
+  /** Empty if the state is `announced`. */
+  readonly message: string
+}
+
+export type Condition = Pick<AddressState, 'state' | 'reason' | 'message'>
+
+/** What a node knows about the cluster. */
+export interface Observations {
+  readonly plan: Plan
+  readonly outcomesOf: (node: string) => Outcomes | undefined
+  /** The faults that probes have found, by address. */
+  readonly faults: ReadonlyMap<string, AddressFault>
+}
+
+const announced: Condition = { state: 'announced', reason: 'Announced', message: '' }
+export const electing: Condition = {
+  state: 'pending',
+  reason: 'Electing',
+  message: 'this node has not applied the entry',
+}
+
+export const failed = (reason: Condition['reason'], message: string): Condition => ({
+  state: 'failed',
+  reason,
+  message,
+})
+
+/** The condition of one address of a Service. */
+export function conditionOf(address: string, serviceKey: string, observations: Observations): Condition {
+  const { plan, faults } = observations
+  const owner = plan.addresses.get(address)?.node
+  const fault = faults.get(address)
+  if (fault && fault.node === owner) return failed('Unreachable', `${fault.message}; ${fault.advice}`)
+  if (owner !== undefined) return reportedBy(owner, address, observations)
+  const service = plan.services.get(serviceKey)
+  if (!service) return electing
+  if (service.reason) return failed('Invalid', service.reason.message)
+  // BGP peers differ between nodes, so reports count before this node's plan.
+  const routed = routedCondition(address, observations)
+  if (routed) return routed
+  if (service.unannounced.includes(address)) {
+    const why = whyUnannounced(plan, service, address)
+    return failed('NoEligibleNode', why ? `${why.message}; ${why.advice}` : `no node announces ${address}`)
+  }
+  return {
+    state: 'pending',
+    reason: 'Announcing',
+    message: `no node has confirmed the route to ${address} yet`,
+  }
+}
+
+/** One node with a route is enough. Undefined if no node has tried. */
+function routedCondition(address: string, observations: Observations): Condition | undefined {
+  return [...observations.plan.nodes.keys()]
+    .filter(node => observations.outcomesOf(node)?.has(address))
+    .sort()
+    .map(node => reportedBy(node, address, observations))
+    .sort((a, b) => severity[a.state] - severity[b.state])[0]
+}
+
+function reportedBy(node: string, address: string, { outcomesOf }: Observations): Condition {
+  const outcome = outcomesOf(node)?.get(address)
+  if (outcome?.state === 'announced') return announced
+  const message = outcome ? `${node}: ${outcome.message}` : `${node} has not confirmed ${address} yet`
+  return outcome?.state === 'failed'
+    ? failed('AnnouncementFailed', message)
+    : { state: 'pending', reason: 'Announcing', message }
+}

@@ -1,0 +1,46 @@
+import type { Clock } from '@carillon/runtime'
+import { Debounce } from '@carillon/runtime/unstable'
+import type { Outcomes } from './outcome.ts'
+
+/** Only an owner announces, so a node can test its recovery only by becoming eligible again. Each failed test costs clients. */
+const retryMs = 600_000
+
+/** Finds the addresses that this node has failed to announce for `limitMs`, so that they can fail over. */
+export class FailedAnnouncements implements Disposable {
+  readonly #clock: Clock
+  readonly #limitMs: number
+  readonly #changed: (causes: ReadonlyMap<string, string>) => void
+  readonly #timer: Debounce
+  readonly #failures = new Map<string, { readonly dueAt: number; readonly message: string }>()
+  #outcomes: Outcomes = new Map()
+
+  constructor(clock: Clock, limitMs: number, changed: (causes: ReadonlyMap<string, string>) => void) {
+    this.#clock = clock
+    this.#limitMs = limitMs
+    this.#changed = changed
+    this.#timer = new Debounce(clock, () => this.update(this.#outcomes))
+  }
+
+  update(outcomes: Outcomes): void {
+    const now = this.#clock.now()
+    this.#outcomes = outcomes
+    for (const [address, { dueAt }] of this.#failures) {
+      const state = outcomes.get(address)?.state
+      if (state === 'announced' || now >= dueAt + retryMs || (now < dueAt && state === undefined))
+        this.#failures.delete(address)
+    }
+    for (const [address, { state, message }] of outcomes)
+      if (state === 'failed' && !this.#failures.has(address))
+        this.#failures.set(address, { dueAt: now + this.#limitMs, message })
+    const causes = new Map<string, string>()
+    for (const [address, { dueAt, message }] of this.#failures) {
+      if (now >= dueAt) causes.set(address, message)
+      this.#timer.within(Math.ceil(dueAt - now + (now >= dueAt ? retryMs : 0)))
+    }
+    this.#changed(causes)
+  }
+
+  [Symbol.dispose](): void {
+    this.#timer.cancel()
+  }
+}

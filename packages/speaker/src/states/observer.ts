@@ -1,0 +1,132 @@
+import type { Clock } from '@carillon/runtime'
+import { cooldownFactor, Debounce } from '@carillon/runtime/unstable'
+import type { AddressHealth } from '../addresses/address-health.ts'
+import type { AddressList } from '../addresses/address-list.ts'
+import type { AddressSource } from '../addresses/address-source.ts'
+import type { SpeakerNode } from '../node/open-node.ts'
+import { type AddressEvent, Ownership } from '../ownership.ts'
+import type { VipSpeakerEvents } from '../vip-speaker.ts'
+import type { AddressState } from './address-state.ts'
+import { AddressStates } from './address-states.ts'
+import { FailedAnnouncements } from './failed-announcements.ts'
+import { localOutcomes, type Outcomes } from './outcome.ts'
+import { OutcomeExchange } from './outcome-exchange.ts'
+
+export interface ObserverParts {
+  readonly node: SpeakerNode
+  readonly clock: Clock
+  /** Absent if the program has its own `source`. */
+  readonly plain: { readonly list: AddressList; readonly source: AddressSource } | undefined
+  readonly health: AddressHealth
+  /** The names of the program's announcers. */
+  readonly announcers: ReadonlySet<string>
+  readonly failOverAfterMs: number | undefined
+  readonly reword: (text: string) => string
+}
+
+interface ObserverCallbacks {
+  readonly emit: (name: keyof VipSpeakerEvents, event: object) => void
+  /** See `AddressList.adopt`. */
+  readonly adopt: (userOf: (address: string) => string | undefined) => void
+}
+
+/** Announcers report one address at a time, so their reports are collected for at least this long. */
+const collectMs = 10
+
+/** Turns the plans, the announcers and the peers' reports into the events and states that the program sees. */
+export class Observer {
+  readonly #parts: ObserverParts
+  readonly #adopt: ObserverCallbacks['adopt']
+  readonly #ownership: Ownership
+  readonly #states: AddressStates
+  readonly #exchange: OutcomeExchange | undefined
+  readonly #failures: FailedAnnouncements | undefined
+  readonly #updates: Debounce
+  /** Undefined after a change of an announcer. */
+  #outcomes: Outcomes | undefined
+  #delayMs = collectMs
+  #isStale = false
+  #isStopped = false
+
+  constructor(parts: ObserverParts, { emit, adopt }: ObserverCallbacks) {
+    const { clock, plain, health, failOverAfterMs, reword } = parts
+    const { speaker, cluster } = parts.node
+    this.#parts = parts
+    this.#adopt = adopt
+    this.#updates = new Debounce(clock, () => this.#update())
+    this.#ownership = new Ownership(emit)
+    this.#exchange = cluster && new OutcomeExchange(speaker.node, cluster, clock, this.invalidate)
+    this.#failures =
+      failOverAfterMs === undefined
+        ? undefined
+        : new FailedAnnouncements(clock, failOverAfterMs, causes => health.setFailed(causes))
+    this.#states = new AddressStates({
+      speaker,
+      plain,
+      reword,
+      outcomesOf: node => this.#exchange?.outcomesOf(node),
+      changed: state => emit('stateChanged', state),
+    })
+    speaker.events.on('plan:changed', plan => {
+      const entries = plain?.source.addressList.entries
+      this.#ownership.setPlan(plan, service => entries?.get(service)?.key ?? service)
+      this.#outcomes = this.#readAnnouncers()
+      this.invalidate()
+    })
+    speaker.events.on('announcements:changed', () => {
+      this.#outcomes = undefined
+      this.invalidate()
+    })
+    speaker.events.on('faults:changed', this.invalidate)
+    speaker.events.on('addresses:contested', () => this.#ownership.repeat())
+  }
+
+  get held(): readonly AddressEvent[] {
+    return this.#ownership.held
+  }
+
+  get states(): ReadonlyMap<string, AddressState> {
+    if (this.#isStale) this.#updates.now()
+    return this.#states.byKey
+  }
+
+  /** Call when a state may have changed. */
+  readonly invalidate = (): void => {
+    if (this.#isStale || this.#isStopped) return
+    this.#isStale = true
+    this.#updates.within(this.#delayMs)
+  }
+
+  #readAnnouncers(): Outcomes {
+    const { outcomes, held } = localOutcomes(this.#parts.node.speaker, this.#parts.announcers)
+    this.#ownership.setHeld(held)
+    if (!this.#isStopped) this.#failures?.update(outcomes)
+    return outcomes
+  }
+
+  #update(): void {
+    const { clock, plain } = this.#parts
+    const startedAt = clock.now()
+    if (this.#exchange) this.#adopt(this.#exchange.userOf)
+    this.#isStale = false
+    this.#outcomes ??= this.#readAnnouncers()
+    this.#exchange?.publish(this.#outcomes, plain?.list.contested)
+    this.#states.update()
+    this.#delayMs = Math.max(collectMs, cooldownFactor * (clock.now() - startedAt))
+  }
+
+  /** Forgets all states, because a node that leaves no longer follows the cluster. */
+  stop(): void {
+    this.#isStopped = true
+    this.#isStale = false
+    this.#updates.cancel()
+    this.#exchange?.[Symbol.dispose]()
+    this.#failures?.[Symbol.dispose]()
+    this.#states.byKey.clear()
+  }
+
+  /** Reports every address as released, after the speaker has closed. */
+  releaseAll(): void {
+    this.#ownership.setHeld(new Map())
+  }
+}
