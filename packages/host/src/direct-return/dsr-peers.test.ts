@@ -179,8 +179,14 @@ describe('DsrPeers', () => {
     expect(a().search).toBe(search)
   })
 
-  it('does not trust the claims while it is isolated', async () => {
+  it('does not trust the claims while it is isolated, and resets only after probing the kernels', async () => {
     cluster.standings.set('a', 'isolated')
+    await update()
+    expect(a().search).toBe('flood')
+    kernels.clear()
+    for (const node of ['b', 'c']) await stop(node, 'dead')
+    expect(a().search).toBe('flood')
+    await clock.advanceAsync(900)
     await update()
     expect(a().search).toBe('isolated')
   })

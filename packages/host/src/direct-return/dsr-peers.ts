@@ -232,8 +232,10 @@ export class DsrPeers implements Disposable {
     if (isUnknown) {
       this.#cancelSettling?.()
       // A kernel without a speaker still serves its connections, and their clients keep sending.
-      const reachesKernel = [...this.#absent.values()].some(peer => this.#isUp(peer))
-      this.#search = isIsolated && !reachesKernel ? 'isolated' : 'flood'
+      const mayReachKernel =
+        this.#running.size > 0 ||
+        [...this.#absent.values()].some(peer => this.#isUp(peer) || this.#isUnconfirmed(peer))
+      this.#search = isIsolated && !mayReachKernel ? 'isolated' : 'flood'
     } else if (this.#search === 'flood' || this.#search === 'isolated') {
       this.#search = 'settling'
       this.#cancelSettling = clock.after(settleMs, () => {

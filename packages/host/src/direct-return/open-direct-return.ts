@@ -1,5 +1,5 @@
 import type { Source, Speaker } from '@carillon/core'
-import { decodeNodeMetadata } from '@carillon/model'
+import { decodeNodeMetadata, type Plan } from '@carillon/model'
 import { hostOf } from '@carillon/model/unstable'
 import { type Logger, type Membership, type Network, systemClock } from '@carillon/runtime'
 import { openTunnel } from '@carillon/sockets/unstable'
@@ -38,6 +38,10 @@ export async function openDirectReturn(
   { network, source, membership, acceptance, ...options }: OpenDirectReturnOptions,
 ): Promise<DirectReturn> {
   const links = await network.links()
+  /** A sole survivor takes over the VIPs before gossip has declared its peers dead. */
+  let planned: Plan['nodes'] | undefined
+  const isGivenUp = (name: string): boolean =>
+    membership?.standing() === 'isolated' && planned?.get(name)?.alive !== true
   const direct = new DirectReturn({
     ...options,
     keeper: options.keeper ?? openKernelReconciler({ log: options.log }),
@@ -51,7 +55,7 @@ export async function openDirectReturn(
     speakers: () =>
       new Map([
         ...(membership?.members() ?? []).flatMap(({ name, liveness, meta }) =>
-          liveness === 'alive' || liveness === 'suspect'
+          (liveness === 'alive' || liveness === 'suspect') && !isGivenUp(name)
             ? [[name, decodeNodeMetadata(meta)?.direct === true] as const]
             : [],
         ),
@@ -65,7 +69,10 @@ export async function openDirectReturn(
     ...(acceptance ? { isFailed: endpoint => acceptance.isFailed(endpoint) } : { hold: holdConnections }),
   })
   const update = (): void => void direct.update()
-  speaker.events.on('plan:changed', plan => void direct.update(plan))
+  speaker.events.on('plan:changed', plan => {
+    planned = plan.nodes
+    void direct.update(plan)
+  })
   source.events.on('snapshot:changed', update)
   membership?.events.on('membership:changed', update)
   membership?.events.on('meta:changed', update)
