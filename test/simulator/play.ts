@@ -56,11 +56,17 @@ async function runFaults(cluster: Cluster): Promise<readonly number[]> {
       // A blocked thread reacts to the fault only when it runs again.
       const blocks = [...active].filter(({ kind }) => kind.startsWith('block'))
       const blockedMs = Math.max(0, ...blocks.map(({ at, ms }) => at + ms - fault.at - fault.ms))
-      clock.after(Math.max(deadlines.boundMs, blockedMs), () => ended.delete(fault) && check(true))
+      clock.after(Math.max(deadlines.boundMs, blockedMs), () => forget(fault))
     }
     apply()
     deadlines.changedAt = clock.now()
     check(true)
+  }
+
+  function forget(fault: Fault): void {
+    // A graceful stop can outlast its fault, and so meet a block that begins later.
+    if (fault.kind === 'stop' && situation.has('blockMainThread')) clock.after(checkMs, () => forget(fault))
+    else if (ended.delete(fault)) check(true)
   }
 
   function every(ms: number, run: () => void): void {

@@ -98,8 +98,9 @@ export class Ownership {
       if (!before.keys.includes(key)) this.#emit('acquired', { key, address, again: false })
   }
 
-  /** Emits `acquired` again for every held address. */
-  repeat(): void {
-    for (const event of this.held) this.#emit('acquired', { ...event, again: true })
+  /** Emits `acquired` again for these held addresses, or for all. */
+  repeat(addresses: ReadonlySet<string> | undefined): void {
+    for (const event of this.held)
+      if (addresses?.has(event.address) !== false) this.#emit('acquired', { ...event, again: true })
   }
 }

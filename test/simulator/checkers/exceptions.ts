@@ -47,6 +47,12 @@ function isAmbiguous(situation: Situation, fault: Fault, nodes: number): boolean
   )
 }
 
+/** The clients' side loses its majority as a partition heals, before its nodes have met the other side. */
+function losesMajority(situation: Situation, fault: Fault, nodes: number): boolean {
+  const near = situation.alive.filter(node => !isCutOff(node, fault)).length
+  return fault.kind === 'partition' && near > 1 && near < nodes - 2 && 2 * near <= nodes
+}
+
 export const exceptions: Readonly<Record<string, Exception>> = {
   quietSegment: {
     during: outages,
@@ -65,7 +71,8 @@ export const exceptions: Readonly<Record<string, Exception>> = {
     after: moves,
     applies: (situation, { scenario }) =>
       scenario.sticky === true &&
-      situation.faults.some(fault => isAmbiguous(situation, fault, scenario.nodes)),
+      (situation.faults.some(fault => isAmbiguous(situation, fault, scenario.nodes)) ||
+        situation.recent.some(fault => losesMajority(situation, fault, scenario.nodes))),
   },
   hiddenOwner: {
     during: ['flapping', 'flappingUnderLoss'],

@@ -123,10 +123,12 @@ export interface SpeakerEvents {
   /**
    * This node has re-announced its addresses, because another node may have announced them: after a network partition, a pause, a
    * refuted suspicion or the join of a peer. Listeners that publish the owner to an external system must publish it again.
+   *
+   * @param addresses the only addresses that are affected, if they are known
    */
-  'addresses:affirmed': () => void
+  'addresses:affirmed': (addresses?: ReadonlySet<string>) => void
   /** Accompanies `addresses:affirmed`. */
-  'addresses:contested': () => void
+  'addresses:contested': (addresses?: ReadonlySet<string>) => void
   /** `Speaker.announcements` has changed. */
   'announcements:changed': () => void
   /** `Speaker.faults` has changed. */

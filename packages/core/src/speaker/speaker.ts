@@ -149,12 +149,12 @@ export class Speaker implements AsyncDisposable {
     this.#announcers = announcers
     const { runners } = announcers
     const prepare = (): Promise<void> => announcers.prepare()
-    const reclaim = (): void => {
+    const reclaim = (addresses: ReadonlySet<string> | undefined): void => {
       if (this.#isShuttingDown) return
       void prepare()
       announcers.reannounce()
-      this.events.emit('addresses:contested')
-      this.events.emit('addresses:affirmed')
+      this.events.emit('addresses:contested', addresses)
+      this.events.emit('addresses:affirmed', addresses)
     }
     const peers = new Peers(node, membership)
     const rejoin = new Rejoin({

@@ -162,7 +162,7 @@ export class SelfStatus {
         if (result === 'unanswered') unanswered++
         if (result === 'refuted') this.#peerHeard = true
         if (result === 'confirmed') this.setState('confirmed')
-        if (unanswered >= maxUnanswered) this.#onUnanswered()
+        else if (unanswered >= maxUnanswered) this.#onUnanswered()
         if (this.#needsCheck) await new Promise<void>(resolve => slowClock.after(retryMs, resolve))
       }
     } finally {

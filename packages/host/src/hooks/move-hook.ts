@@ -72,10 +72,11 @@ export class MoveHook implements Disposable {
   }
 
   /** Notifies again for all VIPs of this host, because another host may have claimed them meanwhile. */
-  affirm(): void {
+  affirm(addresses?: ReadonlySet<string>): void {
     const { node } = this.#options
     for (const [address, { owner, service }] of this.#owners)
-      if (owner === node) this.#notify({ address, service, from: null, to: node })
+      if (owner === node && addresses?.has(address) !== false)
+        this.#notify({ address, service, from: null, to: node })
   }
 
   #notify(move: Move): void {

@@ -40,8 +40,8 @@ export class VipHooks implements Disposable {
       for (const hook of [...this.#moves, ...this.#releases])
         hook.update(plan, address => speaker.withholds?.(address) ?? false)
     })
-    speaker.events.on('addresses:affirmed', () => {
-      for (const hook of this.#moves) hook.affirm()
+    speaker.events.on('addresses:affirmed', addresses => {
+      for (const hook of this.#moves) hook.affirm(addresses)
     })
   }
 

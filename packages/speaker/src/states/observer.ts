@@ -1,6 +1,6 @@
 import type { Clock } from '@carillon/runtime'
 import { cooldownFactor, Debounce } from '@carillon/runtime/unstable'
-import type { AddressHealth } from '../addresses/address-health.ts'
+import type { AddressHealth } from '../address-health.ts'
 import type { AddressList } from '../addresses/address-list.ts'
 import type { AddressSource } from '../addresses/address-source.ts'
 import type { SpeakerNode } from '../node/open-node.ts'
@@ -78,7 +78,7 @@ export class Observer {
       this.invalidate()
     })
     speaker.events.on('faults:changed', this.invalidate)
-    speaker.events.on('addresses:contested', () => this.#ownership.repeat())
+    speaker.events.on('addresses:contested', addresses => this.#ownership.repeat(addresses))
   }
 
   get held(): readonly AddressEvent[] {

@@ -4,7 +4,7 @@ import { encodeMessage, SpeakerMessages } from '../../speaker-messages.ts'
 import type { Peers } from '../peers.ts'
 import { handoverMs } from '../timeouts.ts'
 
-/** A few addresses are enough, because one overlap makes the owner repeat all its addresses. */
+/** A full message may be truncated, so it makes the owner repeat all its addresses. */
 const maxAddresses = 16
 
 interface OverlapsContext {
@@ -12,8 +12,8 @@ interface OverlapsContext {
   readonly clock: Clock
   readonly membership: Membership | undefined
   readonly peers: Peers
-  /** A peer has held one of this node's VIPs at the same time, and has now released it. */
-  readonly ended: () => void
+  /** A peer has held these VIPs of this node at the same time, and has now released them. Undefined: possibly all. */
+  readonly ended: (addresses: readonly string[] | undefined) => void
 }
 
 /**
@@ -37,7 +37,8 @@ export class Overlaps {
       if (!isRelayed) this.#notify(addresses.map(String), { isBrief, isRelayed: true })
       const now = clock.now()
       const isOverlap = (address: string): boolean => now - (this.#heldSince.get(address) ?? now) > handoverMs
-      if (addresses.some(address => (isBrief ? this.#heldSince.has(address) : isOverlap(address)))) ended()
+      if (addresses.some(address => (isBrief ? this.#heldSince.has(address) : isOverlap(address))))
+        ended(addresses.length < maxAddresses ? addresses : undefined)
     })
   }
 

@@ -1,5 +1,5 @@
 import { type Clock, canonicalAddress } from '@carillon/runtime'
-import { defenceMs } from '../timeouts.ts'
+import { defenceMs, reannounceMs } from '../timeouts.ts'
 
 /** A node's published statement that it owns an address. */
 export interface OwnershipClaim {
@@ -188,11 +188,13 @@ export class OwnershipClaims {
       if (known && beats(claim, known)) {
         const isContested = this.#isContested(known, claim, self, alive)
         const isEarlier = known.since < claim.since
+        // A node that has only just taken over from a live owner has no clients to keep.
+        const hasServed = !isEarlier && this.#clock.date().getTime() - known.since > reannounceMs
         const count = (this.#defences.get(address) ?? 0) + 1
         if (
           isContested &&
           known.node === self &&
-          (isRecent || !isEarlier) &&
+          (isRecent || hasServed) &&
           count <= maxDefences(evidenceFor(address), isEarlier)
         ) {
           this.#defences.set(address, count)

@@ -22,7 +22,7 @@ interface RejoinContext extends NodeSettings {
   /** Called when `policy` has changed. */
   readonly changed: () => void
   /** Repeats this node's addresses to ARP caches and external systems; see `Announcer.reannounce`. */
-  readonly reclaim: () => void
+  readonly reclaim: (addresses: ReadonlySet<string> | undefined) => void
   /** See `PeerSummary.isServing`. */
   readonly isServing: () => boolean
 }
@@ -40,6 +40,8 @@ export class Rejoin implements Disposable {
   #alive: ReadonlySet<string> | undefined
   /** Identifies the latest refresh. An earlier refresh predates the latest outage, so its result is ignored. */
   #refreshId = 0
+  /** The addresses of the pending `reclaim`. Undefined: all. */
+  #contested: ReadonlySet<string> | undefined = new Set()
   #cancelReclaim: (() => void) | undefined
 
   constructor(context: RejoinContext) {
@@ -108,12 +110,17 @@ export class Rejoin implements Disposable {
     }
   }
 
-  /** Call when a peer may have announced this node's addresses. */
-  readonly contested = (): void => {
+  /** Call when a peer may have announced these addresses of this node, or any of them. */
+  readonly contested = (addresses?: readonly string[]): void => {
     const { clock, reclaim } = this.#context
     this.contestedAt = clock.now()
     this.#cancelReclaim?.()
-    this.#cancelReclaim = clock.after(reannounceMs, reclaim)
+    this.#contested = addresses && this.#contested && new Set([...this.#contested, ...addresses])
+    this.#cancelReclaim = clock.after(reannounceMs, () => {
+      const contested = this.#contested
+      this.#contested = new Set()
+      reclaim(contested)
+    })
   }
 
   readonly #observe = (): void => {

@@ -1,9 +1,9 @@
 import type { Service, ServiceHealth, ServiceHealthEvents } from '@carillon/model'
 import { type Clock, EventEmitter } from '@carillon/runtime'
 import { Debounce, sameMap } from '@carillon/runtime/unstable'
-import { HealthMonitor } from '../health-check.ts'
-import type { HealthCheck } from '../virtual-address.ts'
-import type { Entry } from './entry-reader.ts'
+import type { Entry } from './addresses/entry-reader.ts'
+import { HealthMonitor } from './health-check.ts'
+import type { HealthCheck } from './virtual-address.ts'
 
 /** Why this node should not own its addresses: their health checks, failed announcements, or a drain. */
 export class AddressHealth implements ServiceHealth, Disposable {
