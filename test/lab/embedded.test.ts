@@ -63,17 +63,34 @@ describeLab('holdAddress', ['curl', 'arping'], () => {
 })
 
 describeLab('createSpeaker', ['curl', 'arping'], () => {
-  it('stays a member, and the only owner, while its main thread is blocked', async () => {
+  it.concurrent('stays a member, and the only owner, while its main thread is blocked', async () => {
     await using lab = await build('embed-blocked')
     await lab.start(['node-a'], ['--address', vip])
     const embedded = await embed(lab, 'node-b', 'speak', vip, { peers: ['10.77.0.11'] })
     await waitForServer(lab, vip, 'node-b')
     embedded.process.kill('SIGUSR2')
-    // The lan profile declares a silent peer dead within 7 s.
-    await pause(8000)
+    // The lan profile declares a silent peer dead within 7 s, and an address on lo lasts 8 s without renewal.
+    await pause(9500)
+    expect(await onLoopback(lab, 'node-b')).toContain(vip)
     expect((await lab.status('node-a'))?.members.map(({ liveness }) => liveness)).toEqual(['alive', 'alive'])
     expect(await lab.arping(vip)).toEqual([await lab.mac('node-b')])
   })
+
+  it.concurrent.each(['speak', 'hold'] as const)(
+    '%s gives up ARP and lo after stallTimeoutMs',
+    async mode => {
+      await using lab = await build(`stall-${mode}`)
+      const embedded = await embed(lab, 'node-a', mode, vip, { stallTimeoutMs: 2000 })
+      await waitForServer(lab, vip, 'node-a')
+      embedded.process.kill('SIGUSR2')
+      await eventually(
+        'the address to leave lo',
+        () => onLoopback(lab, 'node-a'),
+        lo => !lo.includes(vip),
+      )
+      expect(await lab.arping(vip)).toEqual([])
+    },
+  )
 
   it('shares a cluster with carillon run --address, and fails over to it', async () => {
     await using lab = await build('embed-run')

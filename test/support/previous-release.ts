@@ -9,14 +9,14 @@ import { promisify } from 'node:util'
 const commit = '420cbd9d'
 const repository = fileURLToPath(new URL('../../', import.meta.url))
 /** Outside the repository, where the checkout could resolve the current packages. Later runs reuse the build. */
-const folder = join(tmpdir(), `carillon-release-${commit}`)
+const folderOf = (release: string): string => join(tmpdir(), `carillon-release-${release}`)
+const folder = folderOf(commit)
 const archive = join(folder, '.git', 'image.tar')
-const builtMarker = join(folder, '.git', 'built')
 
-const run = (command: string, args: readonly string[], cwd = folder): Promise<unknown> =>
+const run = (command: string, args: readonly string[], cwd: string): Promise<unknown> =>
   promisify(execFile)(command, args, { cwd, timeout: 15 * 60_000, maxBuffer: 1 << 26 })
 
-/** The latest released version, for upgrade tests. `setup` builds it from the git history. */
+/** A released version with its image, for upgrade tests. `setup` builds it from the git history. */
 export const previousRelease = {
   program: join(folder, 'packages/cli/bin/carillon.js'),
   kustomization: join(folder, 'deploy/kustomize/base'),
@@ -24,14 +24,26 @@ export const previousRelease = {
   archive,
 } as const
 
+/** Builds a release from the git history, runs further scripts in it, and returns its program. */
+export async function buildRelease(
+  release: string,
+  ...scripts: readonly (readonly string[])[]
+): Promise<string> {
+  const cwd = folderOf(release)
+  const builtMarker = join(cwd, '.git', 'built')
+  if (!existsSync(builtMarker)) {
+    rmSync(cwd, { recursive: true, force: true })
+    await run('git', ['clone', '--no-checkout', repository, cwd], repository)
+    await run('git', ['checkout', release], cwd)
+    for (const script of [['scripts/build.mjs'], ...scripts]) await run(execPath, script, cwd)
+    writeFileSync(builtMarker, '')
+  }
+  return join(cwd, 'packages/cli/bin/carillon.js')
+}
+
 /** A global setup for vitest. */
 export async function setup(): Promise<void> {
   // Without root, the upgrade tests are skipped.
-  if (process.getuid?.() !== 0 || existsSync(builtMarker)) return
-  rmSync(folder, { recursive: true, force: true })
-  await run('git', ['clone', '--no-checkout', repository, folder], repository)
-  await run('git', ['checkout', commit])
-  await run(execPath, ['scripts/build.mjs'])
-  await run(execPath, ['scripts/image.mjs', '--with', 'none', '--save', archive])
-  writeFileSync(builtMarker, '')
+  if (process.getuid?.() === 0)
+    await buildRelease(commit, ['scripts/image.mjs', '--with', 'none', '--save', archive])
 }

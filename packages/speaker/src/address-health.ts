@@ -71,6 +71,7 @@ export class AddressHealth implements ServiceHealth, Disposable {
   }
 
   set isDrained(isDrained: boolean) {
+    if (isDrained === this.#isDrained) return
     this.#isDrained = isDrained
     this.#changes.now()
   }

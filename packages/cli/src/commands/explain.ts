@@ -15,7 +15,7 @@ import { findServices } from './where.ts'
 export async function explain(what: string, options: QueryOptions, terminal: Printer): Promise<number> {
   // Only an embedded speaker has names without a namespace.
   const { status, services } = await findServices(what, options.getStatus).catch(error => {
-    if (/^[^/]+\/[^/]+$/.test(what) || canonicalAddress(what) !== undefined) throw error
+    if (/^[^/]+\/[^/]+$/.test(what) || canonicalAddress(what) !== undefined || error.details?.key) throw error
     const [first = 'web', second] = what.split('/').filter(part => part !== '')
     const suggestion = second === undefined ? `default/${first}` : `${first}/${second}`
     throw new CarillonError('USAGE', `${what}: specify a Service with its namespace, such as ${suggestion}`, {

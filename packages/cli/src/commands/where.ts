@@ -34,10 +34,18 @@ export async function findServices(what: string, getStatus: GetStatus): Promise<
     address === undefined ? serviceName(service) === what : service.addresses.includes(address),
   )
   if (first) return { status, services: [first, ...rest] }
-  const names = async (): Promise<readonly string[]> => (await getStatus()).services.map(serviceName)
+  const invalid = status.problems.find(({ kind, name }) => kind === 'Address' && name === what)
+  if (invalid)
+    throw new CarillonError('NOT_FOUND', `${what} is invalid: ${invalid.field}: ${invalid.message}`, {
+      key: what,
+    })
+  const all = address === undefined ? (await getStatus()).services : []
+  const names = all.map(serviceName)
+  if (all[0]?.namespace === '')
+    throw new CarillonError('NOT_FOUND', `${status.node}: ${missing('key', what, names)}`, { key: what })
   const why =
     address === undefined
-      ? `${status.node}: ${unknownService(what, await names())}`
+      ? `${status.node}: ${unknownService(what, names)}`
       : `${status.node} knows no Service with the address ${address}`
   throw new CarillonError('NOT_FOUND', why, { what })
 }

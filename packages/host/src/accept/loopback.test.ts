@@ -204,6 +204,11 @@ describe('LoopbackBackend', () => {
     expect(there()).toEqual(['10.0.0.1'])
   })
 
+  it('restores the ARP settings when two speakers stop together', async () => {
+    await Promise.all([await open(1), await open(2)].map(close))
+    expect(lo.settings).toEqual({ ignore: 0, announce: 1 })
+  })
+
   it('fails to start without the required privilege', async () => {
     lo.refusal = new CarillonError('EPERM', 'CAP_NET_ADMIN is missing')
     await expect(open()).rejects.toBe(lo.refusal)
