@@ -28,10 +28,11 @@ async function setAddresses(length) {
   const list = entries(length)
   const before = { cpuMs: cpuMs(), at: performance.now() }
   speaker.setAddresses(list, { revision: ++revision })
+  const callMs = cpuMs() - before.cpuMs
   while (announced.size < length && performance.now() - before.at < 120_000) await pause(20)
   const ms = performance.now() - before.at
   await pause(1500)
-  return { ms, cpuMs: cpuMs() - before.cpuMs, acquired }
+  return { ms, callMs, cpuMs: cpuMs() - before.cpuMs, acquired }
 }
 
 async function idle() {

@@ -1,14 +1,13 @@
 import { createInterface } from 'node:readline'
 import { setTimeout as pause } from 'node:timers/promises'
-import { fileURLToPath } from 'node:url'
 import { Lab } from '../../test/harness/lab.ts'
 import type { BenchResult } from './result.ts'
 import { count } from './settings.ts'
 import { summary } from './statistics.ts'
 
-type Reply = Readonly<Record<'ms' | 'cpuMs' | 'acquired' | 'rate', number>>
+type Reply = Readonly<Record<'ms' | 'callMs' | 'cpuMs' | 'acquired' | 'rate', number>>
 
-const program = fileURLToPath(new URL('address-controller.mjs', import.meta.url))
+const program = 'bench/support/address-controller.mjs'
 const nodes = ['node-a', 'node-b', 'node-c']
 const size = 10_000
 
@@ -39,10 +38,14 @@ export async function measureLoad(): Promise<BenchResult[]> {
     product: 'createSpeaker',
     ...summary(values),
   })
-  async function cpu(name: string, commandOf: (run: number) => number | string): Promise<BenchResult> {
+  async function cpu(
+    name: string,
+    commandOf: (run: number) => number | string,
+    field: keyof Reply = 'cpuMs',
+  ): Promise<BenchResult> {
     const values: number[] = []
     for (let run = 1; run <= count('CARILLON_BENCH_RUNS', 5); run++)
-      values.push(...(await send(commandOf(run))).map(({ cpuMs }) => cpuMs))
+      values.push(...(await send(commandOf(run))).map(reply => reply[field]))
     return result(name, 'ms', values)
   }
   await send(0)
@@ -57,6 +60,7 @@ export async function measureLoad(): Promise<BenchResult[]> {
     result('all at once: addresses acquired twice', '', [acquired - size]),
     await cpu('CPU: no call', () => 'idle'),
     await cpu('CPU: list unchanged', () => size),
+    await cpu('CPU: list unchanged, the call alone', () => size, 'callMs'),
     await cpu('CPU: one address added', run => size + run),
     await cpu('CPU: AddressPool.assign, all new', () => 'pool'),
     result(

@@ -102,7 +102,7 @@ peak RSS of nft. Detours are removed by a second update, once the moved connecti
     title: 'Embedded speaker',
     topic: 'embedded',
     method: `Three hosts. The first rows are the downtime of one VIP, with a request every 5 ms. The others have 10,000 addresses. CPU is that of each main
-thread from the call until 1.5 s after the announcement, so it includes the row "no call".`,
+thread from the call until 1.5 s after the announcement, so it includes the row "no call", which is mostly the renewal of the addresses on lo.`,
     products: ['createSpeaker', 'carillon run'],
     rows: [
       { name: 'link cut' },
@@ -113,6 +113,7 @@ thread from the call until 1.5 s after the announcement, so it includes the row 
         'all at once: addresses acquired twice',
         'CPU: no call',
         'CPU: list unchanged',
+        'CPU: list unchanged, the call alone',
         'CPU: one address added',
         'CPU: AddressPool.assign, all new',
         'requests for one shared health check URL',

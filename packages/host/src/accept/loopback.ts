@@ -118,7 +118,13 @@ export class LoopbackBackend implements DeliveryBackend {
   }
 
   accept(addresses: ReadonlySet<string>): void {
-    if (!sameSet(addresses, this.#wanted)) this.#renewal?.set([...addresses])
+    if (this.#renewal && !sameSet(addresses, this.#wanted)) {
+      // A leftover of a crashed process may be about to expire.
+      const hasLeftover = [...this.#held].some(
+        address => !this.#wanted.has(address) && addresses.has(address),
+      )
+      this.#renewal.set([...addresses], hasLeftover)
+    }
     this.#wanted = addresses
     for (const address of this.#foreign) if (!this.#wanted.has(address)) this.#foreign.delete(address)
     for (const address of this.#errors.keys()) if (!this.#wanted.has(address)) this.#errors.delete(address)

@@ -11,7 +11,7 @@ import { AddressRenewal, type OpenRenewal, type RenewalSettings } from './renewa
 
 interface RenewalProcedures {
   open(node: string, settings: RenewalSettings): void
-  set(addresses: readonly string[]): void
+  set(addresses: readonly string[], isUrgent?: boolean): void
 }
 
 /** Time until a network thread that has exited is started again. */
@@ -31,7 +31,7 @@ export function serve(
       stalls.on('changed', followStalls)
       followStalls()
     },
-    set: addresses => renewal?.set(addresses),
+    set: (addresses, isUrgent) => renewal?.set(addresses, isUrgent),
   }
   const mainThread = new Channel<{ missing(): void }>(port, procedures, {
     closed() {
@@ -53,13 +53,13 @@ export function renewalInThread(context: AnnouncerContext): OpenRenewal | undefi
       if (isClosed) return
       channel = connect({ missing }, { closed: () => isClosed || context.clock.after(restartMs, open) })
       channel.tell('open', context.node, settings)
-      channel.tell('set', addresses)
+      channel.tell('set', addresses, true)
     }
     open()
     return {
-      set(next) {
+      set(next, isUrgent) {
         addresses = next
-        channel.tell('set', next)
+        channel.tell('set', next, isUrgent)
       },
       close() {
         isClosed = true

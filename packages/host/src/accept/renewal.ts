@@ -10,7 +10,8 @@ export interface RenewalSettings {
 
 /** Keeps addresses with a lifetime on lo. */
 export interface Renewal {
-  set(addresses: readonly string[]): void
+  /** @param isUrgent renews the addresses now */
+  set(addresses: readonly string[], isUrgent?: boolean): void
   close(): void
 }
 
@@ -37,8 +38,9 @@ export class AddressRenewal implements Renewal {
     this.#queuePass()
   }
 
-  set(addresses: readonly string[]): void {
+  set(addresses: readonly string[], isUrgent = false): void {
     this.#addresses = new Set(addresses)
+    if (isUrgent) this.#queuePass()
   }
 
   /** A suspension removes the addresses. Its end reports them as missing. */

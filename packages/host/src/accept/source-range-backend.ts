@@ -4,7 +4,7 @@ import type { KernelReconciler } from '../reconciler/kernel-reconciler.ts'
 import type { DeliveryBackend } from './delivery-backend.ts'
 import { NftLoader, type RunNft } from './nft-loader.ts'
 import { limitingRules } from './rules.ts'
-import { limitsOf } from './source-ranges.ts'
+import { hasSourceRanges, limitsOf } from './source-ranges.ts'
 import { servedAddresses } from './targets.ts'
 
 export interface SourceRangeOptions {
@@ -63,7 +63,7 @@ export class SourceRangeBackend implements DeliveryBackend {
 
   async planned(plan: Plan): Promise<void> {
     const snapshot = this.#options.snapshot()
-    const addresses = servedAddresses(plan)
+    const addresses = hasSourceRanges(snapshot) ? servedAddresses(plan) : []
     this.#limited = new Set(limitsOf(snapshot, addresses).map(limit => limit.address))
     await Promise.all([this.#table.replace(limitingRules(snapshot, addresses)), this.#inner.planned?.(plan)])
   }

@@ -55,7 +55,7 @@ export function limitsOf(
   addresses: readonly ServedAddress[],
   unlisted: UnlistedFamily = 'deny',
 ): readonly SourceRangeLimit[] {
-  if (!snapshot.services.some(({ spec }) => spec.loadBalancerSourceRanges?.length)) return []
+  if (!hasSourceRanges(snapshot)) return []
   const services = servicesByKey(snapshot)
   return addresses.flatMap(({ address, services: keys }) =>
     keys.flatMap(key => {
@@ -70,3 +70,6 @@ export function limitsOf(
     }),
   )
 }
+
+export const hasSourceRanges = ({ services }: Snapshot): boolean =>
+  services.some(({ spec }) => spec.loadBalancerSourceRanges?.length)

@@ -41,7 +41,7 @@ export function createOwnerMonitor(
       if (verdict?.speak === false && verdict.because === 'otherSubnet') return []
       const isIn = ({ addresses }: Link): boolean =>
         rangesHave(segmentsOf(addresses.map(own => `${own.address}/${own.prefixLength}`)), address)
-      const near = links().flatMap(link => (isIn(link) ? link.name : []))
+      const near = links().flatMap(link => (!link.loopback && isIn(link) ? link.name : []))
       const found = near.filter(name => interfaces === 'all' || interfaces.includes(name))
       return found.length > 0 ? found : interfaces
     },
