@@ -69,7 +69,7 @@ export function serve(port: ThreadPort, host: NetworkThreadHost): void {
       )
       const network = await host.network(module)
       const context = { node, clock, network, log, metrics, random }
-      const isSilent = (): boolean => host.members.get(node)?.mayBeReplaced || host.stalls.has(node)
+      const isSilent = (): boolean => host.mayBeReplaced.get(node)?.() || host.stalls.has(node)
       const opened = new Layer2Announcer(
         protocol === 'arp' ? arpProtocol : ndpProtocol,
         parseOptions(options),
@@ -78,7 +78,7 @@ export function serve(port: ThreadPort, host: NetworkThreadHost): void {
         () => host.runQueueDelay.ms,
       )
       announcer = opened
-      isIsolated = () => host.members.get(node)?.standing() === 'isolated'
+      isIsolated = () => host.standings.get(node)?.() === 'isolated'
       updateProbing()
       opened.events.on('announcement:changed', statusChanged)
       opened.events.on('address:conflict', conflict => mainThread.tell('conflict', conflict))

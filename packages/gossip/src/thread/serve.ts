@@ -97,7 +97,8 @@ export function serve(port: ThreadPort, host: NetworkThreadHost): void {
     const opened = start(emitter)
     member = opened
     host.livingMembers.tell(name, opened.alive())
-    host.members.set(name, opened)
+    host.mayBeReplaced.set(name, () => opened.mayBeReplaced)
+    host.standings.set(name, () => opened.standing())
     batcher.open(opened)
     measuring.within(msUntilAligned(measureMs, clock.now()))
     return { local: opened.local }
@@ -135,7 +136,8 @@ export function serve(port: ThreadPort, host: NetworkThreadHost): void {
   async function close(): Promise<void> {
     measuring.cancel()
     host.livingMembers.tell(name, undefined)
-    host.members.delete(name)
+    host.mayBeReplaced.delete(name)
+    host.standings.delete(name)
     await afterChanges(member?.[Symbol.asyncDispose]())
     member = undefined
   }

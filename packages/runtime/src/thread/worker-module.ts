@@ -12,8 +12,10 @@ export interface NetworkWorkerHost {
   /** The network that a module exports as `systemNetwork`, opened once. */
   network(module: string): Promise<Network>
   readonly livingMembers: AliveMembers
-  /** The gossip member of each node. While it `mayBeReplaced`, its addresses may have failed over, and it must not reply for them. */
-  readonly members: Map<string, { readonly mayBeReplaced: boolean; standing(): MembershipState }>
+  /** By node: whether its addresses may have failed over, in which case it must not reply for them. Set by gossip. */
+  readonly mayBeReplaced: Map<string, () => boolean>
+  /** The membership state of each node. Set by gossip. */
+  readonly standings: Map<string, () => MembershipState>
   readonly runQueueDelay: RunQueueDelay
 }
 
@@ -37,7 +39,8 @@ export const createThreadHost = (
 ): NetworkThreadHost => ({
   ...dependencies,
   livingMembers: new AliveMembers(),
-  members: new Map(),
+  mayBeReplaced: new Map(),
+  standings: new Map(),
   stalls: new Stalls(),
 })
 
