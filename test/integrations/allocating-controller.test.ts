@@ -123,9 +123,10 @@ describeLab('the allocating-controller example as a DaemonSet', programs, () => 
     onTestFailed(
       async () => void process.stderr.write(await cluster.kubectl(...logs, ...namespace).catch(String)),
     )
-    await cluster.kubectl('rollout', 'status', 'daemonset/controller', '--timeout=120s', ...namespace)
+    await cluster.kubectl('wait', '--for=condition=Established', 'crd', '--all')
     await cluster.apply(...objects(range(0, 100)))
     await converged()
+    await cluster.kubectl('wait', '--for=condition=Ready', 'pods', '--all', '--timeout=120s', ...namespace)
     const addressesOf = async (names: readonly string[]) =>
       (await list()).flatMap(({ metadata, status }) =>
         names.includes(metadata.name) ? status?.addresses : [],

@@ -232,6 +232,22 @@ describe('holdAddress', () => {
     expect(routes()).toEqual([true, false])
   })
 
+  it('keeps the shortest stall timeout of the holders that share a session', async () => {
+    const { site, router } = await controllers([])
+    const machine = site.addMachine('d')
+    const { options, mainThread } = machine.spawn()
+    const announcers = [bgp({ asn: 65001, peers })]
+    const hasRoute = () => router.routes('192.0.2.1', machine.host.addresses[0] ?? '')
+    await site.during(3000, holdAddress('192.0.2.1', { ...options, announcers, stallTimeoutMs: 3000 }))
+    await Promise.all([
+      holdAddress('192.0.2.2', { ...options, announcers }),
+      site.run(3000, () => expect(hasRoute()).toBe(true)),
+    ])
+    mainThread.pause()
+    await site.run(3100)
+    expect(hasRoute()).toBe(false)
+  })
+
   it('gives up its address during a stall', async () => {
     const { site, responders } = await controllers([])
     const machine = site.addMachine('d')

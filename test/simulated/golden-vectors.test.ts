@@ -1,7 +1,8 @@
 // Golden vectors for every hash that nodes must agree on. Each node computes these results on its own, so during a rolling
 // upgrade a changed result means two owners or none. Never update a value: add the new algorithm under a new rules version,
 // with vectors of its own, and keep the old one for clusters that contain older nodes.
-import { elect, failoverOrder, parseResource, plan, rank } from '@carillon/core'
+
+import { decodeNodeMetadata, elect, failoverOrder, parseResource, plan, rank } from '@carillon/core'
 import type { Group } from '@carillon/group'
 import { describe, expect, it } from 'vitest'
 import { Ring } from '../../packages/gossip/src/detector/ring.ts'
@@ -22,6 +23,8 @@ import {
   service,
   slice,
 } from '../../packages/model/src/test-support/plan-fixtures.ts'
+import { daemon, embedded } from '../simulator/site/programs.ts'
+import { Site } from '../simulator/site/site.ts'
 
 const nodes = ['node-a', 'node-b', 'node-c', 'node-d', 'node-e']
 const candidates = nodes.map(name => ({ node: name }))
@@ -239,4 +242,24 @@ it('a Service requests the released IP from a DHCP server', () => {
     wantedAddress(lease, { service: service('web'), pool, family, place: 0 }, new Set())
   expect(requested('default/web', 4)).toBe('10.0.0.100')
   expect(requested('default/web+ipv6', 6)).toBe('fd00::b830')
+})
+
+it('the election config of an address list', async () => {
+  const site = new Site(1, environment => daemon(environment, []))
+  await site.form(['observer', 'other'])
+  const { options } = site.addMachine('a').spawn()
+  const { speaker } = await embedded({ ...options, name: 'a', peers: [site.node('observer').address] })
+  speaker.setAddresses([
+    ...Array.from({ length: 300 }, (_, i) => ({ address: `10.9.${1 + (i >> 8)}.${i & 255}` })),
+    // The last is the address of the node.
+    ...['fd09::1:1', 'fd09:1::1', '10.9.0.3'].map(address => ({ address })),
+    { key: 'db', address: '10.9.3.1', preferredNodes: ['b'] },
+    { address: '10.9.3.2', nodeSelector: { zone: 'x' } },
+  ])
+  await site.run(1000)
+  const member = site
+    .on('observer')
+    .cluster?.members()
+    .find(({ name }) => name === 'a')
+  expect(decodeNodeMetadata(member?.meta)?.knows).toBe('aa4eaed579813de2')
 })

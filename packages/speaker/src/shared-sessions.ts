@@ -4,6 +4,7 @@ import type {
   AnnouncerContext,
   AnnouncerEvents,
   AnnouncerFactory,
+  AnnouncerSettings,
   Shutdown,
 } from '@carillon/model'
 import { EventEmitter, type Metrics } from '@carillon/runtime'
@@ -22,6 +23,7 @@ class SharedSessions {
   readonly #metrics: Disposable
   readonly #predecessor: PromiseLike<void> | undefined
   readonly #holders = new Map<EventEmitter<AnnouncerEvents>, Routes>()
+  #holdTimeMs = Number.POSITIVE_INFINITY
   #started: Promise<void> | undefined
 
   /** @param predecessor resolves when earlier sessions with the same routers have closed */
@@ -53,7 +55,7 @@ class SharedSessions {
       families: shared.families,
       events,
       start: () => (this.#started ??= this.#start()),
-      configure: settings => shared.configure?.(settings),
+      configure: settings => this.#configure(settings),
       announce: desired => {
         routes.clear()
         for (const route of desired) routes.set(route.address, route)
@@ -81,6 +83,14 @@ class SharedSessions {
       this.#started = undefined
       throw error
     })
+  }
+
+  /** The holders' peers differ only by their stall timeouts. The shortest applies, since each change resets the sessions. */
+  #configure(settings: AnnouncerSettings): void {
+    const holdTimeMs = Math.max(0, ...settings.config.peers.map(peer => peer.holdTimeMs || Number.MAX_VALUE))
+    if (holdTimeMs === 0 || holdTimeMs >= this.#holdTimeMs) return
+    this.#holdTimeMs = holdTimeMs
+    this.#announcer.configure?.(settings)
   }
 
   #announce(): void {

@@ -7,17 +7,16 @@ import { promisify } from 'node:util'
 import { script, writeImage } from './image.ts'
 
 interface Packing {
-  packPackages(folder: string): Promise<Record<string, string>>
-  withSiblings(name: string): readonly string[]
+  packJoined(folder: string): Promise<string>
 }
 
-const { packPackages, withSiblings } = (await import(script('lib/pack.mjs').href)) as Packing
+const { packJoined } = (await import(script('lib/pack-joined.mjs').href)) as Packing
 const tsc = fileURLToPath(new URL('../../../node_modules/typescript/bin/tsc', import.meta.url))
 const run = promisify(execFile)
 
 /**
  * Builds an example's image as its Dockerfile does, but without a container engine or a registry. Node and its libraries come
- * from the archive of Carillon's image, and `carillon` from the packed `@carillon/library`. Returns the path of the archive.
+ * from the archive of Carillon's image. Returns the path of the archive.
  */
 export async function buildExampleImage(options: {
   readonly example: string
@@ -37,13 +36,11 @@ export async function buildExampleImage(options: {
   for (const path of ['carillon', 'usr/local/bin/carillon', 'usr/local/bin/nft'])
     rmSync(join(root, path), { recursive: true, force: true })
 
-  const tarballs = await packPackages(join(folder, 'packed'))
   for (const file of readdirSync(example).filter(file => /(?<!\.test)\.(json|ts)$/.test(file)))
     cpSync(join(example, file), join(app, file))
-  const [library = '', ...needed] = withSiblings('@carillon/library').map(other => tarballs[other] ?? '')
-  cpSync(library, join(app, 'carillon.tgz'))
+  cpSync(await packJoined(folder), join(app, 'carillon.tgz'))
   const flags = ['--omit=dev', '--prefer-offline', '--no-audit', '--no-fund']
-  await run('npm', ['install', ...flags, ...needed], { cwd: app })
+  await run('npm', ['install', ...flags], { cwd: app })
   // test/packaging checks the types.
   const types = fileURLToPath(new URL('../../../node_modules/@types', import.meta.url))
   await run(execPath, [tsc, '--project', app, '--noCheck', '--typeRoots', types])

@@ -12,6 +12,7 @@ import { decodeNodeMetadata } from '../../../packages/model/src/ownership/node-m
 import { segmentsOf } from '../../../packages/model/src/unstable.ts'
 import { readReportMessage } from '../../../packages/speaker/src/queries/report-message.ts'
 import { RouteFailures } from '../../../packages/speaker/src/queries/route-failures.ts'
+import { readOutcomes } from '../../../packages/speaker/src/states/outcome-message.ts'
 import { assertUnpolluted, kindsOf, type Parser, textOf } from '../parser.ts'
 
 /** Expands the input as a peer's exact ranges, one item per line, and compacts the result. */
@@ -170,6 +171,14 @@ export const resourceParsers: readonly Parser[] = [
     name: 'route-state',
     read: routeState,
     words: ['"failing"', '"failures"', '"partial"', '"via"', 'null', '[]', '{"toString":0}'],
+  },
+  {
+    name: 'outcomes',
+    read: bytes =>
+      kindsOf(
+        [...(readOutcomes(parseRecord(bytes) ?? {})?.outcomes.values() ?? [])].map(({ state }) => state),
+      ),
+    words: ['"failed"', '"pending"', '"contested"', 'null', '[]', '[[]]'],
   },
   {
     name: 'page-words',
