@@ -37,8 +37,9 @@ const coalesceMs = 10
 
 /**
  * Starts an informer of `@kubernetes/client-node`, and restarts it within three seconds after each error. Calls `onList`
- * with all objects and their revision, for `setAddresses`: first after a successful list request, even an empty one, and then after changes. During an API
- * server outage, `onList` is not called. An error thrown by `onList` is logged. Do not start or stop the informer yourself.
+ * with all objects and their revision, for `setAddresses`: first after a successful list request, even an empty one, and then
+ * after changes. During an API server outage, `onList` is not called. An error thrown by `onList` is logged. Do not start or stop
+ * the informer yourself.
  */
 export function followInformer<T>(
   informer: InformerLike<T>,
