@@ -6,11 +6,15 @@ import { execPath } from 'node:process'
 import { setTimeout as pause } from 'node:timers/promises'
 import { fileURLToPath } from 'node:url'
 import { afterAll, beforeAll, expect, it } from 'vitest'
-import type { VirtualIP } from '../../examples/allocating-controller/reconciler.ts'
 import { builtImages, KubernetesCluster } from '../cluster/support/cluster.ts'
 import { buildExampleImage } from '../cluster/support/example-image.ts'
 import { describeLab } from '../lab/support/needs.ts'
 import { eventually } from '../support/eventually.ts'
+
+interface VirtualIP {
+  metadata: { name: string }
+  status?: { addresses: string[]; node?: string; conditions: { status: string }[] }
+}
 
 const example = fileURLToPath(new URL('../../examples/allocating-controller/', import.meta.url))
 const carillon = fileURLToPath(new URL('../../packages/cli/bin/carillon.js', import.meta.url))

@@ -10,7 +10,10 @@ const read = (relative: string) => JSON.parse(readFileSync(path(relative), 'utf8
 const simulate = (...args: string[]) =>
   spawnSync(process.execPath, [path('../../scripts/simulate.mjs'), ...args], { encoding: 'utf8' })
 
-it('300 seeds violate no invariant, replay identically, and reach every kind of fault', () => {
+// This takes over a minute of CPU time, so on a busy machine the usual timeout would decide the result.
+it('300 seeds violate no invariant, replay identically, and reach every kind of fault', {
+  timeout: 600_000,
+}, () => {
   const { stdout, stderr } = simulate('1-300', '--json', '--jobs=1')
   expect(stdout).toBe('')
   expect(stderr).toMatch(/^0 of 300 seeds failed/m)
