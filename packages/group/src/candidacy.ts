@@ -1,7 +1,7 @@
 import type { TaskClaim, TaskClaims } from './claims.ts'
-import { modeClaim, successorId } from './election-claims.ts'
+import { claimId, modeClaim } from './election-claims.ts'
 import type { OwnEntry } from './election-view.ts'
-import type { TaskRunner } from './task.ts'
+import type { TaskRunner } from './task-runner.ts'
 
 type Phase =
   | 'candidate'
@@ -10,6 +10,8 @@ type Phase =
   | 'leading'
   /** The task has been aborted. This member claims leadership until the task returns. */
   | 'stopping'
+  /** The task has been aborted and has not returned, but peers do not wait for it. This member is no candidate. */
+  | 'abandoned'
   /** The task has failed. This member publishes no claim until `readyAt`. */
   | 'cooldown'
 
@@ -18,6 +20,10 @@ export interface Candidacy extends OwnEntry {
   readonly runner: TaskRunner
   readonly isSticky: boolean
   phase: Phase
+  priority: number
+  lastTerm: TaskClaim | undefined
+  /** Whether a sticky task has lost its lease or its quorum, and has had no leader since. Only then is `lastTerm` published. */
+  isInterrupted: boolean
   /** Fencing token, as in `TaskClaim`. */
   token: number
   /** The token of the latest bid. */
@@ -40,24 +46,27 @@ export const isLeading = ({ phase }: Candidacy): boolean => phase === 'leading' 
 /**
  * The claims that a member publishes for its candidacies.
  *
+ * @param voters `VoterSets.claims`; undefined without a quorum
  * @param awaitsVoters see `ElectionView.awaitsVoters`
  */
 export function claimsOf(
   candidacies: ReadonlyMap<string, Candidacy>,
-  mode: 'gossip' | 'quorum',
+  voters: TaskClaims | undefined,
   awaitsVoters: boolean,
 ): TaskClaims {
   const claims = new Map<string, TaskClaim>()
-  if (mode === 'quorum' || candidacies.size > 0) claims.set(...modeClaim(mode))
+  if (voters || candidacies.size > 0) claims.set(...modeClaim(voters ? 'quorum' : 'gossip'))
+  for (const entry of voters ?? []) claims.set(...entry)
   for (const candidacy of candidacies.values()) {
-    const { key, token, priority, successor } = candidacy
+    const { key, token, priority, successor, phase, lastTerm } = candidacy
+    if (candidacy.isInterrupted && lastTerm) claims.set(candidacy.lastTermKey, lastTerm)
     const leads = isLeading(candidacy)
     // Peers without the `quorum` option would wait for a candidate that cannot be elected yet.
-    if (candidacy.phase === 'cooldown' || (awaitsVoters && !leads)) continue
+    if (phase === 'cooldown' || phase === 'abandoned' || (awaitsVoters && !leads)) continue
     claims.set(key, { leads, token })
     if (priority > 0) claims.set(candidacy.priorityKey, { leads: true, token: priority })
     if (successor !== undefined)
-      claims.set(candidacy.successorKey, { leads: true, token: successorId(successor) })
+      claims.set(candidacy.successorKey, { leads: true, token: claimId(successor) })
   }
   return claims
 }

@@ -3,6 +3,7 @@ export const codes = {
   NAME_TAKEN: 'another member already has this name',
   TASK_TAKEN: 'this member is already a candidate for a task with this name',
   TOO_MANY_TASKS: 'no longer raised: the number of tasks is unlimited',
+  NOT_CANDIDATE: 'this member has not entered the election for the task',
   NOT_LEADER: 'this member is not the leader of the task',
   NO_SUCCESSOR: 'no other candidate can take over the task',
   BAD_TASK: 'the task name is not a valid Lease name',

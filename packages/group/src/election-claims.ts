@@ -19,19 +19,23 @@ export function modeOf(claims: TaskClaims): ElectionMode {
   return token === 2 ? 'quorum' : 'gossip'
 }
 
-/** The claim keys of a task. The two pseudo-claims have the leader flag, so that `ClaimIndex` lists them. */
+/** The claim keys of a task. The priority and the successor have the leader flag, so that `ClaimIndex` lists them. */
 export interface TaskKeys {
   readonly key: string
   /** The token is the candidate's priority. Absent for priority 0. */
   readonly priorityKey: string
-  /** The token is the `successorId` of the member to which the leader hands over. */
+  /** The token is the `claimId` of the member to which the leader hands over. */
   readonly successorKey: string
+  /** See `OwnEntry.lastTerm`. */
+  readonly lastTermKey: string
 }
 
 export const keysOf = (task: string): TaskKeys => ({
   key: taskKey(task),
   priorityKey: taskKey(`\0priority ${task}`),
   successorKey: taskKey(`\0successor ${task}`),
+  lastTermKey: taskKey(`\0last term ${task}`),
 })
 
-export const successorId = (member: string): number => Number.parseInt(taskKey(member), 16)
+/** A member's name as the token of a pseudo-claim. */
+export const claimId = (member: string): number => Number.parseInt(taskKey(member), 16)

@@ -24,7 +24,8 @@ export interface ElectionOptions {
    * Runs a task only while a majority backs its leader, so that a task has at most one leader even during a
    * network partition. Set it on every member. A member without tasks is a witness.
    *
-   * - A number: the votes that a leader needs. Every member votes. Fewer than twice as many members may run at once.
+   * - A number: the votes that a leader needs. Every member votes. Fewer than twice as many members may run at once, including
+   *   unreachable members, so do not use a number where those are replaced automatically.
    * - A list of member names: a leader needs a majority of these voters. Any number of other members may lead.
    *
    * @default none: each side of a partition elects a leader
@@ -36,12 +37,26 @@ export interface ElectionOptions {
    * @default 1500
    */
   readonly quorumLeaseMs?: number | undefined
+  /**
+   * The time that a task gets to stop after a lost lease: its signal is aborted this long before the votes expire. The margin
+   * also covers clock drift, so it is at least a tenth of `quorumLeaseMs`. Only the rest of the lease bridges stalls.
+   * @default a tenth of `quorumLeaseMs`
+   */
+  readonly quorumMarginMs?: number | undefined
+  /**
+   * How long the next leader waits for an aborted task in a planned stop, such as `leave()` or a handover. The lease is renewed
+   * meanwhile. Set it above the time of the slowest demotion.
+   * @default 5000 for `leave()`, and no limit otherwise
+   */
+  readonly stopTimeoutMs?: number | undefined
 }
 
 export const electionOptionNames: readonly string[] = Object.keys({
   leases: true,
   quorum: true,
   quorumLeaseMs: true,
+  quorumMarginMs: true,
+  stopTimeoutMs: true,
 } satisfies Record<keyof ElectionOptions, true>)
 
 /** Options of `Group.lead`. */
@@ -50,7 +65,7 @@ export interface LeadOptions {
   readonly sticky?: boolean | undefined
   /**
    * This member's priority for the task, from 0 to 1,000,000. The candidate with the highest priority is elected,
-   * and takes over after five seconds unless the leader is sticky. Not available with `leases`.
+   * and takes over after five seconds unless the leader is sticky. `Group.setPriority` changes it. Not available with `leases`.
    * @default 0
    */
   readonly priority?: number | undefined
@@ -68,8 +83,11 @@ export const omitElectionOptions = <Options extends ElectionOptions>(
   Object.fromEntries(Object.entries(options).filter(([key]) => !electionOptionNames.includes(key))) as Options
 
 /** Throws a `TypeError` for invalid election options. */
-export function checkElectionOptions({ leases, quorum, quorumLeaseMs }: ElectionOptions): void {
+export function checkElectionOptions(options: ElectionOptions): void {
+  const { leases, quorum, quorumLeaseMs, quorumMarginMs, stopTimeoutMs } = options
+  checkInteger('stopTimeoutMs', stopTimeoutMs, 0, 2 ** 31 - 1)
   if (quorum === undefined) {
+    if (quorumMarginMs !== undefined) throw new TypeError('quorumMarginMs requires the option quorum')
     if (quorumLeaseMs !== undefined) throw new TypeError('quorumLeaseMs requires the option quorum')
     return
   }
@@ -78,10 +96,14 @@ export function checkElectionOptions({ leases, quorum, quorumLeaseMs }: Election
     throw new TypeError(
       `quorum must be a number of votes such as 2, or distinct member names such as ['a', 'b', 'c'], not ${inspect(quorum)}`,
     )
-  if (quorumLeaseMs !== undefined && !isIntegerIn(quorumLeaseMs, minQuorumLeaseMs, maxQuorumLeaseMs))
-    throw new TypeError(
-      `quorumLeaseMs must be an integer from ${minQuorumLeaseMs} to ${maxQuorumLeaseMs}, not ${inspect(quorumLeaseMs)}`,
-    )
+  checkInteger('quorumLeaseMs', quorumLeaseMs, minQuorumLeaseMs, maxQuorumLeaseMs)
+  const leaseMs = quorumLeaseMs ?? defaultQuorumLeaseMs
+  checkInteger('quorumMarginMs', quorumMarginMs, Math.ceil(leaseMs / 10), leaseMs - 0.9 * minQuorumLeaseMs)
+}
+
+function checkInteger(name: string, value: unknown, min: number, max: number): void {
+  if (value !== undefined && !isIntegerIn(value, min, max))
+    throw new TypeError(`${name} must be an integer from ${min} to ${max}, not ${inspect(value)}`)
 }
 
 /** Throws a `TypeError` for invalid options of `Group.lead`. */
@@ -89,8 +111,7 @@ export function checkLeadOptions(options: LeadOptions): void {
   checkOptionsObject('lead', options, ['sticky', 'priority'])
   const { sticky = false, priority = 0 } = options
   if (typeof sticky !== 'boolean') throw new TypeError(`sticky must be true or false, not ${inspect(sticky)}`)
-  if (!isIntegerIn(priority, 0, maxPriority))
-    throw new TypeError(`priority must be an integer from 0 to ${maxPriority}, not ${inspect(priority)}`)
+  checkInteger('priority', priority, 0, maxPriority)
 }
 
 /** Throws a `TypeError` for invalid options of `Group.handOver`. */

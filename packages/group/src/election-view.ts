@@ -1,6 +1,7 @@
 import type { Logger } from '@carillon/runtime'
 import { ClaimIndex, type ClaimingPeer } from './claim-index.ts'
-import { successorId, type TaskKeys } from './election-claims.ts'
+import type { TaskClaim } from './claims.ts'
+import { claimId, type TaskKeys } from './election-claims.ts'
 import type { Placement } from './placement.ts'
 import type { Quorum } from './quorum/quorum.ts'
 
@@ -16,6 +17,8 @@ export interface OwnEntry extends TaskKeys {
   readonly priority: number
   /** The member to which this member hands over. */
   readonly successor: string | undefined
+  /** The newest term that this member has seen. `leads`: it was this member's own, was sticky, and ended with a lost lease. */
+  readonly lastTerm: TaskClaim | undefined
 }
 
 /** A member that claims to lead a task. */
@@ -68,6 +71,9 @@ export class ElectionView {
   update(changed: (key: string) => void): boolean {
     const { memberList, quorum } = this.#options
     const changes = this.#index.update(memberList.peers, changed)
+    const conflicts = quorum?.voterSets.conflicts.size
+    quorum?.voterSets.update([...this.#index.peers.values()].filter(({ mode }) => mode === 'quorum'))
+    if (conflicts !== quorum?.voterSets.conflicts.size) changes.candidates = changes.peers = true
     if (quorum && changes.candidates) this.#updateVoters(quorum, changes.peers, changed)
     const before = this.#placement
     this.#placement = memberList.placement
@@ -99,8 +105,8 @@ export class ElectionView {
   updateQuorums(changed: (key: string) => void): void {
     const before = this.#omitted
     this.#omitted = new Set()
-    for (const { name, mode, leads } of this.#index.peers.values()) {
-      const isOmitted = mode === 'quorum' && this.#options.quorum?.leases.hasQuorum(name) === false
+    for (const { name, leads } of this.#index.peers.values()) {
+      const isOmitted = this.sharesQuorum(name) && this.#options.quorum?.leases.hasQuorum(name) === false
       if (isOmitted) this.#omitted.add(name)
       if (isOmitted !== before.has(name)) for (const key of leads.keys()) changed(key)
     }
@@ -115,8 +121,17 @@ export class ElectionView {
     return leader
   }
 
-  usesQuorum(peer: string): boolean {
-    return this.#index.peers.get(peer)?.mode === 'quorum'
+  /** Whether a peer leads any task. */
+  get hasLeaders(): boolean {
+    return [...this.#index.peers.values()].some(({ leads }) => leads.size > 0)
+  }
+
+  /** Whether a lease of this member rules out a lease of the peer. */
+  sharesQuorum(peer: string): boolean {
+    return (
+      this.#index.peers.get(peer)?.mode === 'quorum' &&
+      this.#options.quorum?.voterSets.conflicts.has(peer) === false
+    )
   }
 
   isCandidate(peer: string, key: string): boolean {
@@ -133,27 +148,42 @@ export class ElectionView {
   /** Whether a peer hands the task over to this member. */
   isSuccessor({ successorKey }: TaskKeys): boolean {
     const ids = this.#index.leaders(successorKey)
-    return ids.size > 0 && [...ids.values()].includes(successorId(this.#options.name))
+    return ids.size > 0 && [...ids.values()].includes(claimId(this.#options.name))
+  }
+
+  /** The sticky leader that has lost its lease, if no member knows of a later term. It has the newest data. */
+  incumbent({ lastTerm, lastTermKey }: OwnEntry): string | undefined {
+    const other = this.leader(lastTermKey)
+    const own = lastTerm?.leads ? { member: this.#options.name, token: lastTerm.token } : undefined
+    const last = own && (!other || prevails(own, other)) ? own : other
+    if (!last) return undefined
+    const seen = [
+      lastTerm,
+      ...Array.from(this.#index.peers.values(), ({ claims }) => claims.get(lastTermKey)),
+    ]
+    return seen.some(term => term && term.token > last.token) ? undefined : last.member
   }
 
   /**
-   * The first candidate for a task: the successor in a handover, else by priority, then by rendezvous hashing.
+   * The first candidate for a task: the incumbent, else the successor in a handover, else by priority, then by rendezvous hashing.
    *
    * @param peersOnly omits this member
    */
   first(own: OwnEntry, peersOnly = false): string | undefined {
     const { name, memberList } = this.#options
+    const incumbent = peersOnly ? undefined : this.incumbent(own)
+    if (incumbent !== undefined) return incumbent
     const has = (member: string): boolean =>
       member === name ? !peersOnly : this.isCandidate(member, own.key)
     const priorities = this.#index.leaders(own.priorityKey)
     const successorIds = [...this.#index.leaders(own.successorKey).values()]
-    if (own.successor !== undefined) successorIds.push(successorId(own.successor))
+    if (own.successor !== undefined) successorIds.push(claimId(own.successor))
     const isByHash = own.priority === 0 && priorities.size === 0 && successorIds.length === 0
     if (isByHash || this.legacyCandidate(own.key) !== undefined)
       return memberList.placement.first(own.name, { has })
     const candidates = [name, ...this.#index.peers.keys()].filter(has)
     const ranks = candidates.map(member => {
-      if (successorIds.length > 0 && successorIds.includes(successorId(member))) return Number.MAX_VALUE
+      if (successorIds.length > 0 && successorIds.includes(claimId(member))) return Number.MAX_VALUE
       return member === name ? own.priority : (priorities.get(member) ?? 0)
     })
     const highest = Math.max(...ranks)

@@ -1,7 +1,8 @@
 import { CarillonError } from '@carillon/runtime'
 import type { EventEmitter } from 'eventemitter3'
 import type { HandOverOptions, LeadOptions } from './election-options.ts'
-import type { Task } from './task.ts'
+import type { Quorum } from './quorum/quorum.ts'
+import type { LeaderTask } from './task.ts'
 
 /** Events of `Elections`. */
 export interface ElectionEvents {
@@ -12,13 +13,18 @@ export interface ElectionEvents {
 /** Leader election for named tasks. */
 export interface Elections {
   readonly events: EventEmitter<ElectionEvents>
+  readonly quorum?: Quorum | undefined
   /**
    * Enters the election for a task. The returned function withdraws, and resolves once the task has stopped. This
    * member must not be a candidate for the task already, which `ReadinessGate` ensures.
    */
-  lead(name: string, task: Task, options?: LeadOptions): () => Promise<void>
+  lead(name: string, task: LeaderTask, options?: LeadOptions): () => Promise<void>
   /** Passes a task that this member leads to another candidate. Resolves once the task has stopped. */
   handOver(name: string, options: HandOverOptions): Promise<void>
+  /** Has no effect unless this member is a candidate for the task. */
+  setPriority(name: string, priority: number): void
+  /** Ends the running terms after a stall of the main thread. Peers may have taken over, even if no peer is the leader now. */
+  onStall(): void
   /** The leader of a task, as seen by this member. */
   leader(name: string): string | undefined
   /** Withdraws from all elections. Resolves once all tasks have stopped. */

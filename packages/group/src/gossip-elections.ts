@@ -10,7 +10,8 @@ import { type ElectionMembers, ElectionView, prevails } from './election-view.ts
 import { type ElectionEvents, type Elections, notLeaderError } from './elections.ts'
 import { FencingTokens } from './fencing-tokens.ts'
 import type { Quorum } from './quorum/quorum.ts'
-import { cooldownMs, type Task, TaskRunner } from './task.ts'
+import { cooldownMs, type LeaderTask, type TermEnd } from './task.ts'
+import { TaskRunner } from './task-runner.ts'
 import { TokenRefused } from './token-refused.ts'
 
 /** Delay before a new candidate may lead, so that the claims of members that start together can arrive. */
@@ -24,6 +25,8 @@ const lateMs = 50
 const preemptDelayMs = 5000
 /** How long the successor in a handover ranks first after the task has stopped. */
 const successorTimeoutMs = 5000
+/** After a network outage, a sticky task waits this long for its last leader, whose neighbours may have to resolve it again. */
+const regroupMs = 1500
 
 const never = Number.POSITIVE_INFINITY
 
@@ -40,6 +43,7 @@ export interface GossipElectionsOptions {
   readonly random: () => number
   readonly log: Logger
   readonly quorum?: Quorum
+  readonly stopTimeoutMs?: number | undefined
 }
 
 /**
@@ -49,11 +53,12 @@ export interface GossipElectionsOptions {
  * - `candidate` to `leading`: no peer claims leadership, this member ranks first, `readyAt` has passed
  *   (unless it has no peers), and all peers' documents are settled. With a quorum, the way leads through
  *   `bidding`, and the other candidates bid in turn if the task stays vacant for longer than a lease.
- * - `leading` to `stopping`: a leader without a lease has a higher token, as after a network partition; the
- *   lease is lost; this member's name is a duplicate; `handOver` is called; or the term is not sticky and a
- *   higher-ranked candidate has been present for `preemptDelayMs`.
- * - `stopping` to `candidate`: the task has returned. Until then peers still see a leader and the lease is not
- *   released, so a handover has no overlap.
+ * - `leading` to `stopping`: `handOver` is called; the term is not sticky and a higher-ranked candidate has been
+ *   present for `preemptDelayMs`; or this member's name is a duplicate. Peers still see a leader and the lease is
+ *   renewed, so a handover has no overlap.
+ * - `leading` or `stopping` to `abandoned`: the lease is lost; a leader without a lease has a higher token, as after a
+ *   network partition; the main thread has stalled; or `stopTimeoutMs` has passed.
+ * - `stopping` or `abandoned` to `candidate`: the task has returned.
  * - `leading` to `cooldown`, then `candidate`: the task threw. `TokenRefused` skips the cooldown.
  *
  * Each new term has a higher fencing token than any token that this member has seen.
@@ -74,6 +79,7 @@ export class GossipElections implements Elections {
   #changedKeys = new Set<string>()
   /** Earliest time for a bid; infinity while this member reaches no quorum. */
   #bidsFrom = never
+  #interruptedAt = Number.NEGATIVE_INFINITY
   #awaitsVoters = false
   #isClosed = false
   /** Whether the documents of all peers are settled. A document may hold claims. */
@@ -83,7 +89,7 @@ export class GossipElections implements Elections {
   readonly #publish = coalesce(() => {
     const { memberList, quorum } = this.#options
     if (!this.#isClosed)
-      memberList.publishClaims(claimsOf(this.#candidacies, quorum ? 'quorum' : 'gossip', this.#awaitsVoters))
+      memberList.publishClaims(claimsOf(this.#candidacies, quorum?.voterSets.claims, this.#awaitsVoters))
   })
   readonly #emitChanged = coalesce(() => {
     const keys = this.#changedKeys
@@ -105,14 +111,30 @@ export class GossipElections implements Elections {
     this.#onMembersChanged()
   }
 
-  lead(name: string, task: Task, { sticky = false, priority = 0 }: LeadOptions = {}): () => Promise<void> {
+  get quorum(): Quorum | undefined {
+    return this.#options.quorum
+  }
+
+  lead(
+    name: string,
+    task: LeaderTask,
+    { sticky = false, priority = 0 }: LeadOptions = {},
+  ): () => Promise<void> {
     const keys = keysOf(name)
     const candidacy: Candidacy = {
       name,
       ...keys,
       priority,
       isSticky: sticky,
-      runner: new TaskRunner(task, error => this.#failed(candidacy, error)),
+      runner: new TaskRunner({
+        ...this.#options,
+        name,
+        task,
+        failed: error => this.#failed(candidacy, error),
+        overdue: () => this.#endTerm(candidacy, 'abandoned'),
+      }),
+      lastTerm: undefined,
+      isInterrupted: false,
       phase: 'candidate',
       token: this.#tokens.highest,
       bid: 0,
@@ -145,10 +167,33 @@ export class GossipElections implements Elections {
     candidacy.successor = successor
     candidacy.successorUntil = never
     this.#publish()
-    await this.#stepDown(candidacy)
+    await this.#stepDown(candidacy, 'handOver')
+  }
+
+  setPriority(name: string, priority: number): void {
+    const candidacy = this.#candidacies.get(taskKey(name))
+    if (!candidacy || candidacy.priority === priority) return
+    candidacy.priority = priority
+    this.#active.add(candidacy)
+    this.#publish()
+    this.#queueReconcile()
+  }
+
+  onStall(): void {
+    for (const candidacy of this.#candidacies.values()) {
+      if (!candidacy.runner.isRunning) continue
+      candidacy.readyAt = this.#options.clock.now() + this.#claimDelayMs
+      this.#abandon(candidacy, 'stalled')
+    }
+  }
+
+  /** The time for the claim of a new leader to arrive. A lease makes that wait unnecessary. */
+  get #claimDelayMs(): number {
+    return this.quorum?.leases.heartbeatMs ?? settleMs
   }
 
   leader(name: string): string | undefined {
+    this.quorum?.leases.checkExpiry()
     const key = taskKey(name)
     const own = this.#candidacies.get(key)
     if (own?.phase === 'leading' && this.#options.quorum) return this.#options.name
@@ -160,12 +205,14 @@ export class GossipElections implements Elections {
 
   async leave(): Promise<void> {
     await Promise.all([...this.#candidacies.values()].map(candidacy => this.#withdraw(candidacy)))
+    if (this.#view.hasLeaders) await this.quorum?.untilDispensable()
   }
 
   close(): readonly string[] {
     this.#isClosed = true
     this.#cancel()
     this.#options.quorum?.close()
+    for (const { runner } of this.#candidacies.values()) runner.cancelTimers()
     return [...this.#candidacies.values()].filter(({ runner }) => runner.isRunning).map(({ name }) => name)
   }
 
@@ -184,16 +231,27 @@ export class GossipElections implements Elections {
     })
     leases.on('lost', key => {
       const candidacy = this.#candidacies.get(key)
-      if (candidacy?.phase === 'leading') void this.#stepDown(candidacy)
+      if (!candidacy || !isLeading(candidacy)) return
+      const { name: task, token, isSticky, phase, withdrawn } = candidacy
+      if (isSticky && phase === 'leading' && !withdrawn) {
+        candidacy.lastTerm = { leads: true, token }
+        candidacy.isInterrupted = true
+      }
+      this.#abandon(candidacy, 'leaseLost')
+      log.warn(
+        { task, token },
+        `the lease of ${task} was not renewed in time; this member is no longer its leader`,
+      )
+    })
+    leases.on('interrupted', () => {
+      this.#interruptedAt = clock.now()
+      this.#queueReconcile()
     })
     leases.on('quorum:changed', () => {
       const hadQuorum = this.#bidsFrom !== never
-      if (hadQuorum !== leases.hasQuorum(name)) {
-        // The delay lets the voters report the other candidates that have regained a quorum at the same time.
+      // The delay lets the voters report the other candidates that have regained a quorum at the same time.
+      if (hadQuorum !== leases.hasQuorum(name))
         this.#bidsFrom = hadQuorum ? never : clock.now() + 2 * leases.heartbeatMs
-        if (hadQuorum) log.warn({}, 'quorum lost; this member leads no task until it reaches enough voters')
-        else log.info({}, 'quorum reached')
-      }
       this.#view.updateQuorums(key => this.#onLeaderChanged(key))
       this.#activateLeaders()
       this.#queueReconcile()
@@ -228,7 +286,7 @@ export class GossipElections implements Elections {
 
   async #withdraw(candidacy: Candidacy): Promise<void> {
     candidacy.withdrawn = true
-    await candidacy.runner.stop()
+    await candidacy.runner.stop('withdrawn')
     if (this.#candidacies.get(candidacy.key) !== candidacy) return
     this.#candidacies.delete(candidacy.key)
     this.#active.delete(candidacy)
@@ -272,14 +330,16 @@ export class GossipElections implements Elections {
   /** Advances one task's state machine. Returns its next deadline, or infinity. */
   #step(candidacy: Candidacy): number {
     const { clock, memberList, quorum } = this.#options
-    if (candidacy.withdrawn || candidacy.phase === 'stopping') return never
+    const leader = this.#view.leader(candidacy.key)
+    if (leader && leader.token >= (candidacy.lastTerm?.token ?? 0)) this.#noteTerm(candidacy, leader.token)
+    if (candidacy.withdrawn || candidacy.phase === 'stopping' || candidacy.phase === 'abandoned') return never
     if (candidacy.phase === 'leading') return this.#stepLeader(candidacy)
     if (candidacy.phase === 'cooldown') {
       if (clock.now() < candidacy.readyAt) return candidacy.readyAt
       this.#endTerm(candidacy, 'candidate')
     }
     if ((quorum || memberList.peers.length > 0) && clock.now() < candidacy.readyAt) return candidacy.readyAt
-    if (this.#view.leader(candidacy.key)) {
+    if (leader) {
       this.#stopBidding(candidacy)
       this.#active.delete(candidacy)
       return never
@@ -293,6 +353,26 @@ export class GossipElections implements Elections {
     return never
   }
 
+  #noteTerm(candidacy: Candidacy, token: number): void {
+    if (candidacy.isInterrupted) this.#publish()
+    candidacy.isInterrupted = false
+    candidacy.lastTerm = { leads: false, token }
+  }
+
+  /**
+   * After a network outage, publishes the last term of a sticky task, and returns the time of the earliest bid. The incumbent
+   * goes first, once it would know of a later term.
+   */
+  #regroup(candidacy: Candidacy): number {
+    const { name, clock, quorum } = this.#options
+    const end = this.#interruptedAt + regroupMs
+    if (!candidacy.isSticky || !candidacy.lastTerm || clock.now() >= end) return 0
+    if (!candidacy.isInterrupted) this.#publish()
+    candidacy.isInterrupted = true
+    if (this.#view.incumbent(candidacy) !== name) return end
+    return quorum?.isComplete ? 0 : end - regroupMs / 4
+  }
+
   /** Whether this member should take a task that has no leader. */
   #isNext(candidacy: Candidacy): boolean {
     const { name, gossip } = this.#options
@@ -300,13 +380,19 @@ export class GossipElections implements Elections {
     return this.#arePeersSettled && gossip.namesake === undefined && this.#view.first(candidacy) === name
   }
 
-  #stepBidder(candidacy: Candidacy, { leases, leaseMs }: Quorum): number {
+  #stepBidder(candidacy: Candidacy, { leases, leaseMs, voterSets }: Quorum): number {
     const now = this.#options.clock.now()
-    if (now < this.#bidsFrom || this.#options.gossip.namesake !== undefined) {
+    const regroupedAt = this.#regroup(candidacy)
+    if (now < this.#bidsFrom || this.#options.gossip.namesake !== undefined || voterSets.conflicts.size > 0) {
       this.#stopBidding(candidacy)
       return now < this.#bidsFrom ? this.#bidsFrom : never
     }
     candidacy.vacantAt ??= now
+    if (now < regroupedAt) {
+      candidacy.phase = 'candidate'
+      leases.release(candidacy.key)
+      return regroupedAt
+    }
     // The lease of a failed leader has to expire first. If the task is still vacant then, the ranking is stale.
     const overdueAt = candidacy.vacantAt + leaseMs + leases.heartbeatMs
     if (candidacy.phase === 'bidding') {
@@ -333,16 +419,17 @@ export class GossipElections implements Elections {
   }
 
   #stepLeader(candidacy: Candidacy): number {
-    const { name, clock, gossip, quorum } = this.#options
+    const { name, clock, gossip } = this.#options
     const other = this.#view.leader(candidacy.key)
     // While this member holds the lease, the claim of another lease holder is stale.
     const isDeposed =
       other !== undefined &&
       prevails(other, { member: name, token: candidacy.token }) &&
-      !(quorum && this.#view.usesQuorum(other.member))
+      !this.#view.sharesQuorum(other.member)
     // A task that has returned is complete: do not hand it over, which would run it again.
     const stays = candidacy.isSticky || candidacy.isSuccessor || !candidacy.runner.isRunning
-    if (isDeposed || gossip.namesake !== undefined) void this.#stepDown(candidacy)
+    if (isDeposed) this.#abandon(candidacy, 'deposed')
+    else if (gossip.namesake !== undefined) void this.#stepDown(candidacy, 'deposed')
     else if (stays || this.#view.first(candidacy) === name) {
       candidacy.outrankedAt = undefined
       this.#active.delete(candidacy)
@@ -350,7 +437,7 @@ export class GossipElections implements Elections {
       candidacy.outrankedAt ??= clock.now()
       const handOverAt = candidacy.outrankedAt + preemptDelayMs
       if (clock.now() < handOverAt) return handOverAt
-      void this.#stepDown(candidacy)
+      void this.#stepDown(candidacy, 'handOver')
     }
     return never
   }
@@ -362,13 +449,14 @@ export class GossipElections implements Elections {
     candidacy.vacantAt = undefined
     this.#publish()
     this.#onLeaderChanged(candidacy.key)
-    candidacy.runner.start(token)
+    this.#noteTerm(candidacy, token)
+    candidacy.runner.start(token, this.quorum?.leases.leaseOf(candidacy.key))
     // A bid can win although another candidate ranks first.
     if (this.#options.quorum) this.#queueReconcile()
   }
 
-  /** Drops the leader claim and the lease of a task that is not running. */
-  #endTerm(candidacy: Candidacy, phase: 'candidate' | 'cooldown'): void {
+  /** Drops the leader claim and the lease of a task whose signal is aborted. */
+  #endTerm(candidacy: Candidacy, phase: 'candidate' | 'cooldown' | 'abandoned'): void {
     candidacy.phase = phase
     candidacy.token = this.#tokens.highest
     this.#options.quorum?.leases.release(candidacy.key)
@@ -376,10 +464,16 @@ export class GossipElections implements Elections {
     this.#onLeaderChanged(candidacy.key)
   }
 
+  /** Stops the task, and lets peers take over without waiting for it. */
+  #abandon(candidacy: Candidacy, cause: TermEnd): void {
+    if (candidacy.phase === 'leading') void this.#stepDown(candidacy, cause)
+    this.#endTerm(candidacy, 'abandoned')
+  }
+
   /** Stops the task, and keeps the leader claim until the task has returned. */
-  async #stepDown(candidacy: Candidacy): Promise<void> {
+  async #stepDown(candidacy: Candidacy, cause: TermEnd): Promise<void> {
     candidacy.phase = 'stopping'
-    await candidacy.runner.stop()
+    await candidacy.runner.stop(cause)
     if (candidacy.withdrawn) return
     candidacy.successorUntil = this.#options.clock.now() + successorTimeoutMs
     this.#endTerm(candidacy, 'candidate')
@@ -392,9 +486,8 @@ export class GossipElections implements Elections {
     if (isRefused) this.#tokens.observe(error.token)
     else log.error({ err: error, task: candidacy.name }, 'task failed; stepping down as its leader')
     if (candidacy.withdrawn || candidacy.phase !== 'leading') return
-    // The higher token may belong to a leader whose claim has not arrived yet. A lease rules that out.
-    const refusedMs = this.#options.quorum?.leases.heartbeatMs ?? settleMs
-    candidacy.readyAt = clock.now() + (isRefused ? refusedMs : cooldownMs)
+    // The higher token may belong to a leader whose claim has not arrived yet.
+    candidacy.readyAt = clock.now() + (isRefused ? this.#claimDelayMs : cooldownMs)
     this.#endTerm(candidacy, isRefused ? 'candidate' : 'cooldown')
     this.#queueReconcile()
   }

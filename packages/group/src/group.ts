@@ -15,16 +15,14 @@ import { checkData, type MemberData } from './member-data.ts'
 import type { MemberList } from './member-list.ts'
 import { type GroupMember, MemberWatch } from './member-watch.ts'
 import { Messaging } from './messaging.ts'
+import type { QuorumStatus } from './quorum/quorum.ts'
 import { ReadinessGate } from './readiness-gate.ts'
 import type { AnswerHandler } from './request-handlers.ts'
 import type { AskOptions, GroupResponses } from './requests.ts'
-import type { StallGuard } from './stall-guard.ts'
-import type { Task } from './task.ts'
+import type { LeaderTask } from './task.ts'
+import { usualStopMs } from './task-runner.ts'
 import type { ContextPropagation } from './tracing.ts'
 import type { Transport } from './transport.ts'
-
-/** How long `leave` waits for tasks to stop. */
-const taskStopTimeoutMs = 5000
 
 /** Events of a group. */
 export interface GroupEvents<Schema extends GroupSchema = GroupSchema> {
@@ -50,7 +48,7 @@ interface GroupComponents {
   readonly elections: Elections
   readonly keyFile: KeyFile | undefined
   readonly propagation: ContextPropagation | undefined
-  readonly stallGuard: StallGuard | undefined
+  readonly stopTimeoutMs: number | undefined
   readonly clock: Clock
   readonly random: () => number
   readonly log: Logger
@@ -96,6 +94,7 @@ export class Group<Schema extends GroupSchema = GroupSchema>
     })
     elections.events.on('changed', keys => this.#leaders.check(keys))
     gossip.on('standing:changed', standing => this.#emitSafely('standing:changed', standing))
+    gossip.on('stalled', () => elections.onStall())
     gossip.on('name:taken', address => log.error({ address }, duplicateNameMessage(this.name, address)))
   }
 
@@ -129,6 +128,11 @@ export class Group<Schema extends GroupSchema = GroupSchema>
   setData(data: DataOf<Schema>): void {
     checkData(data)
     if (!this.#left) this.#components.memberList.publishData(data as MemberData)
+  }
+
+  /** Undefined without the `quorum` option. Use `quorum.ready` as the readiness probe of a rolling restart. */
+  get quorum(): QuorumStatus | undefined {
+    return this.#components.elections.quorum?.status()
   }
 
   /** The group itself, for consistency with the classes that have an `events` emitter. */
@@ -191,7 +195,7 @@ export class Group<Schema extends GroupSchema = GroupSchema>
    * })
    * ```
    */
-  lead(task: string, run: Task, options: LeadOptions = {}): () => Promise<void> {
+  lead(task: string, run: LeaderTask, options: LeadOptions = {}): () => Promise<void> {
     if (typeof task !== 'string' || task === '')
       throw new TypeError(`lead takes the name of a task, such as 'mail-queue', not ${inspect(task)}`)
     if (typeof run !== 'function')
@@ -200,12 +204,21 @@ export class Group<Schema extends GroupSchema = GroupSchema>
       )
     checkLeadOptions(options)
     if (this.#left) throw this.#leftError()
-    const { elections, stallGuard } = this.#components
-    const withdraw = this.#candidacies.add(task, () =>
-      elections.lead(task, stallGuard?.wrap(run) ?? run, options),
-    )
+    const { elections } = this.#components
+    const withdraw = this.#candidacies.add(task, current => elections.lead(task, run, current), options)
     this.#leaders.watch(task)
     return withdraw
+  }
+
+  /**
+   * Changes this member's `priority` for a task, for example with its replication lag. A sticky leader stays. Throws
+   * `NOT_CANDIDATE` before `lead`. Has no effect after `leave`.
+   */
+  setPriority(task: string, priority: number): void {
+    checkLeadOptions({ priority: priority ?? Number.NaN })
+    if (this.#left) return
+    this.#components.elections.setPriority(task, priority)
+    this.#candidacies.setPriority(task, priority)
   }
 
   /**
@@ -355,9 +368,9 @@ export class Group<Schema extends GroupSchema = GroupSchema>
   }
 
   /**
-   * Stops this member's tasks and leaves the group, so that peers take over immediately. Waits up to five
-   * seconds for the tasks, and logs the names of any that are still running. Leaving then takes at most two
-   * more seconds.
+   * Stops this member's tasks and leaves the group, so that peers take over immediately. Waits up to `stopTimeoutMs`
+   * for the tasks, and logs the names of any that are still running. Within that time, a voter also waits for a restarted
+   * voter that the leader needs in its place. Leaving then takes at most two more seconds.
    */
   leave(): Promise<void> {
     this.#left ??= this.#leave()
@@ -374,11 +387,19 @@ export class Group<Schema extends GroupSchema = GroupSchema>
   }
 
   async #leave(): Promise<void> {
-    const { elections, gossip, memberList, keyFile, clock, log } = this.#components
+    const {
+      elections,
+      gossip,
+      memberList,
+      keyFile,
+      clock,
+      log,
+      stopTimeoutMs = usualStopMs,
+    } = this.#components
     this.#messaging.requests.close(this.#leftError())
     this.#candidacies.close()
     await new Promise<void>(resolve => {
-      const cancel = clock.after(taskStopTimeoutMs, resolve)
+      const cancel = clock.after(stopTimeoutMs, resolve)
       void elections.leave().then(() => {
         cancel()
         resolve()

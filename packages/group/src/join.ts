@@ -10,7 +10,6 @@ import { checkOptions, type JoinOptions, optionAliases, optionNames } from './jo
 import { LocalMetadata } from './local-metadata.ts'
 import { MemberList } from './member-list.ts'
 import { openElections } from './open-elections.ts'
-import { StallGuard } from './stall-guard.ts'
 import { Transport } from './transport.ts'
 import { waitForPeer } from './wait-for-peer.ts'
 
@@ -91,9 +90,8 @@ export async function join<Schema extends GroupSchema = GroupSchema>(
     if (namesake !== undefined)
       throw new CarillonError('NAME_TAKEN', duplicateNameMessage(name, namesake), { name, address: namesake })
     const components = { name, gossip, transport, memberList, clock, random, log }
-    const stallGuard = options.stallTimeoutMs === undefined ? undefined : new StallGuard(gossip)
     const elections = await openElections(components, options)
-    return new Group({ ...components, keyFile, propagation, stallGuard, elections })
+    return new Group({ ...components, keyFile, propagation, elections, stopTimeoutMs: options.stopTimeoutMs })
   } catch (error) {
     await gossip?.[Symbol.asyncDispose]()
     memberList?.stop()

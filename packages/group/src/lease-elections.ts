@@ -1,10 +1,12 @@
 import { randomUUID } from 'node:crypto'
 import { type Client, connect, LeaderElection } from '@carillon/kubernetes'
-import { CarillonError, type Clock, type Logger } from '@carillon/runtime'
+import { CarillonError, type Clock, type Logger, type TermLease } from '@carillon/runtime'
 import { EventEmitter } from 'eventemitter3'
 import type { HandOverOptions, LeadOptions } from './election-options.ts'
 import { type ElectionEvents, type Elections, notLeaderError } from './elections.ts'
-import { cooldownMs, type Task, TaskRunner } from './task.ts'
+import { leaseClock } from './suspend-aware-clock.ts'
+import { cooldownMs, type LeaderTask, type TermEnd } from './task.ts'
+import { TaskRunner } from './task-runner.ts'
 import { TokenRefused } from './token-refused.ts'
 
 /** A Kubernetes object name (RFC 1123 subdomain). */
@@ -30,6 +32,7 @@ export interface LeaseElectionsOptions {
   readonly clock: Clock
   readonly random: () => number
   readonly log: Logger
+  readonly stopTimeoutMs?: number | undefined
   readonly namespace?: string
   readonly client?: Client
 }
@@ -54,23 +57,24 @@ export class LeaseElections implements Elections {
   static async open(options: LeaseElectionsOptions): Promise<LeaseElections> {
     const { clock, client } = options
     const found = client ? { client } : await connect({ clock })
-    return new LeaseElections({ namespace: 'default', ...found, ...options })
+    return new LeaseElections({ namespace: 'default', ...found, ...options, clock: leaseClock(clock) })
   }
 
-  lead(name: string, task: Task, { sticky, priority }: LeadOptions = {}): () => Promise<void> {
-    if (sticky === false || priority !== undefined)
-      throw new TypeError('with leases, every leader is sticky and candidates have no priority')
+  lead(name: string, task: LeaderTask, { sticky, priority }: LeadOptions = {}): () => Promise<void> {
+    if (sticky === false || priority !== undefined) throw noRanking()
     if (!validName.test(name)) {
       const message = `${JSON.stringify(name)} is not a valid Lease name: use lowercase letters, digits, "-" and "."`
       throw new CarillonError('BAD_TASK', message, { task: name })
     }
-    const runner = new TaskRunner(task, error => {
+    const failed = (error: unknown): void => {
       const { election } = candidacy
       if (error instanceof TokenRefused)
         election.note(offsetAnnotation, String(Math.max(offsetOf(election), error.token - election.token)))
       else this.#options.log.error({ err: error, task: name }, 'task failed; stepping down as its leader')
-      void this.#coolDown(name, candidacy)
-    })
+      void this.#coolDown(name, candidacy, 'failed')
+    }
+    const overdue = (): void => void candidacy.election.leave()
+    const runner = new TaskRunner({ ...this.#options, name, task, failed, overdue })
     const candidacy: Candidacy = {
       runner,
       election: this.#campaign(name, runner),
@@ -88,7 +92,16 @@ export class LeaseElections implements Elections {
     const candidacy = this.#candidacies.get(name)
     if (!candidacy || candidacy.isResigning || candidacy.election.status().holder !== this.#identity)
       throw notLeaderError(name)
-    await this.#coolDown(name, candidacy)
+    await this.#coolDown(name, candidacy, 'handOver')
+  }
+
+  setPriority(): void {
+    throw noRanking()
+  }
+
+  onStall(): void {
+    for (const [name, candidacy] of this.#candidacies)
+      if (candidacy.runner.isRunning) void this.#coolDown(name, candidacy, 'stalled')
   }
 
   leader(name: string): string | undefined {
@@ -103,7 +116,10 @@ export class LeaseElections implements Elections {
   close(): readonly string[] {
     this.#cancel?.()
     // Do not release the Leases: a task that is still running keeps its Lease until it expires.
-    for (const { election } of this.#candidacies.values()) void election[Symbol.asyncDispose]()
+    for (const { election, runner } of this.#candidacies.values()) {
+      runner.cancelTimers()
+      void election[Symbol.asyncDispose]()
+    }
     return [...this.#candidacies].filter(([, { runner }]) => runner.isRunning).map(([name]) => name)
   }
 
@@ -116,33 +132,49 @@ export class LeaseElections implements Elections {
 
   #campaign(name: string, runner: TaskRunner): LeaderElection {
     const election = new LeaderElection({ ...this.#options, name, identity: this.#identity })
-    let ended = Promise.resolve()
-    election.events.on('leader:elected', async term => {
-      await ended
-      if (!term.aborted) runner.start(election.token + offsetOf(election))
+    election.events.on('leader:elected', term => {
+      runner.start(election.token + offsetOf(election), this.#leaseOf(election, term))
       this.events.emit('changed')
     })
-    election.events.on('leader:lost', () => {
-      ended = runner.stop()
+    election.events.on('leader:lost', async () => {
+      const stopped = runner.stop('leaseLost')
       this.events.emit('changed')
+      const candidacy = this.#candidacies.get(name)
+      if (!candidacy || !runner.isRunning) return
+      // A task that does not return must not win the Lease again.
+      await Promise.all([election.leave(), stopped])
+      if (!candidacy.withdrawn && !candidacy.isResigning && candidacy.election === election)
+        candidacy.election = this.#campaign(name, runner)
     })
     election.start()
     return election
+  }
+
+  #leaseOf(election: LeaderElection, term: AbortSignal): TermLease {
+    let remainingMs = Number.POSITIVE_INFINITY
+    return {
+      remainingMs: () => (remainingMs &&= term.aborted ? 0 : election.remainingMs),
+      watch: listener => {
+        const polled = (): void => listener('renewed')
+        this.events.on('changed', polled)
+        return () => void this.events.off('changed', polled)
+      },
+    }
   }
 
   async #withdraw(name: string, candidacy: Candidacy): Promise<void> {
     candidacy.withdrawn = true
     candidacy.cancel()
     // Release the Lease only after the task has stopped.
-    await candidacy.runner.stop()
+    await candidacy.runner.stop('withdrawn')
     await candidacy.election.leave()
     if (this.#candidacies.get(name) === candidacy) this.#candidacies.delete(name)
   }
 
-  async #coolDown(name: string, candidacy: Candidacy): Promise<void> {
+  async #coolDown(name: string, candidacy: Candidacy, cause: TermEnd): Promise<void> {
     if (candidacy.isResigning) return
     candidacy.isResigning = true
-    if (candidacy.runner.isRunning) await candidacy.runner.stop()
+    await candidacy.runner.stop(cause)
     await candidacy.election.leave()
     if (candidacy.withdrawn) return
     candidacy.cancel = this.#options.clock.after(cooldownMs, () => {
@@ -151,5 +183,8 @@ export class LeaseElections implements Elections {
     })
   }
 }
+
+const noRanking = (): TypeError =>
+  new TypeError('with leases, every leader is sticky and candidates have no priority')
 
 const offsetOf = (election: LeaderElection): number => Number(election.noted(offsetAnnotation) ?? 0)

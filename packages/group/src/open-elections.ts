@@ -5,11 +5,16 @@ import { Quorum, type QuorumOptions } from './quorum/quorum.ts'
 
 /** Starts the kind of leader election that the options select. */
 export async function openElections(
-  components: GossipElectionsOptions & Pick<QuorumOptions, 'transport'>,
-  { leases, quorum, quorumLeaseMs: leaseMs = defaultQuorumLeaseMs }: ElectionOptions,
+  parts: GossipElectionsOptions & Pick<QuorumOptions, 'transport' | 'gossip'>,
+  options: ElectionOptions,
 ): Promise<Elections> {
+  const { leases, quorum, quorumLeaseMs: leaseMs = defaultQuorumLeaseMs, quorumMarginMs: marginMs } = options
+  const components = { ...parts, stopTimeoutMs: options.stopTimeoutMs }
   if (quorum !== undefined)
-    return new GossipElections({ ...components, quorum: new Quorum({ ...components, quorum, leaseMs }) })
+    return new GossipElections({
+      ...components,
+      quorum: new Quorum({ ...components, quorum, leaseMs, marginMs }),
+    })
   if (!leases) return new GossipElections(components)
   // Loaded on demand, to save the memory of the Kubernetes client.
   const { LeaseElections } = await import('./lease-elections.ts')

@@ -1,11 +1,13 @@
 import { CarillonError, type Logger } from '@carillon/runtime'
+import type { LeadOptions } from './election-options.ts'
 
 /** Withdraws from an election, and resolves once the task has stopped. */
 type Withdraw = () => Promise<void>
 
 interface Candidacy {
   readonly task: string
-  readonly enter: () => Withdraw
+  readonly enter: (options: LeadOptions) => Withdraw
+  options: LeadOptions
   /** Set while this member is in the election. */
   withdraw?: Withdraw | undefined
   /** Set while a withdrawal waits for the task to stop. */
@@ -29,16 +31,33 @@ export class ReadinessGate {
   }
 
   /** Calls `enter` now if this member is ready, and each time it becomes ready. Throws `TASK_TAKEN` for a duplicate. */
-  add(task: string, enter: () => Withdraw): Withdraw {
+  add(task: string, enter: Candidacy['enter'], options: LeadOptions = {}): Withdraw {
     if (this.#candidacies.has(task))
       throw new CarillonError('TASK_TAKEN', `this member is already a candidate for ${task}`, { task })
-    const candidacy: Candidacy = { task, enter, withdraw: this.#isReady ? enter() : undefined }
+    const candidacy: Candidacy = {
+      task,
+      enter,
+      options,
+      withdraw: this.#isReady ? enter(options) : undefined,
+    }
     this.#candidacies.set(task, candidacy)
     return async () => {
       candidacy.isRemoved = true
       await this.#exit(candidacy)
       if (this.#candidacies.get(task) === candidacy) this.#candidacies.delete(task)
     }
+  }
+
+  /** Sets the priority with which a task re-enters its election. */
+  setPriority(task: string, priority: number): void {
+    const candidacy = this.#candidacies.get(task)
+    if (!candidacy)
+      throw new CarillonError(
+        'NOT_CANDIDATE',
+        `this member is not a candidate for ${task}: call lead first`,
+        { task },
+      )
+    candidacy.options = { ...candidacy.options, priority }
   }
 
   /** With `false`, resolves once all tasks have stopped. */
@@ -57,7 +76,7 @@ export class ReadinessGate {
   #enter(candidacy: Candidacy): void {
     if (!this.#isReady || candidacy.withdraw || candidacy.stopping || candidacy.isRemoved) return
     try {
-      candidacy.withdraw = candidacy.enter()
+      candidacy.withdraw = candidacy.enter(candidacy.options)
     } catch (error) {
       this.#candidacies.delete(candidacy.task)
       this.#log.error({ err: error, task: candidacy.task }, 'cannot enter the election for a task')

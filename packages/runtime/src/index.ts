@@ -63,4 +63,5 @@ export type {
   Streams,
 } from './network.ts'
 export type { MetricsLike } from './registry-metrics.ts'
+export type { TermLease } from './term-lease.ts'
 export { type ScheduledTask, TimerQueue } from './timer-queue.ts'

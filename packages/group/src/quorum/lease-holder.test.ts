@@ -93,3 +93,19 @@ it.each([
 ])('rejects the malformed message %j', message => {
   expect([isLeaseRequest(message), isLeaseResponse(message)]).toEqual([false, false])
 })
+
+it('loses a lease with the first response after its own clock has stood still', () => {
+  let pausedMs = 0
+  const now = () => clock.now() + pausedMs
+  voter = new Voter({
+    clock: { now, date: () => clock.date(), after: () => () => {} },
+    random: seededRandom(2),
+    leaseMs,
+  })
+  pass(leaseMs)
+  holder.acquire('db', 10)
+  pass(5)
+  pausedMs = 2 * leaseMs
+  pass(holder.heartbeatMs)
+  expect(events).toEqual(['acquired', 'lost'])
+})

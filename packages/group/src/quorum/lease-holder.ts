@@ -1,4 +1,4 @@
-import type { Clock } from '@carillon/runtime'
+import type { Clock, TermLease } from '@carillon/runtime'
 import { EventEmitter } from 'eventemitter3'
 import {
   type LeaseChange,
@@ -10,9 +10,8 @@ import {
 } from './lease-messages.ts'
 import { VoterLink } from './voter-link.ts'
 
-/** The share of a lease on which the holder relies. The rest covers clock drift, and lets the task stop. */
-const usableShare = 0.9
-const heartbeatsPerLease = 8
+/** Heartbeats in the usable share of a lease: eight per lease with the default margin. */
+const heartbeatsPerShare = 7.2
 /** Heartbeats for which a bid may keep a minority of the votes. */
 const maxSplitHeartbeats = 3
 
@@ -31,6 +30,12 @@ export interface LeaseEvents {
   rejected: (key: string, backoffMs: number) => void
   /** The lease is about to expire: the task must be aborted now. Call `release` once the task has stopped. */
   lost: (key: string) => void
+  /** The deadlines of the leases may have changed. */
+  renewed: () => void
+  /** A member has gained a quorum. */
+  reachable: () => void
+  /** Emitted with each heartbeat while too few voters have responded for half a lease. */
+  interrupted: () => void
   /** The result of `hasQuorum` has changed for some member. */
   'quorum:changed': () => void
 }
@@ -39,6 +44,7 @@ interface LeaseHolderOptions {
   readonly clock: Clock
   readonly random: () => number
   readonly leaseMs: number
+  readonly marginMs?: number | undefined
   /** Best effort. Must not deliver synchronously. */
   readonly send: (voter: string, request: LeaseRequest) => void
 }
@@ -61,6 +67,8 @@ export class LeaseHolder extends EventEmitter<LeaseEvents> {
   /** The highest token that any voter has reported. */
   highestToken = 0
   readonly #options: LeaseHolderOptions
+  /** The share of a lease on which the holder relies. The rest covers clock drift, and lets the task stop. */
+  readonly #usableShare: number
   readonly #id: number
   readonly #leases = new Map<string, Lease>()
   readonly #links = new Map<string, VoterLink>()
@@ -79,7 +87,9 @@ export class LeaseHolder extends EventEmitter<LeaseEvents> {
     super()
     this.#options = options
     this.#id = Math.floor(options.random() * 2 ** 48)
-    this.heartbeatMs = options.leaseMs / heartbeatsPerLease
+    const { leaseMs, marginMs = leaseMs / 10 } = options
+    this.#usableShare = 1 - marginMs / leaseMs
+    this.heartbeatMs = (leaseMs - marginMs) / heartbeatsPerShare
     this.#cancelHeartbeat = options.clock.after(0, () => this.#heartbeat())
   }
 
@@ -90,7 +100,7 @@ export class LeaseHolder extends EventEmitter<LeaseEvents> {
       link.setMembers('', this.#sessionCounts)
       this.#links.delete(voter)
       // A new link to this voter would end the session, so no lease may go on relying on its grants.
-      for (const lease of this.#leases.values()) lease.validUntil = 0
+      this.#recount()
     }
     this.#renew()
     this.#needed = needed
@@ -101,6 +111,36 @@ export class LeaseHolder extends EventEmitter<LeaseEvents> {
   /** Whether a quorum of voters reports a session with a member. */
   hasQuorum(member: string): boolean {
     return this.#withQuorum.has(memberId(member))
+  }
+
+  /** The voters that have answered a request of the last `ms`. */
+  responders(ms: number): readonly Pick<VoterLink, 'voter' | 'isStarting'>[] {
+    const since = this.#options.clock.now() - ms
+    return [...this.#links.values()].filter(({ answeredAt }) => answeredAt >= since)
+  }
+
+  /** Reports the leases that have run out before their timer could fire. */
+  checkExpiry(): void {
+    if (this.#options.clock.now() >= this.#nextExpiry) this.#renew()
+  }
+
+  /** The lease that was just acquired for a task. */
+  leaseOf(key: string): TermLease {
+    const lease = this.#leases.get(key)
+    return {
+      remainingMs: () => {
+        const now = this.#options.clock.now()
+        this.checkExpiry()
+        if (lease?.state !== 'held' || lease !== this.#leases.get(key)) return 0
+        lease.validUntil = Math.max(lease.validUntil, this.#validUntil(key, lease))
+        return lease.validUntil - now
+      },
+      watch: listener => {
+        const [renewed, reachable] = [() => listener('renewed'), () => listener('reachable')]
+        this.on('renewed', renewed).on('reachable', reachable)
+        return () => void this.off('renewed', renewed).off('reachable', reachable)
+      },
+    }
   }
 
   /** Bids for a task. Ends in `acquired` or `rejected`. A token must not be used twice. */
@@ -117,7 +157,7 @@ export class LeaseHolder extends EventEmitter<LeaseEvents> {
 
   receive(from: string, response: LeaseResponse): void {
     // Before the response counts: it must not revive a lease that expired while the process was paused.
-    if (this.#options.clock.now() >= this.#nextExpiry) this.#renew()
+    this.checkExpiry()
     const link = this.#links.get(from)
     if (!link || response.holder !== this.#id) return
     const index = link.pending.findIndex(({ sequence }) => sequence === response.sequence)
@@ -125,17 +165,22 @@ export class LeaseHolder extends EventEmitter<LeaseEvents> {
     if (!request) return
     this.highestToken = Math.max(this.highestToken, response.highestToken)
     link.answeredAt = request.sentAt
+    link.isStarting = response.isStarting === true
     if (response.session !== request.session) {
+      // The session has expired early by this holder's clock, so that clock has stood still, as in a paused VM.
+      const hasMissedTime = response.isStarting === false && link.validUntil > request.sentAt
       link.reset(response.session, this.#leases.keys())
+      if (hasMissedTime) this.#recount()
       this.#send(link)
       return
     }
-    link.validUntil = request.sentAt + usableShare * Math.min(response.leaseMs, this.#options.leaseMs)
+    link.validUntil = request.sentAt + this.#usableShare * Math.min(response.leaseMs, this.#options.leaseMs)
     for (const [i, change] of request.changes.entries()) {
       const isOutdated = request.sequence <= (link.unsent.get(change[0]) ?? 0)
       if (!isOutdated) this.#count(link, change, response.votes[i])
     }
     if (link.unsent.size > 0 && !link.isBusy) this.#send(link)
+    this.emit('renewed')
     if (response.members === link.members) return
     link.setMembers(response.members, this.#sessionCounts)
     this.#updateQuorums()
@@ -202,6 +247,13 @@ export class LeaseHolder extends EventEmitter<LeaseEvents> {
     for (const key of lost) this.emit('lost', key)
   }
 
+  /** Derives each lease from its present grants alone, which can shorten it. */
+  #recount(): void {
+    for (const lease of this.#leases.values()) lease.validUntil = 0
+    this.#renew()
+    this.emit('renewed')
+  }
+
   #expireAt(time: number): void {
     const { clock } = this.#options
     this.#cancelExpiry()
@@ -228,6 +280,7 @@ export class LeaseHolder extends EventEmitter<LeaseEvents> {
       link.denied.clear()
       this.#send(link)
     }
+    if (this.responders(4 * this.heartbeatMs).length < this.#needed) this.emit('interrupted')
     if (hasEndedSession) this.#updateQuorums()
   }
 
@@ -284,8 +337,10 @@ export class LeaseHolder extends EventEmitter<LeaseEvents> {
     const before = this.#withQuorum
     const after = new Set<string>()
     for (const [id, count] of this.#sessionCounts) if (count >= this.#needed) after.add(id)
-    if (after.size === before.size && [...after].every(id => before.has(id))) return
+    const hasGained = [...after].some(id => !before.has(id))
+    if (after.size === before.size && !hasGained) return
     this.#withQuorum = after
     this.emit('quorum:changed')
+    if (hasGained) this.emit('reachable')
   }
 }

@@ -33,6 +33,8 @@ export interface LeaseResponse {
   readonly highestToken: number
   /** The `memberId` of each member that has a session, concatenated. */
   readonly members: string
+  /** See `Voter.isStarting`. Absent in earlier releases. */
+  readonly isStarting?: boolean
 }
 
 /** Keeps a request within one datagram. */

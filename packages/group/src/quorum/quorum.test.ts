@@ -23,7 +23,7 @@ it('an isolated member never leads, and does not depose the leader on its return
   cluster.network.partition([second.name])
   await cluster.clock.advanceAsync(4000)
   expect(second.leader('db')).toBeUndefined()
-  expect(logged('warn')).toContainEqual(expect.stringContaining('quorum lost'))
+  expect(logged('warn')).toContainEqual(expect.stringMatching(/quorum lost.*missing voters: n\d, n\d/))
   cluster.network.heal()
   await cluster.clock.advanceAsync(3000)
   expect([terms.lines, second.leader('db')]).toEqual([[`+${first.name}`], first.name])

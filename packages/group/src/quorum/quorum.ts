@@ -1,11 +1,28 @@
 import type { Clock, Logger } from '@carillon/runtime'
+import { leaseClock } from '../suspend-aware-clock.ts'
 import type { Frame, Transport } from '../transport.ts'
 import { LeaseHolder } from './lease-holder.ts'
 import { isLeaseRequest, isLeaseResponse } from './lease-messages.ts'
 import { Voter } from './voter.ts'
+import { majorityOf, VoterSets } from './voter-sets.ts'
 
 /** How long a voter still receives heartbeats after gossip has declared it dead, perhaps wrongly. */
 const forgetVoterMs = 30_000
+
+/** Members that start together get this long to find each other, before a missing quorum is logged. */
+const startupMs = 5000
+
+/** The state of the quorum, as one member sees it. */
+export interface QuorumStatus {
+  /** This member reaches enough voters, has no conflicts, and casts votes, which it does about one lease after its start. */
+  readonly ready: boolean
+  /** The number of votes that a leader needs. */
+  readonly needed: number
+  /** The voters that have not responded for half a lease. */
+  readonly missingVoters: readonly string[]
+  /** The members whose voters could elect a second leader. While there are any, this member starts no task. */
+  readonly conflicts: readonly string[]
+}
 
 /** Options of `Quorum`. */
 export interface QuorumOptions {
@@ -13,8 +30,12 @@ export interface QuorumOptions {
   /** The number of votes that a leader needs, or the names of the voters. */
   readonly quorum: number | readonly string[]
   readonly leaseMs: number
+  readonly marginMs?: number | undefined
   readonly transport: Pick<Transport, 'onFrame' | 'sendDatagram'>
-  readonly gossip: { readonly namesake: string | undefined }
+  readonly gossip: {
+    readonly namesake: string | undefined
+    on(event: 'member:leave', listener: (member: { readonly name: string }) => void): unknown
+  }
   readonly clock: Clock
   readonly random: () => number
   readonly log: Logger
@@ -27,6 +48,7 @@ export interface QuorumOptions {
 export class Quorum {
   readonly leases: LeaseHolder
   readonly leaseMs: number
+  readonly voterSets: VoterSets
   readonly #options: QuorumOptions
   readonly #voter: Voter
   /** The voters, each with the time since which gossip has not listed it. */
@@ -34,13 +56,73 @@ export class Quorum {
   #needed = 0
   #liveVoters = 0
   #isClosed = false
+  #hasQuorum = false
+  readonly #cancelStartup: () => void
 
   constructor(options: QuorumOptions) {
     this.#options = options
     this.leaseMs = options.leaseMs
     this.#voter = new Voter(options)
-    this.leases = new LeaseHolder({ ...options, send: (to, request) => this.#send(to, { lease: request }) })
+    const { name, quorum, clock, log } = options
+    this.voterSets = new VoterSets(name, quorum, log)
+    this.leases = new LeaseHolder({
+      ...options,
+      clock: leaseClock(clock),
+      send: (to, request) => this.#send(to, { lease: request }),
+    })
     options.transport.onFrame(frame => this.#receive(frame))
+    options.gossip.on('member:leave', member => this.voterSets.conflicts.delete(member.name))
+    this.#cancelStartup = clock.after(startupMs + 2 * this.leases.heartbeatMs, () => this.#warn('no quorum'))
+    this.leases.on('quorum:changed', () => {
+      if (this.#hasQuorum === this.leases.hasQuorum(name)) return
+      this.#hasQuorum = !this.#hasQuorum
+      this.#cancelStartup()
+      if (this.#hasQuorum) log.info({}, 'quorum reached')
+      else this.#warn('quorum lost')
+    })
+  }
+
+  status(): QuorumStatus {
+    const { quorum } = this.#options
+    const present = this.leases.responders(this.leaseMs / 2).map(({ voter }) => voter)
+    const conflicts = [...this.voterSets.conflicts]
+    const voters = typeof quorum === 'number' ? [...this.#voters.keys()] : quorum
+    return {
+      ready: present.length >= this.#needed && !this.#voter.isStarting && conflicts.length === 0,
+      needed: this.#needed,
+      missingVoters: voters.filter(voter => !present.includes(voter)),
+      conflicts,
+    }
+  }
+
+  #warn(problem: string): void {
+    const { name, log } = this.#options
+    const { needed, missingVoters } = this.status()
+    const missing = missingVoters.length > 0 ? `; missing voters: ${missingVoters.join(', ')}` : ''
+    log.warn(
+      { needed, missingVoters },
+      `${problem}: this member, ${name}, leads no task until it reaches ${needed} voters${missing}`,
+    )
+  }
+
+  /** Resolves once the other voters form a quorum without this member, or are too few for that. A starting voter gets the time to vote. */
+  async untilDispensable(): Promise<void> {
+    const { name, clock } = this.#options
+    const since = clock.now()
+    while (this.#voters.has(name) && this.#liveVoters > this.#needed && !this.#isClosed) {
+      const waitedMs = clock.now() - since
+      const voting = this.leases.responders(waitedMs).filter(link => link.voter !== name && !link.isStarting)
+      if (voting.length >= this.#needed || waitedMs > 1.5 * this.leaseMs) return
+      // This member's own voter responds to each heartbeat.
+      await new Promise<void>(resolve => this.leases.once('renewed', resolve))
+    }
+  }
+
+  /** Whether all voters are alive in gossip, and have a quorum. */
+  get isComplete(): boolean {
+    return [...this.#voters].every(
+      ([voter, downSince]) => downSince === undefined && this.leases.hasQuorum(voter),
+    )
   }
 
   /** Whether gossip lists enough voters for a quorum. */
@@ -54,6 +136,7 @@ export class Quorum {
     const isCount = typeof quorum === 'number'
     const live = new Set([name, ...withOption].filter(member => isCount || quorum.includes(member)))
     const now = clock.now()
+    if (isCount) this.#checkReplacement(live, quorum)
     let hasChanged = false
     for (const [voter, downSince = now] of this.#voters) {
       if (live.has(voter)) continue
@@ -78,7 +161,18 @@ export class Quorum {
     this.leases.setVoters(new Set(this.#voters.keys()), needed)
   }
 
+  /** Warns if a new name restores the quorum, although the unreachable members may still have one. */
+  #checkReplacement(live: ReadonlySet<string>, quorum: number): void {
+    const down = [...this.#voters.keys()].filter(voter => !live.has(voter))
+    if (!this.hasEnoughVoters && live.size >= quorum && down.length >= quorum)
+      this.#options.log.warn(
+        { members: down },
+        `new members replace ${down.join(', ')}; if those still run, there can be two leaders; name the voters in quorum, or use leases`,
+      )
+  }
+
   close(): void {
+    this.#cancelStartup()
     this.leases.close()
     this.#isClosed = true
   }
@@ -100,5 +194,3 @@ export class Quorum {
     this.#options.transport.sendDatagram(to, { confirms: 0, ...fields })
   }
 }
-
-const majorityOf = (count: number): number => Math.floor(count / 2) + 1

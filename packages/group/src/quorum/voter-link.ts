@@ -27,6 +27,7 @@ export class VoterLink {
   pending: PendingRequest[] = []
   /** `LeaseResponse.members` of the newest response. */
   members = ''
+  isStarting = false
 
   constructor(voter: string) {
     this.voter = voter

@@ -45,6 +45,11 @@ export class Voter {
     this.#lastSessionId = Math.floor(options.random() * 2 ** 48)
   }
 
+  /** True until this voter votes, and the leaders have had two heartbeats to request its vote. */
+  get isStarting(): boolean {
+    return this.#options.clock.now() < this.#votesFrom + this.#options.leaseMs / 4
+  }
+
   /** Returns undefined for a duplicate or reordered request. */
   receive(from: string, request: LeaseRequest): LeaseResponse | undefined {
     const { clock, leaseMs } = this.#options
@@ -75,6 +80,7 @@ export class Voter {
       leaseMs,
       highestToken: this.#highestToken,
       members: this.#members,
+      isStarting: this.isStarting,
     }
   }
 

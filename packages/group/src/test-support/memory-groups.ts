@@ -28,7 +28,7 @@ export class MemoryGroups {
     this.network.setDefaultPath({ delayMs: 0.3 })
   }
 
-  /** Starts a member on a new host, with the first three hosts as seeds. */
+  /** Starts a member on the host of its name, with the first three hosts as seeds. */
   async join(name: string, options: JoinOptions = {}): Promise<Group> {
     return this.run(join({ ...this.#optionsOf(name), log: this.log, ...options }))
   }
@@ -81,8 +81,9 @@ export class MemoryGroups {
     readonly clock: FakeClock
     readonly random: () => number
   } {
-    const address = `10.0.0.${this.hosts.length + 1}`
-    const host = this.network.host(name, address)
+    const known = this.hosts.find(host => host.name === name)
+    const address = known?.addresses[0] ?? `10.0.0.${this.hosts.length + 1}`
+    const host = known ?? this.network.host(name, address)
     this.hosts.push(host)
     return {
       name,

@@ -287,7 +287,7 @@ export class QuorumSimulation {
       clock,
       random: this.#random,
       log: silentLogger,
-      gossip: { namesake: undefined, standing: () => 'confirmed' as const },
+      gossip: { namesake: undefined, on: () => {}, standing: () => 'confirmed' as const },
     }
     const quorum = new Quorum({
       ...shared,

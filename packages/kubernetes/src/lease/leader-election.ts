@@ -145,8 +145,13 @@ export class LeaderElection implements AsyncDisposable {
 
   /** Whether this process may decide and write at this moment. */
   get leading(): boolean {
+    return this.remainingMs > 0
+  }
+
+  /** The time until this process steps down unless it renews the Lease; 0 if it is not the leader. */
+  get remainingMs(): number {
     const { role, leadsUntil } = this.#machine.state
-    return role === 'leader' && this.#clock.now() < leadsUntil
+    return role === 'leader' ? Math.max(0, leadsUntil - this.#clock.now()) : 0
   }
 
   /**
