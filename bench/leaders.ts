@@ -1,8 +1,10 @@
+import { availableParallelism } from 'node:os'
 import { join } from 'node:path'
 import { env, execPath, hrtime } from 'node:process'
 import { setTimeout as pause } from 'node:timers/promises'
 import { fileURLToPath } from 'node:url'
 import { Lab } from '../test/harness/lab.ts'
+import { PrimaryLab } from '../test/lab/support/primary-lab.ts'
 import type { BenchResult } from './support/result.ts'
 import { count } from './support/settings.ts'
 import { summary } from './support/statistics.ts'
@@ -19,6 +21,9 @@ const now = (): number => Number(hrtime.bigint()) / 1e6
 /**
  * Measures the time from a fault until another of three hosts runs the task: with and without a quorum, and with
  * etcd's election. Each host runs an etcd member with a 500 ms election timeout, which allows etcd's shortest lease: 1 s.
+ *
+ * A leased VIP is measured at a client, until its first commit on the next primary. `CARILLON_BENCH_MINUTES` (10) sets how long
+ * it then runs with busy cores.
  *
  * `CARILLON_BENCH_ROUNDS` sets the rounds per fault (5). `CARILLON_BENCH_ETCD` names the etcd program; by default
  * it is the one of the cluster tests.
@@ -39,7 +44,43 @@ export async function run(): Promise<BenchResult[]> {
         peer: { name: 'etcd', ...summary(peer[fault]) },
       })
   }
-  return results
+  return [...results, ...(await measureLeasedVip(rounds))]
+}
+
+async function measureLeasedVip(rounds: number): Promise<BenchResult[]> {
+  await using lab = await PrimaryLab.build(4)
+  const product = 'leased VIP'
+  const results: BenchResult[] = []
+  for (const name of Object.values(faults)) {
+    const times: number[] = []
+    for (let round = 0; round < rounds; round++) {
+      const { host } = await lab.untilServed()
+      const end = await lab.inject(name, host)
+      const since = Date.now()
+      // Polling would compete with the failover for the CPU.
+      await pause(1500)
+      times.push((await lab.untilServed(since, host)).at - since)
+      await end()
+      await pause(3500 + Math.random() * 500)
+    }
+    results.push({ name, product, ...summary(times), unit: 'ms' })
+  }
+  const minutes = count('CARILLON_BENCH_MINUTES', 10)
+  const before = lab.terms.length
+  for (let i = 0; i < 2 * availableParallelism(); i++)
+    lab.launch('client', ['sh', '-c', 'while :; do :; done'])
+  await pause(60_000 * minutes)
+  await lab.untilServed()
+  return [
+    ...results,
+    {
+      name: `terms lost in ${minutes} minutes of busy cores`,
+      product,
+      value: lab.terms.length - before,
+      unit: '',
+    },
+    { name: 'commits acknowledged by an old primary', product, value: lab.staleCommits.length, unit: '' },
+  ]
 }
 
 async function measure(kind: Kind, rounds: number, etcd?: string): Promise<Record<Fault, number[]>> {

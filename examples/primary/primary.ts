@@ -1,25 +1,41 @@
 // A server whose virtual IP follows the leader. Run it on each host: `primary.js VIP PEER...`.
+import { execFile } from 'node:child_process'
 import { once } from 'node:events'
 import { createServer } from 'node:http'
 import { hostname } from 'node:os'
 import { argv, env, exit } from 'node:process'
-import { holdAddress, join, type Term } from 'carillon'
+import { promisify } from 'node:util'
+import { holdAddress, join, type LeaderTerm } from 'carillon'
 
+const run = promisify(execFile)
 const [vip = '', ...peers] = argv.slice(2)
 const name = env.NODE_NAME ?? hostname()
-// A majority of the hosts must back the primary, so a network partition cannot cause a second one.
-const quorum = Math.floor((peers.length + 1) / 2) + 1
-const group = await join({ name, peers, quorum, keyFile: 'gossip.key' })
+const group = await join({
+  name,
+  peers,
+  keyFile: 'gossip.key',
+  // A majority of the hosts must back the primary, so a network partition cannot cause a second one.
+  quorum: Math.floor((peers.length + 1) / 2) + 1,
+  quorumLeaseMs: 500,
+  // In a planned stop, the next primary waits this long for the demotion.
+  stopTimeoutMs: 60_000,
+})
 
-async function runPrimary({ signal, token }: Term): Promise<void> {
-  // Promote your database here, and pass it the fencing token. Clients arrive only after that.
-  await using server = createServer((_, response) =>
-    response.end(`${name} is the primary (token ${token})\n`),
-  )
-  await once(server.listen(8080), 'listening')
-  await using _vip = await holdAddress(vip)
-  if (!signal.aborted) await once(signal, 'abort')
-  server.closeAllConnections()
+async function runPrimary(term: LeaderTerm): Promise<void> {
+  const { signal, token } = term
+  console.log(`${new Date().toISOString()} term ${token} begins`)
+  const server = createServer((_, response) => response.end(`${name} is the primary (token ${token})\n`))
+  try {
+    // Promote your database here. Clients arrive only after that.
+    if (env.PROMOTE) await run(env.PROMOTE, [String(token)], { signal })
+    await once(server.listen(8080), 'listening')
+    // The kernel drops the VIP's traffic when the lease ends, even if this process hangs or is killed.
+    await using _vip = await holdAddress(vip, { term })
+    if (term.isValid()) await once(signal, 'abort')
+  } finally {
+    server.close().closeAllConnections()
+    if (env.DEMOTE) await run(env.DEMOTE)
+  }
 }
 
 // Sticky: a host that returns does not cause a second failover.

@@ -78,6 +78,12 @@ export const programs = [
     for: ['hosts', 'debian'],
     why: 'is the DHCP client of a lab host',
   },
+  {
+    command: 'pg_ctlcluster',
+    debian: 'postgresql',
+    for: ['hosts', 'bench'],
+    why: 'is the database behind a leased VIP',
+  },
   { command: 'nginx', debian: 'nginx-light', for: ['hosts'], why: 'is the target of health checks' },
   {
     command: 'go',

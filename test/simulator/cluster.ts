@@ -1,6 +1,7 @@
 import { formatMac, type Neighbour } from '@carillon/core'
 import type { MemoryMachine } from '@carillon/core/testing'
 import { type Deployment, deploy, ExternalSystem, type NodeInputs } from './deployment.ts'
+import { deployPrimary } from './primary.ts'
 import { nameOf, type Scenario, segmentOf, segmentsOf } from './scenario.ts'
 import type { Client } from './site/client.ts'
 import type { SiteNode } from './site/node.ts'
@@ -14,6 +15,8 @@ export type ClusterNode = SiteNode<Deployment> & NodeInputs
 const startMs = 1500
 /** By then, the repeats of the first announcements have ended, so that they cannot hide a missing announcement. */
 const formMs = 7500
+/** By then, a group that starts together has a leader. */
+const electionMs = 2200
 
 const neighboursOf = ({ host }: MemoryMachine): readonly Neighbour[] =>
   host
@@ -36,18 +39,20 @@ export class Cluster {
   readonly prober: Client
   readonly router: Router
   readonly external: ExternalSystem
+  /** With a lease: the node whose term began last. */
+  leader: string | undefined
   readonly #formedAt: number
 
   constructor(scenario: Scenario, hasLogs: boolean) {
-    const { seed, nodes, vips, witness = false, gateway, holdDownMs = 0 } = scenario
+    const { seed, nodes, vips, witness = false, gateway, holdDownMs = 0, leaseMs, promotionMs = 0 } = scenario
     const site = new Site<Deployment>(
       seed,
-      environment => deploy(this, this.node(environment.name), environment),
+      environment => (leaseMs ? deployPrimary : deploy)(this, this.node(environment.name), environment),
       segmentsOf(scenario),
     )
     this.scenario = scenario
     this.site = site
-    this.#formedAt = formMs + holdDownMs
+    this.#formedAt = leaseMs ? electionMs + promotionMs : formMs + holdDownMs
     this.trace = new Trace(site.clock, this.#formedAt, hasLogs)
     this.external = new ExternalSystem(this.trace)
     this.nodes = Array.from({ length: nodes }, (_, i) =>
@@ -71,10 +76,24 @@ export class Cluster {
     return this.site.node(name) as ClusterNode
   }
 
+  onTerm(leader: string): void {
+    this.trace.add(`  the term of ${leader} begins`)
+    this.leader = leader
+    this.checkFences()
+  }
+
+  /** No kernel but the newest leader's may pass the traffic of a leased VIP. */
+  checkFences(): void {
+    for (const { name, machine } of this.nodes)
+      if (name !== this.leader && this.scenario.vips.some(vip => machine.accepts(vip)))
+        this.trace.violate('outlivesLease', `${name} accepts the VIP in the term of ${this.leader}`)
+  }
+
   /** Starts the nodes at different times, and runs until the client has resolved the VIPs. */
   async form(): Promise<void> {
     const { site } = this
-    for (const { name } of this.nodes) site.clock.after(site.random() * startMs, () => void site.start(name))
+    const spreadMs = this.scenario.leaseMs ? 100 : startMs
+    for (const { name } of this.nodes) site.clock.after(site.random() * spreadMs, () => void site.start(name))
     site.clock.after(this.#formedAt - 100, () => this.client.resolve())
     await site.run(this.#formedAt)
   }

@@ -33,7 +33,8 @@ function timeoutsOf(profile: ProfileName): readonly number[] {
 }
 
 /** Most faults end close to a timeout. The others last long enough for a steady state, or until dead members are reaped. */
-function duration(dice: Dice, profile: ProfileName): number {
+function duration(dice: Dice, profile: ProfileName, leaseMs?: number): number {
+  if (leaseMs) return dice.between(0.5 * leaseMs, dice.pick([1.5, 1.5, 3, 8]) * leaseMs)
   const { watch, gossipToTheDeadMs, probeIntervalMs } = profiles[profile]
   const near = (ms: number): number => dice.between(0.7 * ms, 1.5 * ms)
   if (dice.chance(0.7)) return near(dice.pick(timeoutsOf(profile)))
@@ -48,7 +49,7 @@ const levels: Partial<Record<Fault['kind'], readonly number[]>> = {
 }
 
 function generateFaults(dice: Dice, cluster: Omit<Scenario, 'faults'>): readonly Fault[] {
-  const { nodes, profile = 'fast', healthChecks, embedded } = cluster
+  const { nodes, profile = 'fast', healthChecks, embedded, leaseMs } = cluster
   const numbers = Array.from({ length: nodes }, (_, i) => i + 1)
   const kinds = [
     ...faultKinds.filter(kind => kind !== 'unhealthy' && !(kind === 'drain' && embedded)),
@@ -57,9 +58,9 @@ function generateFaults(dice: Dice, cluster: Omit<Scenario, 'faults'>): readonly
   ]
   const edges = [0]
   return Array.from({ length: dice.pick([1, 2, 2, 3, 3, 4]) }, () => {
-    const [kind, node, ms] = [dice.pick(kinds), dice.pick(numbers), duration(dice, profile)]
+    const [kind, node, ms] = [dice.pick(kinds), dice.pick(numbers), duration(dice, profile, leaseMs)]
     // Most faults begin shortly after another has begun or ended.
-    const at = dice.pick(edges) + dice.between(0, dice.pick([100, 400, 3000, 8000]))
+    const at = dice.pick(edges) + dice.between(0, dice.pick([100, 400, leaseMs ?? 3000, leaseMs ?? 8000]))
     edges.push(at, at + ms)
     const isOfLink = ['unplug', 'blockedPort', 'isolate'].includes(kind) && segmentsOf(cluster).length > 1
     return {
@@ -110,4 +111,25 @@ export function generate(seed: number): Scenario {
     gateway: dice.chance(0.7),
   }
   return { ...cluster, faults: generateFaults(dice, cluster) }
+}
+
+/** The scenario of a seed for a leased VIP. Node 1 is the first leader, and has the first fault. */
+export function generateLeased(seed: number): Scenario {
+  const dice = new Dice(seed)
+  const cluster = {
+    seed,
+    nodes: dice.pick([3, 3, 3, 3, dice.pick([4, 5])]),
+    vips: [dice.pick(['10.9.1.1', 'fd09::1:1'])],
+    embedded: true,
+    leaseMs: dice.pick([500, 1500]),
+    promotionMs: dice.pick([0, 0, dice.between(1, 1500)]),
+    sticky: dice.chance(0.8),
+    witness: dice.chance(0.3),
+    busy: dice.chance(0.5),
+  }
+  const faults = generateFaults(dice, cluster)
+  return {
+    ...cluster,
+    faults: faults.map((fault, i) => (i > 0 || fault.other === 1 ? fault : { ...fault, node: 1 })),
+  }
 }

@@ -4,7 +4,7 @@ import { availableParallelism } from 'node:os'
 import { resolve } from 'node:path'
 import { parseArgs } from 'node:util'
 import { isMainThread } from 'node:worker_threads'
-import { generate } from './generate.ts'
+import { generate, generateLeased } from './generate.ts'
 import { play } from './play.ts'
 import { type Outcome, report } from './report.ts'
 import { type Scenario, toJson } from './scenario.ts'
@@ -19,11 +19,12 @@ const usage = `npm run simulate -- [FIRST-LAST]               run a range of see
 npm run simulate -- replay SCENARIO [--logs]   print a timeline, optionally with the speakers' logs
 npm run simulate -- shrink SCENARIO [INVARIANT]  print the simplest scenario that still fails
 
-A SCENARIO is a seed, JSON, or a JSON file. Exits with 1 after a violation.`
+A SCENARIO is a seed, JSON, or a JSON file. With --leased, seeds describe a group with a leased VIP.
+Exits with 1 after a violation.`
 
-function scenarioOf(text: string | undefined): Scenario {
+function scenarioOf(text: string | undefined, isLeased: boolean): Scenario {
   if (text === undefined) throw new TypeError('a scenario is missing')
-  if (/^\d+$/.test(text)) return generate(Number(text))
+  if (/^\d+$/.test(text)) return (isLeased ? generateLeased : generate)(Number(text))
   return {
     seed: 1,
     ...JSON.parse(
@@ -74,6 +75,7 @@ async function main(): Promise<boolean> {
       'replay-every': { type: 'string', default: '50' },
       json: { type: 'boolean', default: false },
       logs: { type: 'boolean', default: false },
+      leased: { type: 'boolean', default: false },
       help: { type: 'boolean' },
     },
   })
@@ -82,14 +84,18 @@ async function main(): Promise<boolean> {
     console.log(usage)
     return true
   }
-  if (command === 'replay') return replay(scenarioOf(subject), values.logs)
-  if (command === 'shrink') return printShrunk(scenarioOf(subject), invariant)
+  if (command === 'replay') return replay(scenarioOf(subject, values.leased), values.logs)
+  if (command === 'shrink') return printShrunk(scenarioOf(subject, values.leased), invariant)
   const [first = 0, last = first] = command.split('-').map(Number)
   if (!/^\d+(-\d+)?$/.test(command) || first > last)
     throw new TypeError(`${command}: expected seeds such as 1-300, replay or shrink`)
-  const scenario = values.scenario === undefined ? undefined : scenarioOf(values.scenario)
+  const scenario = values.scenario === undefined ? undefined : scenarioOf(values.scenario, values.leased)
   const replayEvery = countOf('--replay-every', values['replay-every'])
-  return run({ first, last, scenario, replayEvery }, countOf('--jobs', values.jobs), values.json)
+  return run(
+    { first, last, scenario, replayEvery, isLeased: values.leased },
+    countOf('--jobs', values.jobs),
+    values.json,
+  )
 }
 
 if (isMainThread)

@@ -4,7 +4,8 @@ import { Situation } from './checkers/situation.ts'
 import { VipChecker } from './checkers/vip-checker.ts'
 import { Cluster } from './cluster.ts'
 import { inject, leadMs } from './faults.ts'
-import { type Fault, nameOf, type Scenario } from './scenario.ts'
+import { runLeaseFaults } from './lease-faults.ts'
+import { describeFault, type Fault, type Scenario } from './scenario.ts'
 import type { Violation } from './trace.ts'
 
 export interface Result {
@@ -21,9 +22,6 @@ const probeMs = 500
 /** After the last fault, a run continues for this many checks, and then for as long as a deadline is pending. */
 const quietChecks = 80
 const maxOvertimeMs = 40_000
-
-const describe = ({ kind, node, other, level, segment }: Fault): string =>
-  [kind, nameOf(node), other && nameOf(other), level, segment].filter(Boolean).join(' ')
 
 /** Injects the faults into a cluster that has formed, and runs the checkers. Returns the outages. */
 async function runFaults(cluster: Cluster): Promise<readonly number[]> {
@@ -49,7 +47,7 @@ async function runFaults(cluster: Cluster): Promise<readonly number[]> {
   }
 
   function change(fault: Fault, edge: 'BEGIN' | 'END', apply: () => void): void {
-    trace.add(`${edge} ${describe(fault)}`)
+    trace.add(`${edge} ${describeFault(fault)}`)
     active[edge === 'BEGIN' ? 'add' : 'delete'](fault)
     if (edge === 'END') {
       ended.add(fault)
@@ -127,7 +125,7 @@ export async function play(scenario: Scenario, hasLogs = false): Promise<Result>
   process.on('uncaughtException', failed)
   const outagesMs = await cluster
     .form()
-    .then(() => runFaults(cluster))
+    .then(() => (scenario.leaseMs ? runLeaseFaults : runFaults)(cluster))
     .catch(failed)
   process.off('uncaughtException', failed)
   for (const { type, because } of nodes.flatMap(({ instance }) => instance?.history() ?? []))

@@ -51,6 +51,12 @@ export interface Scenario {
   readonly faults: readonly Fault[]
   /** The nodes embed `createSpeaker`. Otherwise they run on manifests, with hooks. */
   readonly embedded?: boolean
+  /** The nodes elect a leader with this lease, and it holds the VIPs with `holdAddress`. They run no speakers. */
+  readonly leaseMs?: number
+  /** With `leaseMs`: the leader does not pass its term to `holdAddress`. */
+  readonly unfenced?: boolean
+  /** With `leaseMs`: the time that the leader takes before it holds the VIPs, and again after it has released them. */
+  readonly promotionMs?: number
   /** Another program accepts the traffic, as kube-proxy does. Only then does the network thread take over by itself. */
   readonly noDelivery?: boolean
   readonly profile?: ProfileName
@@ -83,6 +89,9 @@ export const segmentsOf = ({ vips }: Pick<Scenario, 'vips'>): readonly Segment[]
   vips.some(vip => segmentOf(vip) === 'wan') ? ['lan', 'wan'] : ['lan']
 
 export const nameOf = (node: number): string => `n${node}`
+
+export const describeFault = ({ kind, node, other, level, segment }: Fault): string =>
+  [kind, nameOf(node), other && nameOf(other), level, segment].filter(Boolean).join(' ')
 
 /** Omits the options that are off. */
 export const toJson = (scenario: Scenario): string =>

@@ -3,7 +3,7 @@ import type { Fault, Scenario } from './scenario.ts'
 
 /** Scenarios that are one step simpler, with the largest steps first. */
 function* simpler(scenario: Scenario): Generator<Scenario> {
-  const { seed: _, faults, vips, nodes, ...options } = scenario
+  const { seed: _, leaseMs, faults, vips, nodes, ...options } = scenario
   const start = Math.min(...faults.map(({ at }) => at))
   const withFault = (fault: Fault, change: Partial<Fault>): Scenario => ({
     ...scenario,
@@ -11,7 +11,11 @@ function* simpler(scenario: Scenario): Generator<Scenario> {
   })
   for (const fault of faults) yield { ...scenario, faults: faults.filter(other => other !== fault) }
   if (vips.length > 1) for (const vip of vips) yield { ...scenario, vips: [vip] }
-  if (nodes > 2 && !options.witness && faults.every(({ node, other }) => node !== nodes && other !== nodes))
+  if (
+    nodes > (leaseMs ? 3 : 2) &&
+    !options.witness &&
+    faults.every(({ node, other }) => node !== nodes && other !== nodes)
+  )
     yield { ...scenario, nodes: nodes - 1 }
   const needsChecks = faults.some(({ kind }) => kind === 'unhealthy')
   for (const [option, value] of Object.entries(options))

@@ -44,7 +44,7 @@ export class Trace {
     this.exceptions.add(name)
   }
 
-  /** The logger of a node. An error is a violation. */
+  /** The logger of a node. An error is a violation, except that of a leader without a link. */
   logger(node: string): Logger {
     const write = (fields: object, message: string): void => {
       if (this.#hasLogs) this.add(`    ${node}: ${message} ${JSON.stringify(fields)}`)
@@ -55,8 +55,10 @@ export class Trace {
       debug: write,
       info: write,
       warn: write,
-      error: ({ err }: { err?: Error }, message: string) =>
-        this.violate('error', `${node}: ${message}: ${err?.message}`),
+      error: ({ err }: { err?: Error & { code?: string } }, message: string) =>
+        err?.code === 'CANNOT_ANNOUNCE'
+          ? this.add(`  ${node}: ${err.message}`)
+          : this.violate('error', `${node}: ${message}: ${err?.message}`),
       child: () => log,
     }
     return log

@@ -1,6 +1,6 @@
 import { once } from 'node:events'
 import { parentPort, Worker, workerData } from 'node:worker_threads'
-import { generate } from './generate.ts'
+import { generate, generateLeased } from './generate.ts'
 import { play } from './play.ts'
 import type { Outcome } from './report.ts'
 import type { Scenario } from './scenario.ts'
@@ -10,6 +10,7 @@ export interface Range {
   readonly last: number
   /** Runs this scenario with the timing of each seed, instead of the seed's own scenario. */
   readonly scenario?: Scenario | undefined
+  readonly isLeased: boolean
   /** Every seed that is a multiple of this number runs twice, to check that the traces are identical. */
   readonly replayEvery: number
 }
@@ -34,12 +35,13 @@ export async function serveRange(): Promise<void> {
     first,
     last,
     scenario: fixed,
+    isLeased,
     replayEvery,
     taken,
   } = workerData as Range & { readonly taken: Int32Array }
   const next = (): number => first + Atomics.add(taken, 0, 1)
   for (let seed = next(); seed <= last; seed = next()) {
-    const scenario = fixed ? { ...fixed, seed } : generate(seed)
+    const scenario = fixed ? { ...fixed, seed } : (isLeased ? generateLeased : generate)(seed)
     const { timeline, ...result } = await play(scenario)
     const violations = [...result.violations]
     if (seed % replayEvery === 0 && String((await play(scenario)).timeline) !== String(timeline))

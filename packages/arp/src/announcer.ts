@@ -92,7 +92,7 @@ export class Layer2Announcer implements ClosableAnnouncer {
     protocol: Protocol,
     settings: Layer2Settings,
     context: AnnouncerContext,
-    isSilent: () => boolean = () => false,
+    isSilent: (address: string) => boolean = () => false,
     runQueueDelayMs: () => number = () => 0,
   ) {
     this.name = protocol.name
@@ -158,11 +158,12 @@ export class Layer2Announcer implements ClosableAnnouncer {
         if (entry && !isFromDeafHost) this.#machines?.handle(entry, 'claim')
         // After `prepareShutdown`, a claim comes from the next owner and is not a conflict.
         if (this.#isShuttingDown || this.#isLateReply(responder, owned, frame)) return
-        if (isFromDeafHost && settings.defend && !isSilent()) responder.announceNow(owned)
+        if (isFromDeafHost && settings.defend && !isSilent(owned.text)) responder.announceNow(owned)
         this.#conflicts.claim(owned, responder.link.name, () => formatMac(frame.subarray(at, at + 6)))
       },
       // After a process pause, the sockets hold stale requests that the new owner has already answered.
-      maySend: (entry, request) => !isSilent() && (this.#machines?.allow(entry, request) ?? true),
+      maySend: (entry, request) =>
+        !isSilent(entry.owned.text) && (this.#machines?.allow(entry, request) ?? true),
       probed: (entry, frame, at) => {
         ignoredReplies.onProbe(entry, frame, at)
         this.#machines?.onProbe(entry, frame.subarray(at, at + 6))

@@ -9,7 +9,11 @@ export { firewallsIn, isOpen } from './accept/firewall.ts'
 export { unreadableMatch } from './accept/iptables-matches.ts'
 export { kernelLoopback } from './accept/kernel-loopback.ts'
 export { runNft } from './accept/nft-loader.ts'
-export { openKernelDelivery, openSimulatedDelivery } from './accept/open-local-delivery.ts'
+export {
+  type KernelDeliveryOptions,
+  openKernelDelivery,
+  openSimulatedDelivery,
+} from './accept/open-local-delivery.ts'
 export { renewalInThread } from './accept/renewal-thread.ts'
 export { directDevices } from './direct-return/tunnels.ts'
 export { defaultTiming } from './health/check.ts'

@@ -17,14 +17,18 @@ export {
   type HandOverOptions,
   type JoinOptions,
   join,
+  type LeaderTask,
+  type LeaderTerm,
   type LeadOptions,
   type LeasesOptions,
   type MemberData,
+  type QuorumStatus,
   type Task,
   type Term,
+  type TermEnd,
   TokenRefused,
 } from '@carillon/group'
-export { CarillonError, type Logger } from '@carillon/runtime'
+export { CarillonError, type Logger, type TermLease } from '@carillon/runtime'
 export {
   type AddressEntry,
   type AddressEvent,
@@ -44,6 +48,7 @@ export {
   type HealthCheck,
   type HeldAddress,
   type HoldAddressOptions,
+  type HolderTerm,
   holdAddress,
   type InvalidAddress,
   informerSource,

@@ -1,4 +1,5 @@
 import type { CarillonError } from './errors.ts'
+import type { Fence } from './fence.ts'
 
 /** An address that was added with a metric. */
 export interface MarkedAddress {
@@ -37,4 +38,6 @@ export interface Loopback {
   /** Resolves to one result per change: undefined, or an error such as `EEXIST` or `EADDRNOTAVAIL`. */
   change(changes: readonly LoopbackChange[]): Promise<readonly (CarillonError | undefined)[]>
   readonly arp: ArpSettingsFile
+  /** Returns the fence of consecutive addresses. It has no effect until its first deadline. `mark` identifies the holder. */
+  fence(addresses: readonly string[], mark: number): Fence
 }

@@ -9,6 +9,7 @@ export { msUntilAligned, setAlignedInterval } from './aligned-interval.ts'
 export { sumWords } from './bytes.ts'
 export { coalesce, cooldownFactor, Debounce } from './debounce.ts'
 export { digestOf, headOf } from './election/digest.ts'
+export { countDown, type Deadline, type Fence, fencedMs } from './fence.ts'
 export { checkKnownOptions, checkMisspelledOptions } from './known-options.ts'
 export { localAddressFor } from './local-address.ts'
 export { toLogger } from './logger.ts'
@@ -34,6 +35,7 @@ export {
   serializeError,
   type ThreadPort,
 } from './thread/channel.ts'
+export { shareDeadlines } from './thread/lease-guard.ts'
 export { openWorkerChannel, startNetworkWorker, threadModule } from './thread/network-worker.ts'
 export { managePriority, raisePriority } from './thread/realtime-priority.ts'
 export { RunQueueDelay } from './thread/run-queue-delay.ts'

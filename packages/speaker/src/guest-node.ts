@@ -28,7 +28,7 @@ export async function openGuestNode(
       ...options,
       log,
       metrics,
-      ...(accept && { accept: { ...accept, lifetimeSeconds } }),
+      ...(accept && { accept: { lifetimeSeconds, ...accept } }),
     })
     return { ...node, close: () => node.close().finally(cleanUp), abort: () => node.abort().finally(cleanUp) }
   } catch (error) {

@@ -24,6 +24,7 @@ import {
 } from './environment.ts'
 import { openGuestNode } from './guest-node.ts'
 import { HealthMonitor } from './health-check.ts'
+import { type HolderTerm, LeasedHolder, refreshingAnnouncers } from './leased-holder.ts'
 import type { SpeakerNode } from './node/open-node.ts'
 import type { NodeOptions } from './node/options.ts'
 import { shareSessions } from './shared-sessions.ts'
@@ -33,7 +34,14 @@ import { type Reword, rewordAll, rewordFor } from './wording.ts'
 /** Options of `holdAddress`. While `healthCheck` fails, the address is withdrawn. */
 export interface HoldAddressOptions
   extends HostOptions,
-    Pick<VirtualAddress, 'healthCheck' | 'layer2' | 'bgp'> {}
+    Pick<VirtualAddress, 'healthCheck' | 'layer2' | 'bgp'> {
+  /**
+   * Holds the address only for this term of a group with `quorum` or `leases`. The kernel drops the address's traffic when the
+   * lease ends, even if this process hangs or is killed, and the abort of the term closes the holder. `holdAddress` rejects with
+   * `TERM_ENDED` if the term is over, and with `CANNOT_FENCE` if the kernel cannot enforce it.
+   */
+  readonly term?: HolderTerm | undefined
+}
 
 /** An address that this host holds. */
 export interface HeldAddress extends AsyncDisposable {
@@ -68,24 +76,30 @@ const maxHostBits = 8
  * ```ts
  * import { holdAddress, join } from 'carillon'
  *
- * const group = await join({ peers: ['10.0.0.2', '10.0.0.3'], keyFile: 'gossip.key' })
- * group.lead('primary', async ({ signal }) => {
- *   await using vip = await holdAddress('10.0.0.100')
- *   if (!signal.aborted) await new Promise(resolve => signal.addEventListener('abort', resolve))
+ * const group = await join({ peers: ['db-1', 'db-2', 'db-3'], quorum: ['db-1', 'db-2', 'db-3'], keyFile: 'gossip.key' })
+ * group.lead('primary', async term => {
+ *   await using vip = await holdAddress('10.0.0.100', { term })
+ *   if (term.isValid()) await new Promise(resolve => term.signal.addEventListener('abort', resolve))
  * })
  * ```
  */
 export async function holdAddress(address: string, options: HoldAddressOptions = {}): Promise<HeldAddress> {
-  const known = [...hostOptionNames, 'healthCheck', 'layer2', 'bgp']
+  const known = [...hostOptionNames, 'healthCheck', 'layer2', 'bgp', 'term']
   checkKnownOptions('holdAddress', options, known, {
     via: 'announcers',
+    signal: 'term',
+    lease: 'term',
     while: 'healthCheck',
     interfaces: 'layer2',
   })
   const target = parseTarget(address)
-  const environment = environmentOf(options)
+  const leased = options.term === undefined ? undefined : new LeasedHolder(options.term, target.addresses)
+  const { announcers: factories = leased && refreshingAnnouncers() } = options
+  const environment = environmentOf({ ...options, announcers: factories })
   const { healthCheckIntervalMs, clock, metrics } = environment
   const { healthCheck, accept = hasLoopback(options) } = options
+  if (leased && !accept)
+    throw new TypeError('term requires accept, because the lease covers the address on lo')
   const source = new AddressSource(peerResourcesOf(environment.announcers))
   const reword = rewordFor(source)
   const shared = environment.announcers.map(create =>
@@ -93,13 +107,17 @@ export async function holdAddress(address: string, options: HoldAddressOptions =
   )
   const parts = { ...environment, announcers: shared, source, standalone: true, checkOwners: false }
   const node = await (accept
-    ? openWithMark(parts, target.addresses[0] ?? '', reword)
+    ? openWithMark({ ...parts, ...leased?.nodeOptions(parts) }, target.addresses[0] ?? '', reword)
     : openGuestNode(parts, reword))
   const { speaker } = node
   let monitor: HealthMonitor | undefined
+  let closed: Promise<void> | undefined
+  let unfollow: (() => void) | undefined
   const close = (): Promise<void> => {
+    unfollow?.()
     monitor?.[Symbol.dispose]()
-    return node.abort()
+    closed ??= node.abort()
+    return closed
   }
   const announcers = announcersOf(speaker, environment)
   try {
@@ -109,15 +127,20 @@ export async function holdAddress(address: string, options: HoldAddressOptions =
       monitor = new HealthMonitor(healthCheck, healthCheckIntervalMs, clock, update)
     await monitor?.started
     update()
+    leased?.throwIfEnded()
     await node.start()
-    if (monitor?.failure === undefined) await untilReachable(speaker, address, clock)
+    if (monitor?.failure === undefined) await untilReachable(speaker, address, clock, options.term?.signal)
+    leased?.throwIfEnded()
+    unfollow = leased?.follow(node, close)
   } catch (error) {
     await close()
     throw rewordAll(error, reword)
   }
   return {
     get isAnnounced() {
-      return announcers.some(announcer => announcer.status().some(({ state }) => state === 'announced'))
+      return (
+        !closed && announcers.some(announcer => announcer.status().some(({ state }) => state === 'announced'))
+      )
     },
     close,
     [Symbol.asyncDispose]: close,
@@ -187,7 +210,10 @@ async function openWithMark(
   for (let attempt = 0; ; attempt++) {
     const gossipPort = 1 + (((hashOf(address) >>> 0) + attempt) % markCount)
     try {
-      return await openGuestNode({ ...options, accept: { how: 'local', gossipPort } }, reword)
+      return await openGuestNode(
+        { ...options, accept: { ...options.accept, how: 'local', gossipPort } },
+        reword,
+      )
     } catch (error) {
       const isTaken = error instanceof CarillonError && error.details.gossipPort === gossipPort
       if (!isTaken || attempt === markCount) throw error
@@ -195,8 +221,13 @@ async function openWithMark(
   }
 }
 
-/** Resolves when ARP or NDP and local delivery have applied the address. Rejects as soon as that is impossible. */
-function untilReachable(speaker: Speaker, address: string, clock: Clock): Promise<void> {
+/** Resolves when ARP or NDP and local delivery have applied the address, or on abort. Rejects as soon as that is impossible. */
+function untilReachable(
+  speaker: Speaker,
+  address: string,
+  clock: Clock,
+  signal?: AbortSignal,
+): Promise<void> {
   const failure = (reason: string, cause?: unknown): CarillonError => cannotHold(address, reason, cause)
   const awaited = speaker.announcers.filter(
     ({ name, speakers, ability }) =>
@@ -205,6 +236,7 @@ function untilReachable(speaker: Speaker, address: string, clock: Clock): Promis
   return new Promise((resolve, reject) => {
     const finish = (error?: CarillonError): void => {
       cancel()
+      signal?.removeEventListener('abort', check)
       speaker.events.off('announcements:changed', check)
       if (error) reject(error)
       else resolve()
@@ -214,7 +246,8 @@ function untilReachable(speaker: Speaker, address: string, clock: Clock): Promis
       const statuses = awaited.flatMap(announcer => announcer.status())
       const { error } = statuses.find(({ state }) => state === 'failed') ?? {}
       const [obstacle] = speaker.obstacles()
-      if (error) finish(failure(error.message, error))
+      if (signal?.aborted) finish()
+      else if (error) finish(failure(error.message, error))
       else if (service?.reason) finish(failure(service.reason.message))
       else if (service?.unannounced.length)
         finish(failure(obstacle ? `this host ${obstacle.message}` : 'no announcer or BGP peer carries it'))
@@ -224,6 +257,7 @@ function untilReachable(speaker: Speaker, address: string, clock: Clock): Promis
       finish(failure('no network interface is up to announce it on')),
     )
     speaker.events.on('announcements:changed', check)
+    signal?.addEventListener('abort', check)
     check()
   })
 }

@@ -69,7 +69,8 @@ export function serve(port: ThreadPort, host: NetworkThreadHost): void {
       )
       const network = await host.network(module)
       const context = { node, clock, network, log, metrics, random }
-      const isSilent = (): boolean => host.mayBeReplaced.get(node)?.() || host.stalls.has(node)
+      const isSilent = (address: string): boolean =>
+        host.mayBeReplaced.get(node)?.() || host.stalls.has(node, address)
       const opened = new Layer2Announcer(
         protocol === 'arp' ? arpProtocol : ndpProtocol,
         parseOptions(options),

@@ -1,5 +1,5 @@
 import type { Loopback } from '@carillon/runtime/unstable'
-import { changeLoopback, loopbackAddresses } from '@carillon/sockets/unstable'
+import { changeLoopback, KernelFence, loopbackAddresses } from '@carillon/sockets/unstable'
 import { KernelArpSettings } from './arp-settings.ts'
 
 /** Shared, so that the last speaker of a process restores the interfaces that the first has configured. */
@@ -10,4 +10,5 @@ export const kernelLoopback = (): Loopback => ({
   list: loopbackAddresses,
   change: changeLoopback,
   arp,
+  fence: (addresses, mark) => new KernelFence(addresses, mark),
 })

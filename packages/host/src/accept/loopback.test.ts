@@ -21,6 +21,10 @@ class Lo {
     },
   }
 
+  fence(): never {
+    throw new Error('these tests hold no lease')
+  }
+
   async list(): Promise<readonly { readonly address: string; readonly metric: number }[]> {
     return [...this.addresses].flatMap(([address, metric]) => (metric === 0 ? [] : { address, metric }))
   }

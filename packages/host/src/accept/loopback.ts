@@ -15,6 +15,8 @@ export interface LoopbackOptions {
   readonly lifetimeSeconds?: number | undefined
   /** @default the lifetime is renewed in this thread */
   readonly openRenewal?: OpenRenewal | undefined
+  /** Fences the addresses from before they are added until they are removed. Another program's address is then an error, because it would outlast the fence. */
+  readonly openFence?: ((loopback: Loopback, mark: number) => Promise<AsyncDisposable>) | undefined
   /** Restores the addresses and ARP settings if another program changes them. Absent: nothing is restored. */
   readonly keeper?: Pick<KernelReconciler, 'add'>
 }
@@ -58,6 +60,7 @@ export class LoopbackBackend implements DeliveryBackend {
   #originalArp: ArpSettings = { ignore: 0, announce: 0 }
   #cancelRetry: (() => void) | undefined
   #renewal: Renewal | undefined
+  #fence: AsyncDisposable | undefined
   #registrations: readonly Disposable[] = []
   #changes: Promise<unknown> = Promise.resolve()
 
@@ -85,6 +88,10 @@ export class LoopbackBackend implements DeliveryBackend {
       await this.#removeMarker()
       throw error
     }
+    this.#fence = await this.#options.openFence?.(loopback, this.#port).catch(async error => {
+      await this[Symbol.asyncDispose]()
+      throw error
+    })
     this.#renewal = this.#openRenewal()
     const { keeper } = this.#options
     if (!keeper) return
@@ -155,8 +162,16 @@ export class LoopbackBackend implements DeliveryBackend {
       this.#errors.delete(address)
       if (error === undefined || ours.has(address)) this.#held.add(address)
       else if (!this.#wanted.has(address)) continue
-      else if (error.code === 'EEXIST') this.#foreign.add(address)
-      else this.#errors.set(address, error)
+      else if (error.code !== 'EEXIST') this.#errors.set(address, error)
+      else if (!this.#fence) this.#foreign.add(address)
+      else
+        this.#errors.set(
+          address,
+          new CarillonError(
+            'EEXIST',
+            'another holder or program has added it to lo, where it would outlast the lease',
+          ),
+        )
       changed.push(address)
     }
     this.onChange(changed)
@@ -287,6 +302,7 @@ export class LoopbackBackend implements DeliveryBackend {
       await new Promise<void>(resolve => clock.after(lingerMs, resolve))
       await this.#remove([...this.#held])
     }
+    await this.#fence?.[Symbol.asyncDispose]()
     // Another speaker on this host still needs strict ARP. The marker goes first, or two speakers that stop together
     // would each leave the settings to the other.
     await this.#removeMarker()

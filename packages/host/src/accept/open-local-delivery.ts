@@ -40,7 +40,7 @@ export interface LocalDeliveryOptions {
   readonly keeper?: Pick<KernelReconciler, 'add'>
 }
 
-type KernelDeliveryOptions = LocalDeliveryOptions & Pick<LoopbackOptions, 'openRenewal'>
+export type KernelDeliveryOptions = LocalDeliveryOptions & Pick<LoopbackOptions, 'openRenewal' | 'openFence'>
 
 function createBackend({
   how,
@@ -51,6 +51,7 @@ function createBackend({
   log,
   lifetimeSeconds,
   openRenewal,
+  openFence,
   keeper = openKernelReconciler({ log }),
 }: KernelDeliveryOptions): DeliveryBackend {
   const common = {
@@ -72,7 +73,7 @@ function createBackend({
     })
   }
   return new SourceRangeBackend(
-    new LoopbackBackend({ ...common, lifetimeSeconds, openRenewal, loopback: kernelLoopback() }),
+    new LoopbackBackend({ ...common, lifetimeSeconds, openRenewal, openFence, loopback: kernelLoopback() }),
     common,
   )
 }

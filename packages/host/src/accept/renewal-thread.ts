@@ -23,15 +23,21 @@ export function serve(
   { clock, stalls, loopback = kernelLoopback() }: NetworkThreadHost,
 ): void {
   let renewal: AddressRenewal | undefined
+  /** The addresses of a leased holder share one lease. */
+  let firstAddress: string | undefined
   let followStalls = (): void => {}
   const procedures: RenewalProcedures = {
     open(node, settings) {
       renewal = new AddressRenewal(loopback, clock, settings, () => mainThread.tell('missing'))
-      followStalls = () => renewal?.setSuspended(stalls.has(node))
+      followStalls = () => renewal?.setSuspended(stalls.has(node, firstAddress))
       stalls.on('changed', followStalls)
       followStalls()
     },
-    set: (addresses, isUrgent) => renewal?.set(addresses, isUrgent),
+    set(addresses, isUrgent) {
+      firstAddress = addresses[0]
+      followStalls()
+      renewal?.set(addresses, isUrgent)
+    },
   }
   const mainThread = new Channel<{ missing(): void }>(port, procedures, {
     closed() {

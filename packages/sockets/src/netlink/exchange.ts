@@ -1,7 +1,7 @@
 import { BatchView } from '../batch-view.ts'
 import { check, type ErrorContext, errnoOf, failure } from '../failure.ts'
 import { linux } from '../linux.ts'
-import type { Native } from '../native.ts'
+import type { Native, NativeSocket } from '../native.ts'
 import { growReceiveBuffer } from '../options.ts'
 import { netlinkName } from '../sockaddr.ts'
 import { type NetlinkMessage, readMessages } from './message.ts'
@@ -20,16 +20,30 @@ export interface NetlinkRequest {
 }
 
 /**
- * Sends a request on a new netlink socket and calls `isLast` for each response message. Resolves once
- * `isLast` returns true. A message body is valid only during the call.
+ * Opens a netlink socket to the kernel, and calls `receive` for each message. A message body is valid only during the call.
+ *
+ * @param fail called with errors of the socket, and exceptions of `receive`
  */
-export async function exchange(
+export function openNetlink(
   native: Native,
-  { protocol, request, context, isStrict = false }: NetlinkRequest,
-  isLast: (message: NetlinkMessage) => boolean,
-): Promise<void> {
+  { protocol, context, isStrict = false }: Omit<NetlinkRequest, 'request'>,
+  receive: (message: NetlinkMessage) => void,
+  fail: (error: unknown) => void,
+): NativeSocket {
   const socket = new native.Socket()
   const batchView = new BatchView(native.arena)
+  const batch = (count: number): void => {
+    try {
+      if (count < 0) throw failure(count, 'receive', context)
+      for (let slot = 0; slot < count; slot++) {
+        const datagram = batchView.message(slot)
+        if (!datagram) throw failure(errnoOf('EMSGSIZE'), 'receive', context)
+        for (const message of readMessages(datagram)) receive(message)
+      }
+    } catch (error) {
+      fail(error)
+    }
+  }
   try {
     check(socket.open(linux.AF_NETLINK, linux.SOCK_RAW, protocol), 'socket', context)
     growReceiveBuffer(socket, 1024 * 1024)
@@ -37,26 +51,27 @@ export async function exchange(
     check(socket.bind(netlinkName(0)), 'bind', context)
     // Connecting to the kernel blocks messages from other processes.
     check(socket.connect(netlinkName(0)), 'connect', context)
+    check(socket.receive(0, batch), 'uv_poll', context)
+    return socket
+  } catch (error) {
+    socket.close()
+    throw error
+  }
+}
+
+/** Sends a request on a new netlink socket and calls `isLast` for each response message. Resolves once `isLast` returns true. */
+export async function exchange(
+  native: Native,
+  options: NetlinkRequest,
+  isLast: (message: NetlinkMessage) => boolean,
+): Promise<void> {
+  let socket: NativeSocket | undefined
+  try {
     await new Promise<void>((resolve, reject) => {
-      const batch = (count: number): void => {
-        if (count < 0) throw failure(count, 'receive', context)
-        for (let slot = 0; slot < count; slot++) {
-          const datagram = batchView.message(slot)
-          if (!datagram) throw failure(errnoOf('EMSGSIZE'), 'receive', context)
-          for (const message of readMessages(datagram)) if (isLast(message)) resolve()
-        }
-      }
-      const result = socket.receive(0, count => {
-        try {
-          batch(count)
-        } catch (error) {
-          reject(error)
-        }
-      })
-      check(result, 'uv_poll', context)
-      check(socket.send(request), 'request', context)
+      socket = openNetlink(native, options, message => isLast(message) && resolve(), reject)
+      check(socket.send(options.request), 'request', options.context)
     })
   } finally {
-    socket.close()
+    socket?.close()
   }
 }

@@ -1,6 +1,5 @@
 import type { SpeakerOptions } from '@carillon/core'
-import type { LocalDeliveryOptions } from '@carillon/host/accept'
-import type { Notifiers } from '@carillon/host/unstable'
+import type { KernelDeliveryOptions, Notifiers } from '@carillon/host/unstable'
 import type { ServiceHealth } from '@carillon/model'
 import type { GossipMembershipOptions } from './gossip-membership.ts'
 
@@ -33,8 +32,8 @@ export interface NodeOptions
    * How this host accepts packets for the VIPs that it announces. Absent: another program, such as kube-proxy, does that.
    * `gossipPort` marks the kernel state, and defaults to the port of `gossip`.
    */
-  readonly accept?: Pick<LocalDeliveryOptions, 'how'> &
-    Partial<Pick<LocalDeliveryOptions, 'checksEndpoints' | 'lifetimeSeconds' | 'gossipPort'>>
+  readonly accept?: Pick<KernelDeliveryOptions, 'how'> &
+    Partial<Pick<KernelDeliveryOptions, 'checksEndpoints' | 'lifetimeSeconds' | 'gossipPort' | 'openFence'>>
   /** The Services that use direct server return. */
   readonly directReturn?: 'all' | 'annotated'
   /** Enables egress IPs, except for these destinations. */

@@ -1,6 +1,7 @@
 import type { Advertisement } from '@carillon/model'
 import { answersLocally, holdsVip } from '@carillon/model/unstable'
 import { familyOf } from '@carillon/runtime'
+import { sameSet } from '@carillon/runtime/unstable'
 import type { AnnouncePolicy } from '../rejoin/policy.ts'
 import type { AnnouncerRunner } from './announcer-runner.ts'
 
@@ -56,6 +57,6 @@ export class HeldVips {
     this.#withheld = withheld
     this.held = without(withheld)
     this.accepted = without(refused)
-    return before.size !== withheld.size || [...before].some(address => !withheld.has(address))
+    return !sameSet(before, withheld)
   }
 }

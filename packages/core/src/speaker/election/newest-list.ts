@@ -34,7 +34,7 @@ export class NewestList {
     this.#lists = lists
   }
 
-  /** The Services of nodes with equal lists, except those that the newest list has deleted or changed. */
+  /** Removes each Service that the newest list has deleted or changed. All `nodes` have the list `services`. */
   current(services: readonly Service[], nodes: Iterable<string>): readonly Service[] {
     const newest = this.#newest
     const lists = [...nodes].flatMap(node => this.#lists.get(node) ?? [])

@@ -1,11 +1,14 @@
 import type { Clock } from '../../clock.ts'
 import { CarillonError } from '../../errors.ts'
+import { countDown, type Fence, fencedMs } from '../../fence.ts'
 import type { ArpSettings, ArpSettingsFile, Loopback, LoopbackChange, MarkedAddress } from '../../loopback.ts'
 
 /** The loopback interface and the ARP sysctls of a simulated kernel. */
 export class MemoryLoopback implements Loopback {
   readonly #clock: Clock
   readonly #addresses = new Map<string, { readonly metric: number; readonly expiresAt: number }>()
+  /** By address and mark. */
+  readonly #fences = new Map<string, { readonly addresses: readonly string[]; drops(): boolean }>()
   #settings: ArpSettings = { ignore: 0, announce: 0 }
   readonly arp: ArpSettingsFile = {
     read: () => this.#settings,
@@ -23,6 +26,25 @@ export class MemoryLoopback implements Loopback {
   has(address: string): boolean {
     const entry = this.#addresses.get(address)
     return entry !== undefined && entry.expiresAt > this.#clock.now()
+  }
+
+  /** Whether the address is on lo, and no fence drops its traffic. */
+  accepts(address: string): boolean {
+    for (const { addresses, drops } of this.#fences.values())
+      if (addresses.includes(address) && drops()) return false
+    return this.has(address)
+  }
+
+  fence(addresses: readonly string[], mark: number): Fence {
+    const name = `${addresses[0]} ${mark}`
+    return {
+      set: async deadline => {
+        const remainingMs = countDown(deadline, this.#clock)
+        const end = this.#clock.now() + deadline.timeoutMs + fencedMs
+        this.#fences.set(name, { addresses, drops: () => remainingMs() <= 0 && this.#clock.now() < end })
+      },
+      remove: async () => void this.#fences.delete(name),
+    }
   }
 
   async list(): Promise<readonly MarkedAddress[]> {

@@ -85,9 +85,9 @@ export class MemoryMachine {
     return started
   }
 
-  /** Whether the address is on `lo`, so that this machine accepts its connections, including those of local programs. */
+  /** Whether the address is on `lo` and within its lease, if any, so that this machine accepts its connections, including those of local programs. */
   accepts(address: string): boolean {
-    return this.#loopback.has(address)
+    return this.#loopback.accepts(address)
   }
 
   /** Drops all packets of one interface, or of all, while the link stays up. */

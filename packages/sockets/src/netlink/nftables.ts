@@ -1,0 +1,123 @@
+// Encodes the nftables commands that a fence needs. The numbers are from linux/netfilter/nf_tables.h.
+import { type AttributeList, concat, request, writeAttributes } from './attributes.ts'
+
+/** Attributes by their number. Integers are big-endian, unlike in rtnetlink. An array is a list of NFTA_LIST_ELEM. */
+export interface Fields {
+  readonly [type: number]: number | bigint | string | Uint8Array | Fields | readonly Fields[]
+}
+
+/** One message of a transaction. */
+export type Command = readonly [kind: number, flags: number, fields: Fields]
+
+const NESTED = 0x8000
+const [REQUEST, ACK, EXCL, CREATE, APPEND] = [0x1, 0x4, 0x200, 0x400, 0x800]
+const [BATCH_BEGIN, BATCH_END, SUBSYSTEM] = [16, 17, 10]
+const INET = 1
+
+export function bigEndian(value: number | bigint): Uint8Array {
+  const bytes = Buffer.alloc(8)
+  bytes.writeBigInt64BE(BigInt(value))
+  return typeof value === 'bigint' ? bytes : bytes.subarray(4)
+}
+
+function attributesOf(fields: Fields): AttributeList {
+  return Object.entries(fields).map(([key, value]) => {
+    const type = Number(key)
+    if (typeof value === 'string') return [type, Buffer.from(`${value}\0`)]
+    if (typeof value !== 'object') return [type, bigEndian(value)]
+    if (value instanceof Uint8Array) return [type, value]
+    const nested = Array.isArray(value)
+      ? value.flatMap(item => attributesOf({ 1: item }))
+      : attributesOf(value)
+    return [type | NESTED, writeAttributes(nested)]
+  })
+}
+
+/** Encodes an atomic transaction. The first response with this sequence number is its first error, or else its acknowledgement. */
+export function transaction(commands: readonly Command[], sequence: number): Uint8Array {
+  const limit = (kind: number): Uint8Array =>
+    request(kind, REQUEST, Uint8Array.of(0, 0, 0, SUBSYSTEM), [], sequence)
+  const messages = commands.map(([kind, flags, fields], i) => {
+    const all = REQUEST | flags | (i === commands.length - 1 ? ACK : 0)
+    return request((SUBSYSTEM << 8) | kind, all, Uint8Array.of(INET, 0, 0, 0), attributesOf(fields), sequence)
+  })
+  return concat([limit(BATCH_BEGIN), ...messages, limit(BATCH_END)])
+}
+
+export const hooks = { prerouting: 0, output: 3, postrouting: 4 } as const
+
+/** The commands for one table of the family `inet`. */
+export class Table {
+  readonly name: string
+
+  constructor(name: string) {
+    this.name = name
+  }
+
+  /** Fails with `EEXIST` if the table exists. */
+  create(): Command {
+    return [0, CREATE | EXCL, { 1: this.name }]
+  }
+
+  delete(): Command {
+    return [2, 0, { 1: this.name }]
+  }
+
+  addChain(chain: string, hook?: number, priority = 0): Command {
+    return [
+      3,
+      CREATE,
+      { 1: this.name, 3: chain, ...(hook !== undefined && { 4: { 1: hook, 2: priority }, 7: 'filter' }) },
+    ]
+  }
+
+  addRule(chain: string, ...expressions: readonly Fields[]): Command {
+    return [6, CREATE | APPEND, { 1: this.name, 2: chain, 4: expressions }]
+  }
+
+  flushChain(chain: string): Command {
+    return [8, 0, { 1: this.name, 2: chain }]
+  }
+
+  /** `{ type nf_proto; flags timeout; }`. The ID must be unique in the transaction. */
+  addTimedSet(set: string, id: number): Command {
+    return [9, CREATE, { 1: this.name, 2: set, 3: 0x10, 4: 2, 5: 1, 10: id }]
+  }
+
+  /** A timeout of 0 would be no timeout. */
+  addElement(set: string, key: Uint8Array, timeoutMs: number): Command {
+    const timeout = BigInt(Math.floor(timeoutMs))
+    return [12, CREATE, { 1: this.name, 2: set, 3: [{ 1: { 1: key }, 4: timeout }] }]
+  }
+
+  flushSet(set: string): Command {
+    return [14, 0, { 1: this.name, 2: set }]
+  }
+}
+
+/** Each load writes this register, and each match reads it. */
+const REGISTER = 1
+const operators = ['==', '!=', '<', '<=', '>', '>='] as const
+
+const expression = (name: string, data: Fields): Fields => ({ 1: name, 2: data })
+const verdict = (data: Fields): Fields => expression('immediate', { 1: 0, 2: { 2: data } })
+
+/** `meta nfproto` */
+export const loadFamily: Fields = expression('meta', { 1: REGISTER, 2: 15 })
+/** `meta time`: the wall clock in nanoseconds, converted to big-endian so that it can be compared. */
+export const loadTime: readonly Fields[] = [
+  expression('meta', { 1: REGISTER, 2: 30 }),
+  expression('byteorder', { 1: REGISTER, 2: REGISTER, 3: 1, 4: 8, 5: 8 }),
+]
+/** Bytes of the IP header. */
+export const loadHeader = (offset: number, length: number): Fields =>
+  expression('payload', { 1: REGISTER, 2: 1, 3: offset, 4: length })
+/** `fib saddr type` or `fib daddr type` */
+export const loadAddressType = (field: 'saddr' | 'daddr'): Fields =>
+  expression('fib', { 1: REGISTER, 2: 3, 3: field === 'saddr' ? 1 : 2 })
+export const compare = (operator: (typeof operators)[number], value: Uint8Array): Fields =>
+  expression('cmp', { 1: REGISTER, 2: operators.indexOf(operator), 3: { 1: value } })
+export const isIn = (set: string): Fields => expression('lookup', { 1: set, 2: REGISTER })
+export const drop: Fields = verdict({ 1: 0 })
+export const accept: Fields = verdict({ 1: 1 })
+export const jump = (chain: string): Fields => verdict({ 1: -3, 2: chain })

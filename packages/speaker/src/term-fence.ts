@@ -1,0 +1,68 @@
+import type { AnnouncerContext } from '@carillon/model'
+import { CarillonError, type TermLease } from '@carillon/runtime'
+import { type Fence, shareDeadlines } from '@carillon/runtime/unstable'
+
+/** A term that has a lease. */
+export interface LeasedTerm {
+  readonly signal: AbortSignal
+  readonly lease: TermLease
+}
+
+/** Each voter's response is a renewal, but most move the deadline by less than this. */
+const minChangeMs = 3
+
+/**
+ * Makes the kernel and the network thread follow the deadline of a term. The abort of the term closes the fence synchronously,
+ * and so before the lease can be released. Rejects with `CANNOT_FENCE` if the kernel refuses the first deadline.
+ */
+export async function fenceTerm(
+  { signal, lease }: LeasedTerm,
+  addresses: readonly string[],
+  open: () => Fence,
+  context: AnnouncerContext,
+): Promise<AsyncDisposable> {
+  const { clock, log } = context
+  const [address] = addresses
+  const thread = shareDeadlines(context, addresses)
+  let fence: Fence | undefined
+  let lastEnd = 0
+  let hasFailed = false
+
+  async function apply(): Promise<void> {
+    // In this order, a pause between the two clock readings only makes the deadline earlier.
+    const now = clock.date().getTime()
+    const timeoutMs = signal.aborted ? 0 : lease.remainingMs()
+    const deadline = { timeoutMs, notAfter: now + timeoutMs }
+    if (timeoutMs > 0 && Math.abs(deadline.notAfter - lastEnd) < minChangeMs) return
+    lastEnd = deadline.notAfter
+    fence ??= open()
+    await Promise.all([fence.set(deadline), thread.set(deadline)])
+    hasFailed = false
+  }
+
+  const renew = (): void =>
+    void apply().catch(error => {
+      if (!hasFailed)
+        log.error({ err: error, address }, 'cannot renew the lease of the address in the kernel')
+      hasFailed = true
+    })
+  const unwatch = lease.watch(renew)
+  signal.addEventListener('abort', renew)
+
+  async function close(): Promise<void> {
+    unwatch()
+    signal.removeEventListener('abort', renew)
+    // Renewals in flight are about to fail.
+    hasFailed = true
+    thread.close()
+    // A fence that cannot be removed expires.
+    await fence?.remove().catch(() => {})
+  }
+
+  await apply().catch(async (cause: Error) => {
+    await close()
+    const message = `cannot enforce the lease of ${address}, which needs Linux 5.4 with nftables: ${cause.message}`
+    throw new CarillonError('CANNOT_FENCE', message, { address }, { cause })
+  })
+  return { [Symbol.asyncDispose]: close }
+}
