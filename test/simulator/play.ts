@@ -51,10 +51,7 @@ async function runFaults(cluster: Cluster): Promise<readonly number[]> {
     active[edge === 'BEGIN' ? 'add' : 'delete'](fault)
     if (edge === 'END') {
       ended.add(fault)
-      // A blocked thread reacts to the fault only when it runs again.
-      const blocks = [...active].filter(({ kind }) => kind.startsWith('block'))
-      const blockedMs = Math.max(0, ...blocks.map(({ at, ms }) => at + ms - fault.at - fault.ms))
-      clock.after(Math.max(deadlines.boundMs, blockedMs), () => forget(fault))
+      clock.after(deadlines.boundMs, () => forget(fault))
     }
     apply()
     deadlines.changedAt = clock.now()
@@ -62,8 +59,9 @@ async function runFaults(cluster: Cluster): Promise<readonly number[]> {
   }
 
   function forget(fault: Fault): void {
-    // A graceful stop can outlast its fault, and so meet a block that begins later.
-    if (fault.kind === 'stop' && situation.has('blockMainThread')) clock.after(checkMs, () => forget(fault))
+    // A blocked thread reacts to the fault only when it runs again.
+    if (situation.has('blockMainThread') || situation.has('blockNetworkThread'))
+      clock.after(checkMs, () => forget(fault))
     else if (ended.delete(fault)) check(true)
   }
 

@@ -124,13 +124,12 @@ export function assemble(
     // meanwhile, but a peer's verdict still ends that at once.
     toleratedMs: () => Math.max(pauseMs, Math.min(lag.stretch(pauseMs), failoverMs())),
     failoverMs: () => lag.stretch(failoverMs()),
-    hasPeers: () => swim.members.size > 1 && !swim.isLastMember,
+    hasPeers: () => (swim.members.size > 1 || joiner.unanswered().length > 0) && !swim.isLastMember,
     check,
     isMute: () => failureDetector?.isMute ?? false,
-    changed: (now, before) => {
+    changed: now => {
       notifier.stateChanged(now)
-      if (before === 'isolated' && now === 'confirmed')
-        void pushPull.catchUp().then(() => pushPull.syncLater())
+      if (now === 'confirmed') void pushPull.catchUp().then(() => pushPull.syncLater())
     },
   })
   const failureDetector =

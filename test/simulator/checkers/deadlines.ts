@@ -55,15 +55,18 @@ export class Deadlines {
     return [...this.#since.values()].some(({ size }) => size > 0)
   }
 
-  /** Returns a function that records whether a condition holds for this subject. Invariants with the same `key` share a deadline. */
+  /**
+   * Returns a function that records whether a condition holds for this subject. Invariants with the same `key` share a deadline.
+   * `causedAt` is for a condition whose cause is older than the condition itself.
+   */
   for(
     subject: string,
     describe: () => string,
-  ): (invariant: string, isViolated: unknown, limitMs?: number, key?: string) => void {
+  ): (invariant: string, isViolated: unknown, limitMs?: number, key?: string, causedAt?: number) => void {
     const { site } = this.#cluster
     const open = new Map<string, number>()
     this.#since.set(subject, open)
-    return (invariant, isViolated, limitMs = this.boundMs, key = invariant) => {
+    return (invariant, isViolated, limitMs = this.boundMs, key = invariant, causedAt = undefined) => {
       if (!isViolated) {
         if (open.size > 0) open.delete(key)
         return
@@ -72,7 +75,7 @@ export class Deadlines {
       const since = open.get(key) ?? now
       open.set(key, since)
       if (now - Math.max(since, this.changedAt) >= limitMs)
-        this.violate(invariant, `${subject}: ${describe()}`, since)
+        this.violate(invariant, `${subject}: ${describe()}`, causedAt ?? since)
     }
   }
 }

@@ -88,9 +88,15 @@ export const exceptions: Readonly<Record<string, Exception>> = {
     during: ['lastHook', 'lastEvent', 'lastClaim'],
     applies: ({ alive }, { nodes }) => alive.length < nodes.length,
   },
+  lastMember: {
+    after: ['notSilent'],
+    applies: situation =>
+      situation.has('stop') &&
+      !situation.running.some(a => situation.running.some(b => a !== b && situation.gossips(a, b))),
+  },
   // The assumptions of the guarantees.
   blockedThread: {
-    during: [...outages, 'flapping', 'flappingUnderLoss', 'heldVsWire'],
+    during: [...outages, 'flapping', 'flappingUnderLoss', 'heldVsWire', 'notSilent'],
     after: moves,
     // A blocked thread alone must be harmless.
     applies: situation =>

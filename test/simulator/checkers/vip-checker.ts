@@ -37,6 +37,8 @@ export class VipChecker {
   #incumbent: ClusterNode | undefined
   #moves: number[] = []
   #lostAt: number | undefined
+  /** Since when the client's entry has been wrong, also while no node was eligible. */
+  #unservedAt: number | undefined
   /** The nodes that have replied to the prober's current request, and to its previous request. */
   readonly #replies = new Set<string>()
   #answering: readonly ClusterNode[] = []
@@ -69,6 +71,7 @@ export class VipChecker {
     if (!node.holds(this.address)) trace.states.add('takeover by the network thread')
     this.#cached = node
     this.#cachedAt = now
+    this.#unservedAt = undefined
     this.#moves = [...this.#moves, now].filter(at => at > steadyAt)
     if (this.#moves.length >= flappingMoves)
       this.#deadlines.violate(
@@ -108,12 +111,14 @@ export class VipChecker {
     if (holders.length !== 1)
       trace.states.add(holders.length > 1 ? 'several reachable holders' : 'no reachable holder')
     this.#measure(isLost)
+    this.#unservedAt = server ? undefined : (this.#unservedAt ?? this.#cluster.site.clock.now())
     const isPrompt = scenario.profile === undefined && !situation.isNoisy && !situation.has('replay')
     lasting(
       holders.length === 0 ? 'unowned' : 'staleCache',
       isLost,
       isPrompt ? failoverMs : limitMs,
       'outage',
+      holders.length === 0 ? undefined : this.#unservedAt,
     )
     lasting('twoOwners', isMeshed && holders.length > 1, limitMs)
     lasting(

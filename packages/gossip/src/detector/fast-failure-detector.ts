@@ -242,7 +242,7 @@ export class FastFailureDetector {
     if (this.#selfStatus.state !== 'isolated') return
     this.#swim.withdrawVerdicts()
     // The paths to the other members may need longer, for example to resolve their MAC addresses.
-    for (const target of this.#list.all()) target.reset(now + this.#lag.stretch(startupMs))
+    for (const target of this.#list.all()) target.reset(now, this.#lag.stretch(startupMs))
     this.#selfStatus.onPeerHeard()
   }
 

@@ -24,7 +24,9 @@ export class SuspicionTimeouts {
 
   of(member: WatchedMember, now: number): number {
     const ms = this.#for(member).of(member.name, now, this.#alarmMs + 2 * member.rttMs)
-    return member.hostResponds ? this.#lag.stretch(ms) : ms
+    if (!member.hostResponds) return ms
+    // The process could have responded during the grace period, unless the path has only just recovered.
+    return this.#lag.stretch(ms) - Math.min(member.graceMs, (2 * ms) / 3)
   }
 
   silenceEnded(member: WatchedMember, now: number): void {

@@ -24,6 +24,8 @@ export class WatchedMember {
   hostResponds = false
   /** Round-trip time of the last routine ping. */
   rttMs = 0
+  /** The time that the path to the member got to recover before the current silence started to count. */
+  graceMs = 0
   suspected = false
   suspectedAt = 0
   /** A peer's request for an indirect ping started the silence before this node expected the next heartbeat. */
@@ -131,6 +133,7 @@ export class WatchedMember {
     // UDP is blocked: more pings would not help.
     this.#streamOnlyUntil = this.#streamAcks >= streamAcksNeeded ? now + streamOnlyMs : 0
     this.pingedIndirectlyAt = Number.NEGATIVE_INFINITY
+    this.graceMs = 0
     this.streamPings = 0
     this.hostResponds = false
     this.suspected = false
@@ -152,9 +155,10 @@ export class WatchedMember {
     this.#respondedAt += ms
   }
 
-  /** Ignores all silence up to `until`. TCP pings that failed before then are repeated. */
-  reset(until: number): void {
-    this.#ignoredUntil = Math.max(this.#ignoredUntil, until)
+  /** Ignores all silence so far, and for another `graceMs`. TCP pings that have failed are repeated. */
+  reset(now: number, graceMs = 0): void {
+    if (now + graceMs >= this.#ignoredUntil) this.graceMs = graceMs
+    this.#ignoredUntil = Math.max(this.#ignoredUntil, now + graceMs)
     if (!this.hostResponds) this.streamPings = 0
   }
 }

@@ -37,8 +37,7 @@ export async function checkOwnLiveness(
   declaredDead: () => void,
 ): Promise<LivenessCheck> {
   const { name: me, members, options } = swim
-  const isLarge = members.size > maxSmallTable
-  const waves = isLarge ? largeTableWaves : smallTableWaves
+  const waves = members.size > maxSmallTable ? largeTableWaves : smallTableWaves
   const sample = (eligible: (record: MemberRecord) => boolean): readonly MemberRecord[] =>
     members.sample(waves.count, options.random, record => record.name !== me && eligible(record))
   // Dead members are queried only if there are no live peers, because a frozen member would delay the result.
@@ -60,12 +59,12 @@ export async function checkOwnLiveness(
     swim.own.wasConfirmed(before)
     return 'confirmed'
   }
-  // Gossip takes a while in a large cluster, so only the peer that has just received this node's record can confirm it.
+  // Gossip takes a while, so only the peer that has just received this node's record can confirm it.
   const queryTwice = async (peer: MemberRecord): ReturnType<typeof query> => {
     const result = await query(peer)
     return result === 'refuted' ? ((await query(peer)) ?? result) : result
   }
-  const responses = await inWaves(clock, peers, waves, isLarge ? queryTwice : query)
+  const responses = await inWaves(clock, peers, waves, queryTwice)
   if (responses.length === 0) return 'unanswered'
   return responses.every(response => response === 'confirmed') ? 'confirmed' : 'refuted'
 }

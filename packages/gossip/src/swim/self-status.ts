@@ -14,7 +14,7 @@ interface SelfStatusOptions {
   readonly toleratedMs: () => number
   /** Pause after which peers can have declared this node dead, in milliseconds. */
   readonly failoverMs: () => number
-  /** Whether the member table has any peer. */
+  /** Whether the member table or the join list has any peer. */
   readonly hasPeers: () => boolean
   readonly check: () => Promise<LivenessCheck>
   /** Whether peers send packets, but no heartbeats or responses. */

@@ -291,14 +291,13 @@ export class MemoryHost implements Network {
         if (!waiting) return
         const listener = host.#listenerAt(to)
         const [near, far] = streamPair(carry, { host: this.name, at: local }, { host: host.name, at: to })
-        if (listener) {
-          host.#connections.add(far)
-          listener.offer(far)
-        }
         carry(host.name, this.name, synRetryMs, () => {
           cancel()
-          if (!listener) fail('ECONNREFUSED', 'no program listens there')
+          if (!listener || listener !== host.#listenerAt(to)) fail('ECONNREFUSED', 'no program listens there')
           else if (waiting) {
+            // A program accepts only connections whose handshake has completed.
+            host.#connections.add(far)
+            listener.offer(far)
             this.#connections.add(near)
             resolve(near)
           }
