@@ -81,7 +81,7 @@ export class MemoryGroups {
     readonly clock: FakeClock
     readonly random: () => number
   } {
-    const known = this.hosts.find(host => host.name === name)
+    const known = this.hosts.find(host => host.name === name && this.network.hostAt(host.addresses[0] ?? ''))
     const address = known?.addresses[0] ?? `10.0.0.${this.hosts.length + 1}`
     const host = known ?? this.network.host(name, address)
     this.hosts.push(host)

@@ -40,6 +40,7 @@ export interface LocalDeliveryOptions {
   readonly keeper?: Pick<KernelReconciler, 'add'>
 }
 
+/** Options of `openKernelDelivery`. */
 export type KernelDeliveryOptions = LocalDeliveryOptions & Pick<LoopbackOptions, 'openRenewal' | 'openFence'>
 
 function createBackend({
