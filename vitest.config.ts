@@ -34,6 +34,7 @@ const realApiServer: Settings = {
 const buildImages = 'test/cluster/support/build-images.ts'
 /** Each file starts a Kubernetes cluster. */
 const cluster: Settings = { ...serialLab, isolate: true, hookTimeout: 600_000, globalSetup: buildImages }
+const k3s: Settings = { ...cluster, globalSetup: [buildImages, 'test/support/k3s.ts'] }
 
 const conditions = ['@carillon/source']
 /** Examples import the packages by the names that users do. */
@@ -64,8 +65,8 @@ export default defineConfig({
       project('apiserver', realApiServer, 'test/apiserver', 'test/kube/conformance'),
       project('cluster', cluster, 'test/cluster'),
       project('integrations', cluster, 'test/integrations'),
-      project('k3s', cluster, 'test/k3s'),
-      project('k3s-ha', cluster, 'test/k3s-ha'),
+      project('k3s', k3s, 'test/k3s'),
+      project('k3s-ha', k3s, 'test/k3s-ha'),
       project(
         'upgrade',
         { ...cluster, globalSetup: [buildImages, 'test/support/previous-release.ts'] },

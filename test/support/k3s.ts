@@ -22,7 +22,7 @@ function sources(): string {
 /** The folder of the manifests that a K3s release embeds and this build lacks: RBAC roles and add-ons. */
 export const k3sManifests = (): string => join(sources(), 'manifests')
 
-/** K3s without its manifests. Compiling it takes ten minutes, the first time. */
+/** K3s without its manifests. Compiling it takes a quarter of an hour, the first time. */
 export function k3sProgram(): string {
   const folder = join(cache, `k3s-${commit}`)
   const program = join(folder, 'k3s')
@@ -48,4 +48,9 @@ export function k3sProgram(): string {
   execFileSync('go', args, { cwd: code, stdio: 'inherit' })
   rmSync(code, { recursive: true })
   return program
+}
+
+/** A global setup for vitest, because the first build would exceed the timeout of a hook. */
+export function setup(): void {
+  if (process.getuid?.() === 0 && env.KUBEBUILDER_ASSETS) k3sProgram()
 }

@@ -31,7 +31,10 @@ export function testControllerNodeFailure(running: () => ScenarioCluster): void 
     } finally {
       await cluster.cut(dying, false)
     }
-    await cluster.kubectl('wait', 'node', dying, '--for=condition=Ready', '--timeout=55s')
+    // A K3s server also has to catch up with etcd.
+    await eventually(`${dying} to be ready`, () =>
+      cluster.kubectl('wait', 'node', dying, '--for=condition=Ready', '--timeout=10s').catch(() => undefined),
+    )
     await cluster.kubectl('delete', 'service', 'late')
     // With two nodes, both new controllers share a node until the failed node has been back for a while.
     await eventually(
