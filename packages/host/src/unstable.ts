@@ -5,7 +5,7 @@
  */
 
 export { usualGossipPort } from './accept/delivery-backend.ts'
-export { firewallsIn, isOpen } from './accept/firewall.ts'
+export { firewallsIn, isOpen, isUnknown } from './accept/firewall.ts'
 export { unreadableMatch } from './accept/iptables-matches.ts'
 export { kernelLoopback } from './accept/kernel-loopback.ts'
 export { runNft } from './accept/nft-loader.ts'
@@ -15,6 +15,7 @@ export {
   openSimulatedDelivery,
 } from './accept/open-local-delivery.ts'
 export { renewalInThread } from './accept/renewal-thread.ts'
+export { expireDirectRules } from './direct-return/rules/expiry.ts'
 export { directDevices } from './direct-return/tunnels.ts'
 export { defaultTiming } from './health/check.ts'
 export { CheckLoop } from './health/check-loop.ts'

@@ -152,6 +152,7 @@ describe('Prometheus alerts', () => {
       { series: `carillon_address_faults{code="${code}"}`, values: '0 1x10' },
     ]
     fires('CarillonAddressUnreachable', 5, true, faults('silent'))
+    fires('CarillonDSRPathFailed', 5, true, faults('dsrPath'))
     fires('CarillonAddressUnreachable', 5, false, faults('unannounced'))
     fires('CarillonAddressConflict', 5, true, [
       { series: 'carillon_layer2_conflicts{ip="10.0.0.1"}', values: '0 0 0 4x10' },

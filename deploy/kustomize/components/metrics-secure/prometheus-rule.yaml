@@ -167,3 +167,10 @@ spec:
             severity: critical
           annotations:
             summary: "{{ $value }} addresses may be unreachable for clients ({{ $labels.code }}): see carillon status"
+        - alert: CarillonDSRPathFailed
+          expr: carillon_address_faults{code="dsrPath"} > 0
+          for: 1m
+          labels:
+            severity: warning
+          annotations:
+            summary: "Direct server return fails for {{ $value }} addresses on {{ $labels.pod }}: see carillon status"

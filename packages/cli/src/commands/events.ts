@@ -22,6 +22,7 @@ const idleTimeoutMs = 15_000
 const alarming: readonly SpeakerEvent['type'][] = [
   'addressConflict',
   'addressMisdirected',
+  'dsrPathFailed',
   'addressSilent',
   'addressUnannounced',
   'announcementFailed',

@@ -2,7 +2,7 @@ import { hostname } from 'node:os'
 import { type Check, HostHealth, NodePortWatch, parseHook } from '@carillon/host'
 import { directReturnStatus } from '@carillon/host/direct-return'
 import { egressStatus } from '@carillon/host/egress'
-import { parseReleaseHook } from '@carillon/host/unstable'
+import { expireDirectRules, parseReleaseHook } from '@carillon/host/unstable'
 import {
   EventRecorder,
   eventReasons,
@@ -148,6 +148,11 @@ export async function speaker(options: SpeakerOptions): Promise<number> {
       })
       recordEgressEvents({ node, speaker: localSpeaker, source, egress, recorder })
     }
+    if (!direct && (await expireDirectRules(network).catch(() => false)))
+      log.warn(
+        { advice: 'see "Disable DSR" in the DSR guide' },
+        'an earlier speaker has left DSR rules on this node; they take no new connections, unless their version has no expiry',
+      )
     await local.start()
     if (egress || direct) {
       isFlagUnused = await watchRemoval(

@@ -365,7 +365,7 @@ describe('ServiceLB of K3s', () => {
     expect(checkServiceLB({ daemonSets: [], advice }).result).toBe('ok')
     expect(checkServiceLB({ unknown: 'may not read them' })).toMatchObject({
       result: 'skipped',
-      message: 'may not read them',
+      message: 'unknown: may not read them',
     })
   })
 })

@@ -1,6 +1,6 @@
 import { directTable } from '@carillon/host/direct-return'
 import { egressTable, tunnelDevice, tunnelPort } from '@carillon/host/egress'
-import { directDevices, firewallsIn, isOpen, unreadableMatch } from '@carillon/host/unstable'
+import { directDevices, firewallsIn, isOpen, isUnknown, unreadableMatch } from '@carillon/host/unstable'
 import { type Finding, findingsOf } from './finding.ts'
 
 const finding = findingsOf('firewall')
@@ -27,7 +27,7 @@ interface RequiredPort {
 /** Whether the firewall of this host allows the traffic that Carillon needs. */
 export function checkFirewall({ rules, gossipPort }: FirewallFacts): readonly Finding[] {
   if (rules === undefined)
-    return [finding('', 'skipped', 'rules cannot be read: that needs nft and CAP_NET_ADMIN')]
+    return [finding('', 'skipped', 'unknown: rules cannot be read: that needs nft and CAP_NET_ADMIN')]
   const own = rules.split(/^(?=table )/m).filter(text => text.startsWith('table inet carillon'))
   const both = ['tcp', 'udp'] as const
   const gossip = { port: gossipPort, protocols: both, needs: 'all' } as const
@@ -41,7 +41,7 @@ export function checkFirewall({ rules, gossipPort }: FirewallFacts): readonly Fi
     })),
   )
   const unreadable =
-    'some iptables rules cannot be read here: run "carillon doctor" on the host to check them'
+    'unknown: some iptables rules cannot be read here: run "carillon doctor" on the host to check them'
   return [
     ...(unreadableMatch.test(rules) ? [finding('iptables', 'skipped', unreadable)] : []),
     checkPort(rules, { ...gossip, impact: 'other nodes may not reach this node' }),
@@ -64,11 +64,14 @@ export function checkFirewall({ rules, gossipPort }: FirewallFacts): readonly Fi
     ...(rules.includes(`table netdev ${directTable} `)
       ? [
           checkPort(rules, { ...tunnel, impact: 'connections to Pods on this node may be blocked' }),
-          checkTunnel(rules, 'direct return', directDevices),
+          checkTunnel(rules, 'direct return', directDevices, true),
         ]
       : []),
   ]
 }
+
+const unknown = (subject: string): Finding =>
+  finding(subject, 'skipped', 'unknown: it depends on a rule that cannot be read')
 
 /** Whether the port belongs to a Service without endpoints, so that no other host forwards connections to it. */
 const isForThisHost = (own: string, port: string): boolean =>
@@ -86,6 +89,7 @@ function checkPort(
     return firewall ? [{ firewall, protocol: entry.protocol.toUpperCase() }] : []
   })
   const [first] = closed
+  if (!first && traffic.some(entry => isUnknown(rules, entry, 'input'))) return unknown(subject)
   if (!first || (needs === 'one' && closed.length < traffic.length))
     return finding(subject, 'ok', open.length > 0 ? 'a rule accepts it' : 'no chain drops incoming traffic')
   const what = closed.map(entry => entry.protocol).join(' and ')
@@ -102,19 +106,27 @@ function checkForwarding(rules: string): Finding {
   const traffic = { isTranslated: true }
   if (isOpen(rules, traffic, 'forward')) return finding(subject, 'ok', 'a rule accepts DNAT connections')
   const [closed] = firewallsIn(rules, 'forward', traffic)
+  if (!closed && isUnknown(rules, traffic, 'forward')) return unknown(subject)
   if (!closed) return finding(subject, 'ok', 'no chain drops forwarded traffic')
   const message = `${closed.name} drops traffic by default: connections to endpoints on other hosts may be blocked`
   return finding(subject, 'warning', message, closed.forwardAdvice)
 }
 
 /** Whether this host forwards traffic that arrives through a tunnel between nodes. */
-function checkTunnel(rules: string, subject: string, devices: readonly string[]): Finding {
-  const unconfirmed = devices.filter(device => !isOpen(rules, { device }, 'forward'))
+function checkTunnel(
+  rules: string,
+  subject: string,
+  devices: readonly string[],
+  isTranslated = false,
+): Finding {
+  const unconfirmed = devices.filter(device => !isOpen(rules, { device, isTranslated }, 'forward'))
   if (unconfirmed.length === 0) return finding(subject, 'ok', 'a rule accepts traffic from other nodes')
   const closed = unconfirmed.flatMap(device => {
-    const [firewall] = firewallsIn(rules, 'forward', { device })
+    const [firewall] = firewallsIn(rules, 'forward', { device, isTranslated })
     return firewall ? [{ name: firewall.name, advice: firewall.deviceAdvice(device) }] : []
   })
+  if (!closed[0] && unconfirmed.some(device => isUnknown(rules, { device, isTranslated }, 'forward')))
+    return unknown(subject)
   if (!closed[0]) return finding(subject, 'ok', 'no chain drops forwarded traffic')
   const message = `${closed[0].name} drops traffic by default: connections from other nodes may be blocked`
   return finding(subject, 'warning', message, closed.map(({ advice }) => advice).join('; '))

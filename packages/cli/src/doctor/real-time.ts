@@ -44,7 +44,7 @@ function reason({ of, isCapable, budgetUs, isFiltered }: RealTimeFacts): { becau
     return {
       because: 'a seccomp filter denies it, or the kernel denies it to this cgroup (CONFIG_RT_GROUP_SCHED)',
       advice:
-        'allow sched_setscheduler: SystemCallFilter and RestrictRealtime in systemd, seccompProfile in a pod',
+        'allow sched_setscheduler: SystemCallFilter and RestrictRealtime in systemd, seccompProfile in a pod; a cgroup needs cpu.rt_runtime_us, or a kernel without that option',
     }
   return {
     because: 'it has just started, or uses more than half a CPU',

@@ -15,7 +15,7 @@ export type ServiceLBFacts =
 
 /** Whether K3s's ServiceLB runs alongside Carillon. It clears the status of other load balancers' Services. */
 export function checkServiceLB(facts: ServiceLBFacts): Finding {
-  if ('unknown' in facts) return finding('', 'skipped', facts.unknown)
+  if ('unknown' in facts) return finding('', 'skipped', `unknown: ${facts.unknown}`)
   const { daemonSets, advice } = facts
   if (daemonSets.length === 0) return finding('', 'ok', 'ServiceLB of K3s does not run')
   return finding(

@@ -25,8 +25,10 @@ export function checkSpeaker(status: SpeakerStatus | undefined): readonly Findin
     ...egress.flatMap(({ service, because }) =>
       because === undefined ? [] : [finding(`egress of ${service}`, 'warning', because)],
     ),
-    ...directReturn.flatMap(({ service, because }) =>
-      because === undefined ? [] : [finding(`direct return of ${service}`, 'warning', because)],
+    ...directReturn.flatMap(({ service, because, expected }) =>
+      because === undefined
+        ? []
+        : [finding(`direct return of ${service}`, expected ? 'ok' : 'warning', because)],
     ),
     ...restored
       .filter(({ times }) => times >= oftenRemoved)

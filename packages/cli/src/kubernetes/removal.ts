@@ -4,8 +4,8 @@ import type { Snapshot } from '@carillon/model'
 import { CarillonError } from '@carillon/runtime'
 import type { Access } from './pod.ts'
 
-/** Timeout for the API server, in milliseconds. The whole shutdown must finish within two seconds. */
-const timeoutMs = 1000
+/** Timeouts for the API server, in milliseconds. The whole shutdown must finish within two seconds. */
+const [startupMs, shutdownMs] = [30_000, 1000]
 
 type Labels = Snapshot['nodes'][number]['metadata']['labels']
 
@@ -47,6 +47,7 @@ export async function watchRemoval(
 ): Promise<(flag: string) => Promise<boolean>> {
   const exists = async (
     isWanted: (object: Readonly<Record<string, unknown>>) => boolean,
+    timeoutMs = shutdownMs,
   ): Promise<boolean> => {
     const fieldSelector = `metadata.name=${daemonSet}`
     const signal = AbortSignal.timeout(timeoutMs)
@@ -55,7 +56,7 @@ export async function watchRemoval(
       .filter(isKubeObject)
       .some(object => object.metadata.deletionTimestamp === undefined && isWanted({ ...object }))
   }
-  const isKnown = daemonSet !== undefined && (await exists(() => true).catch(() => false))
+  const isKnown = daemonSet !== undefined && (await exists(() => true, startupMs).catch(() => false))
   return async flag => {
     if (!isKnown) return false
     return exists(object => wants(object, flag, labels())).then(

@@ -36,6 +36,7 @@ export interface SpeakerEvent {
     | 'addressUnannounced'
     | 'addressSilent'
     | 'addressMisdirected'
+    | 'dsrPathFailed'
     | 'faultResolved'
   readonly message: string
   readonly address?: string

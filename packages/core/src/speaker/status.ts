@@ -101,6 +101,8 @@ export interface DirectReturnStatus {
   readonly service: string
   /** Why connections depend on the owner or may fail, as a sentence. Absent if direct server return works. */
   readonly because?: string
+  /** The reason lies in the Service, such as its session affinity, and is no failure. */
+  readonly expected?: boolean
 }
 
 /** The status without Services and without the addresses of announcers. */

@@ -80,8 +80,9 @@ const conditions: readonly Condition[] = [
       has(wanted, 'lo') ? false : device !== undefined && has(wanted, device) ? true : undefined,
     true,
   ),
-  // Assume that a source match is a CNI plugin's rule for its Pods.
-  condition('ip6? saddr', (_, { device }) => (device === undefined ? undefined : 'named')),
+  // Assume that an address match is a CNI plugin's rule for its Pods. They are the source of egress, and the destination of DSR.
+  condition('ip6? saddr', (_, { device, isTranslated }) => (device && !isTranslated ? 'named' : undefined)),
+  condition('ip6? daddr', (_, { device, isTranslated }) => (device && isTranslated ? 'named' : undefined)),
   condition('fib daddr type', (wanted, _, hook) => has(wanted, hook === 'input' ? 'local' : 'unicast')),
 ]
 
@@ -221,6 +222,10 @@ export function isOpen(printed: string, connections: number | Connections, hook:
     return verdicts.includes('accept') && !verdicts.includes('drop')
   })
 }
+
+/** Whether the fate of these connections depends on a rule that cannot be read. */
+export const isUnknown = (printed: string, connections: Connections, hook: Hook): boolean =>
+  decisionsIn(printed, hook, connections).some(({ verdict }) => verdict === 'unknown')
 
 /** A chain of this host's firewall that drops connections. */
 export interface Firewall {

@@ -87,15 +87,14 @@ export class DataPlane implements Disposable {
   async load(
     mesh: Mesh,
     links: readonly Link[],
-    { search, unconfirmed }: Pick<NodeRulesOptions, 'search' | 'unconfirmed'>,
+    state: Pick<NodeRulesOptions, 'search' | 'unconfirmed' | 'expires'>,
     vips: ReadonlyMap<string, VipRules>,
   ): Promise<void> {
     const underlay = links.find(({ addresses }) => addresses.some(({ address }) => address === mesh.address))
     const options: Omit<NodeRulesOptions, 'mesh'> = {
       links: links.map(({ name }) => name),
       mtu: (underlay?.mtu ?? 1500) - tunnelOverhead[familyOf(mesh.address)],
-      search,
-      unconfirmed,
+      ...state,
       hasEgressHook: await this.ruleset.hasEgressHook(),
     }
     const key = JSON.stringify(options)

@@ -8,6 +8,11 @@ export const reasons = {
   noNode:
     'connections go through the node that holds the VIP: no speaker with --direct-return runs on the nodes of the Pods',
   unroutable: 'the Pods on this node get no DSR connections: the node has no route to the network of the VIP',
+  blocked: (node: string, peers: string): string =>
+    `the DSR tunnel between ${node} and ${peers} does not work: new connections go to other Pods, or do not use DSR`,
+  unforwarded: (node: string): string =>
+    `${node} drops DSR connections to its Pods: new connections go to other Pods, or do not use DSR`,
+  noPods: 'DSR is not used: the Service has no ready Pod',
   relayed: (links: readonly string[]): string =>
     `this node sends its replies through the node that holds the VIP, because pings from the VIP get no response on ${links.join(' and ')}; connections still survive a failover`,
   repliesDropped:

@@ -85,7 +85,7 @@ describe('DirectReturn', () => {
     speakers.set('b', false)
     const { direct, plan } = start([...served('web', { '10.244.1.5': 'b' }, asks), ...served('wiki', pods)])
     await direct.update(plan)
-    expect(loads.join('')).not.toMatch(/goto buckets-|dnat ip|192\.168\.1\.241/)
+    expect(loads.join('')).not.toMatch(/goto buckets-| vip-.* dnat |192\.168\.1\.241/)
     expect(direct.status()).toMatchObject([{ service: 'default/web', because: expect.any(String) }])
   })
 

@@ -1,4 +1,4 @@
-import type { DirectReturnStatus } from '@carillon/core'
+import type { DirectReturnStatus, Faults } from '@carillon/core'
 import { type AddressRange, type Plan, rangesHave, type Snapshot, serviceKey } from '@carillon/model'
 import { parseSourceRange } from '@carillon/model/unstable'
 import {
@@ -21,6 +21,7 @@ import { reasons } from './direct-return-status.ts'
 import { DsrPeers } from './dsr-peers.ts'
 import { type DsrService, DsrServices, isWanted } from './dsr-services.ts'
 import type { HostInspector } from './host-inspector.ts'
+import { PathChecks } from './paths/path-checks.ts'
 import { ReturnPaths } from './return-path/return-paths.ts'
 import { Routing } from './routing.ts'
 import { type Mesh, meshOf } from './tunnels.ts'
@@ -54,6 +55,7 @@ export interface DirectReturnOptions extends DataPlaneOptions {
    */
   readonly cluster?: {
     readonly membership?: Membership
+    readonly faults?: Pick<Faults, 'report' | 'resolve'> | undefined
     readonly inspector: (mesh: () => Mesh | undefined) => HostInspector
   }
 }
@@ -80,6 +82,7 @@ export class DirectReturn implements Disposable {
   readonly #inspector: HostInspector | undefined
   readonly #peers: DsrPeers
   readonly #paths: ReturnPaths
+  readonly #checks: PathChecks
   readonly #routing: Routing
   readonly #scans: ScanSchedule
   readonly #known = new DsrServices()
@@ -89,7 +92,7 @@ export class DirectReturn implements Disposable {
   #services: ReadonlyMap<string, DsrService> = new Map()
   #addresses: { readonly nodes: ReadonlyMap<string, string>; readonly mesh: Mesh | undefined } | undefined
   #podRanges: readonly AddressRange[] = []
-  /** The VIPs for which this node has Pods, but neither a route to clients nor an announcement. */
+  /** The VIPs for which this node has Pods, but does not forward to them, or has neither a route to clients nor an announcement. */
   #unroutable: readonly string[] = []
   /** Whether this process has looked for the connections of an earlier one. */
   #hasScanned = false
@@ -122,8 +125,11 @@ export class DirectReturn implements Disposable {
       clock,
       membership: cluster?.membership,
       probe: async (peer, timeoutMs) => (await inspector?.reaches(peer, timeoutMs)) ?? false,
+      isBlocked: peer => this.#checks.isBlocked(peer),
       changed,
     })
+    const peers = (): readonly string[] => this.#peers.claimants
+    this.#checks = new PathChecks({ node, clock, log, inspector, faults: cluster?.faults, peers, changed })
     this.#paths = new ReturnPaths({
       clock,
       probe: async (vip, link, timeoutMs) => await inspector?.canReply(vip, link, timeoutMs),
@@ -151,20 +157,28 @@ export class DirectReturn implements Disposable {
     return this.#task.update()
   }
 
-  /** The DSR status of each Service that requests it. */
+  /** The DSR status of each Service that requests it, and has an IP from this load balancer. */
   status(): readonly DirectReturnStatus[] {
     const { snapshot, which } = this.#options
-    return snapshot()
-      .services.filter(candidate => isWanted(candidate, which))
-      .map(candidate => {
-        const service = serviceKey(candidate)
-        const because = this.#task.error?.message ?? this.#reasonOf(this.#services.get(service))
-        return { service, ...(because !== undefined && { because }) }
-      })
+    return snapshot().services.flatMap(candidate => {
+      const service = serviceKey(candidate)
+      if (!isWanted(candidate, which) || this.#plan?.services.get(service)?.state !== 'assigned') return []
+      const known = this.#services.get(service)
+      const because = this.#task.error?.message ?? this.#reasonOf(known)
+      if (because === undefined) return { service }
+      return {
+        service,
+        because,
+        ...([known?.exception, reasons.noPods].includes(because) && { expected: true }),
+      }
+    })
   }
 
   #reasonOf(service: DsrService | undefined): string | undefined {
-    if (service?.exception !== undefined) return service.exception
+    const problem =
+      service?.ports.map(({ address }) => this.#checks.problemOf(address)).find(Boolean) ?? service?.exception
+    if (problem !== undefined) return problem
+    if (service?.ports.every(({ endpoints }) => endpoints.length === 0)) return reasons.noPods
     const served = service?.ports.filter(port => this.#routing.hasTable(port)) ?? []
     if (served.length === 0) return reasons.noNode
     const addresses = [...new Set(served.map(({ address }) => address))]
@@ -199,7 +213,12 @@ export class DirectReturn implements Disposable {
     if (!mesh) throw new CarillonError('HOST_REFUSES', `no address of ${node} is known`, { node })
     if (!isIdle) await this.#plane.connect(mesh)
     if (!isPreparing) this.#peers.update(speakers(), mesh.peers.keys())
-    this.#unroutable = await this.#unroutableOf(services)
+    if (!this.#closed)
+      this.#checks.update(
+        services.flatMap(({ ports }) => ports),
+        this.#hostAddresses(),
+      )
+    this.#unroutable = [...new Set([...(await this.#unroutableOf(services)), ...this.#checks.unforwarded])]
     const takes = (address: string): boolean => this.#peers.hasSynced && !this.#unroutable.includes(address)
     this.#routing.assign({ mesh, services, peers: this.#peers, takes, isFailed })
     if (!this.#hasScanned && !isPreparing) {
@@ -231,7 +250,7 @@ export class DirectReturn implements Disposable {
     await this.#plane.load(
       mesh,
       clientSide,
-      { search, unconfirmed },
+      { search, unconfirmed, expires: this.#inspector?.renewRules !== undefined },
       switched ?? this.#routing.rules(provenFor),
     )
     return switched ? 'tables' : 'all'
@@ -297,9 +316,14 @@ export class DirectReturn implements Disposable {
       this.#peers.publish({ isReady: this.#isReady, unroutable: this.#unroutable, buckets })
   }
 
+  #hostAddresses(): ReadonlySet<string> {
+    return new Set(
+      this.#options.links.current().flatMap(link => link.addresses.map(({ address }) => address)),
+    )
+  }
+
   async #scan(areRulesLoaded: boolean): Promise<number> {
-    const { links } = this.#options
-    const own = new Set(links.current().flatMap(link => link.addresses.map(({ address }) => address)))
+    const own = this.#hostAddresses()
     const isLocal = (client: string): boolean => own.has(client) || rangesHave(this.#podRanges, client)
     const entries = await this.#routing.claims.scan(
       async visit => this.#inspector?.scan(visit),
@@ -336,7 +360,7 @@ export class DirectReturn implements Disposable {
     this.#closed = true
     void this.#options.links[Symbol.asyncDispose]()
     void this.#inspector?.[Symbol.asyncDispose]()
-    for (const part of [this.#task, this.#scans, this.#peers, this.#paths, this.#plane])
+    for (const part of [this.#task, this.#scans, this.#peers, this.#paths, this.#checks, this.#plane])
       part[Symbol.dispose]()
   }
 }

@@ -22,6 +22,8 @@ export interface DsrPeersOptions {
   readonly membership: Membership | undefined
   /** Resolves to whether the DSR rules of a node respond through the tunnel within `timeoutMs`. */
   readonly probe: (node: string, timeoutMs: number) => Promise<boolean>
+  /** Whether the tunnel to a running peer has failed. */
+  readonly isBlocked?: (node: string) => boolean
   readonly changed: () => void
 }
 
@@ -162,6 +164,14 @@ export class DsrPeers implements Disposable {
     return this.#exchange?.ports ?? []
   }
 
+  /** The running peers that claim buckets, and so have rules that respond to probes. */
+  get claimants(): readonly string[] {
+    return [...this.#running.keys()].filter(name => {
+      const claims = this.#exchange?.peers.get(name)
+      return claims?.isReady && claims.buckets.size > 0
+    })
+  }
+
   /** As of the last `update`. */
   get search(): Search {
     return this.#search
@@ -174,6 +184,7 @@ export class DsrPeers implements Disposable {
       this.relays(name),
       this.#exchange?.peers.get(name)?.unroutable,
       this.#isReady(name),
+      this.#isReachable(name),
     ])
     const absent = [...this.#absent].map(([name, peer]) => [name, this.#stateOf(peer)])
     return JSON.stringify([running, absent])
@@ -193,12 +204,16 @@ export class DsrPeers implements Disposable {
     if (claims?.unroutable.includes(address)) return 'no'
     const absent = this.#absent.get(name)
     if (absent) return this.#responds(absent) && absent.hadDsr ? 'lastResort' : 'no'
-    return this.#isReady(name) ? 'yes' : 'no'
+    return this.#isReady(name) && this.#isReachable(name) ? 'yes' : 'no'
   }
 
   /** Whether a peer sends tunnelled replies on to their clients. */
   relays(name: string): boolean {
-    return this.#running.get(name) === true && this.#exchange?.peers.get(name)?.isReady === true
+    return (
+      this.#running.get(name) === true &&
+      this.#exchange?.peers.get(name)?.isReady === true &&
+      this.#isReachable(name)
+    )
   }
 
   /** The claims of all peers for a port. The result keeps its identity until a claim changes. */
@@ -209,8 +224,12 @@ export class DsrPeers implements Disposable {
   /** Whether packets are sent to a peer for its claims. */
   counts(name: string, protocol: string): boolean {
     const absent = this.#absent.get(name)
-    if (!absent) return this.#running.has(name)
+    if (!absent) return this.#isReachable(name)
     return this.#responds(absent) || (protocol === 'tcp' && this.#isRestarting(absent))
+  }
+
+  #isReachable(name: string): boolean {
+    return this.#running.has(name) && !this.#options.isBlocked?.(name)
   }
 
   #isReady(name: string): boolean {

@@ -1,6 +1,8 @@
 import { type Clock, type Family, familyOf, type Link, type Links, type Network } from '@carillon/runtime'
 import { defaultGateways, forgetConnections } from '@carillon/sockets/unstable'
+import type { TargetEndpoint } from '../accept/targets.ts'
 import type { ScanConnections } from './buckets/own-claims.ts'
+import { LocalProber } from './paths/local-prober.ts'
 import { Prober } from './return-path/prober.ts'
 import { witnessesOf } from './return-path/witnesses.ts'
 import type { Mesh } from './tunnels.ts'
@@ -12,6 +14,10 @@ export interface HostInspector extends AsyncDisposable {
   reaches(node: string, timeoutMs: number): Promise<boolean>
   /** Whether a packet with the VIP as its source passes the interface. Undefined if there is no device to test with. */
   canReply(vip: string, link: Link, timeoutMs: number): Promise<boolean | undefined>
+  /** Whether this host forwards a connection from the tunnel to such Pods. Undefined if that cannot be tested. */
+  forwards?(pods: readonly TargetEndpoint[], timeoutMs: number): Promise<boolean | undefined>
+  /** Postpones the expiry of the rules. Absent: the rules do not expire. */
+  renewRules?(): void
   hasDefaultRoute(link: string, family: Family): boolean
   /** The addresses to which this host has no route. */
   withoutRoute(addresses: readonly string[]): Promise<readonly string[]>
@@ -26,6 +32,7 @@ export function inspectHost(
   mesh: () => Mesh | undefined,
 ): HostInspector {
   const prober = new Prober({ clock, network, mesh, links: () => links.current() })
+  const local = new LocalProber(network, clock)
   let routes = { until: 0, links: links.current(), known: new Map<string, Promise<boolean>>() }
   const hasRoute = (address: string): Promise<boolean> => {
     if (clock.now() >= routes.until || routes.links !== links.current())
@@ -48,11 +55,21 @@ export function inspectHost(
       const witnesses = witnessesOf(link, family, neighbours, defaultGateways(family))
       return witnesses.length === 0 ? undefined : await prober.canReply(vip, link, witnesses, timeoutMs)
     },
+    async forwards(pods, timeoutMs) {
+      const own = mesh()
+      return own && (await local.forwards(own.address, pods, timeoutMs))
+    },
+    renewRules() {
+      const own = mesh()
+      if (own) void local.renewRules(own.address)
+    },
     hasDefaultRoute: (link, family) => defaultGateways(family).some(gateway => gateway.link === link),
     async withoutRoute(addresses) {
       const found = await Promise.all(addresses.map(hasRoute))
       return addresses.filter((_, i) => !found[i])
     },
-    [Symbol.asyncDispose]: () => prober[Symbol.asyncDispose](),
+    async [Symbol.asyncDispose]() {
+      await Promise.all([prober, local].map(part => part[Symbol.asyncDispose]()))
+    },
   }
 }

@@ -34,7 +34,7 @@ export interface OpenDirectReturnOptions extends Pick<DirectReturnOptions, 'node
 
 /** Enables direct server return (DSR): this host replies directly for its own Pods, and tunnels packets for remote Pods. */
 export async function openDirectReturn(
-  speaker: Pick<Speaker, 'events'>,
+  speaker: Pick<Speaker, 'events'> & Partial<Pick<Speaker, 'faults'>>,
   { network, source, membership, acceptance, ...options }: OpenDirectReturnOptions,
 ): Promise<DirectReturn> {
   const links = await network.links()
@@ -64,6 +64,7 @@ export async function openDirectReturn(
     openTunnel,
     cluster: {
       ...(membership && { membership }),
+      faults: speaker.faults,
       inspector: mesh => inspectHost({ clock: systemClock, network, links }, mesh),
     },
     ...(acceptance ? { isFailed: endpoint => acceptance.isFailed(endpoint) } : { hold: holdConnections }),

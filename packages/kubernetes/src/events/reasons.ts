@@ -15,6 +15,7 @@ export const eventReasons = {
   addressConflict: 'addressConflict',
   addressSilent: 'addressSilent',
   addressMisdirected: 'addressMisdirected',
+  dsrPathFailed: 'dsrPathFailed',
   hostDead: 'hostDead',
   egressAssigned: 'egressAssigned',
   egressFailed: 'egressFailed',

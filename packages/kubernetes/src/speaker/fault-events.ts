@@ -39,6 +39,7 @@ const reasons: Readonly<Record<AddressFault['code'], string>> = {
   conflict: eventReasons.addressConflict,
   silent: eventReasons.addressSilent,
   misdirected: eventReasons.addressMisdirected,
+  dsrPath: eventReasons.dsrPathFailed,
 }
 
 /** Emits warning events for the IP faults that this node detected. Each node reports only its own findings. */
@@ -70,7 +71,7 @@ export class FaultEvents implements Disposable {
       if (isNew) this.#waiting.add(key)
     }
     for (const [key, { address, code, node: owner }] of before) {
-      const isAnnounced = code === 'conflict' || code === 'silent' || code === 'misdirected'
+      const isAnnounced = code !== 'unannounced' && code !== 'failed'
       if (isAnnounced && owner === node && !after.has(key)) recovered(address)
     }
     if (!this.#cancelBatch) this.#warn()

@@ -21,6 +21,7 @@ const classByType: Readonly<Record<string, string>> = {
   announcerFailed: 'bad',
   addressConflict: 'bad',
   addressMisdirected: 'bad',
+  dsrPathFailed: 'bad',
   addressSilent: 'bad',
   addressUnannounced: 'bad',
   silenced: 'bad',

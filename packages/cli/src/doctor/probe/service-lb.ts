@@ -18,6 +18,8 @@ export async function probeServiceLB(kubeconfig: string | undefined): Promise<Se
     await using _ = client
     return { daemonSets: await findK3sDaemonSets(client), advice: k3sAdvice }
   } catch (error) {
+    if (error instanceof CarillonError && error.code === 'API_FORBIDDEN')
+      return { unknown: 'this account may not list DaemonSets; on K3s, run doctor with --kubeconfig' }
     if (error instanceof CarillonError) return { unknown: error.message }
     throw error
   }

@@ -30,28 +30,43 @@ const hopLimit = 64
 
 const checksumOf = (...parts: readonly Uint8Array[]): number => ~sumWords(...parts) & 0xffff
 
-export function encodeProbe({ kind, fromMac, toMac, from, to, mark, token }: Probe): Uint8Array {
-  const family = familyOf(from)
-  const { protocol, ipHeader } = icmp[family]
-  const addresses = Buffer.concat([parseAddress(from), parseAddress(to)])
+export function encodeProbe({ kind, mark, token, ...ends }: Probe): Uint8Array {
+  const types = icmp[familyOf(ends.from)]
   const message = Buffer.alloc(messageLength)
-  message[0] = icmp[family][kind]
+  message[0] = types[kind]
   message.writeUint16BE(mark, 4)
   message.writeUint32BE(probeMagic, 8)
   message.writeUint32BE(token, 12)
-  const pseudoHeader = family === 6 ? [addresses, Uint8Array.of(0, messageLength, 0, protocol)] : []
-  message.writeUint16BE(checksumOf(...pseudoHeader, message), 2)
+  return encodeFrame(ends, types.protocol, message, 2)
+}
+
+/** Adds the Ethernet and IP headers to a payload of fewer than 200 bytes, and fills in its checksum. */
+export function encodeFrame(
+  { fromMac, toMac, from, to }: Pick<Probe, 'fromMac' | 'toMac' | 'from' | 'to'>,
+  protocol: number,
+  payload: Uint8Array,
+  checksumAt: number,
+): Uint8Array {
+  const family = familyOf(from)
+  const { ipHeader } = icmp[family]
+  const addresses = Buffer.concat([parseAddress(from), parseAddress(to)])
+  const message = Buffer.from(payload)
+  const pseudoHeader =
+    protocol === icmp[4].protocol ? [] : [addresses, Uint8Array.of(0, message.length, 0, protocol)]
+  message.writeUint16BE(checksumOf(...pseudoHeader, message), checksumAt)
   const header = Buffer.alloc(ipHeader)
   header.set(addresses, ipHeader - addresses.length)
   if (family === 4) {
-    header.set([0x45, 0, 0, ipHeader + messageLength, 0, 0, 0x40, 0, hopLimit, protocol])
+    header.set([0x45, 0, 0, ipHeader + message.length, 0, 0, 0x40, 0, hopLimit, protocol])
     header.writeUint16BE(checksumOf(header), 10)
-  } else header.set([0x60, 0, 0, 0, 0, messageLength, protocol, hopLimit])
+  } else header.set([0x60, 0, 0, 0, 0, message.length, protocol, hopLimit])
   const etherType = Uint8Array.of(etherTypes[family] >> 8, etherTypes[family] & 0xff)
   return Buffer.concat([toMac, fromMac, etherType, header, message])
 }
 
-const magicOffset = (family: Family): number => ethernetHeader + icmp[family].ipHeader + 8
+export const payloadOffset = (family: Family): number => ethernetHeader + icmp[family].ipHeader
+
+const magicOffset = (family: Family): number => payloadOffset(family) + 8
 
 /** The token of an echo reply to a probe. Undefined for any other frame. */
 export function tokenIn(frame: Uint8Array, family: Family): number | undefined {
@@ -64,9 +79,9 @@ export function tokenIn(frame: Uint8Array, family: Family): number | undefined {
 const [loadWord, jumpIfEqual, returnConstant] = [0x20, 0x15, 0x06]
 
 /** A socket filter that passes only the frames with the magic word. */
-export const probeFilter = (family: Family): readonly BpfInstruction[] => [
+export const probeFilter = (family: Family, magic: number = probeMagic): readonly BpfInstruction[] => [
   { code: loadWord, jt: 0, jf: 0, k: magicOffset(family) },
-  { code: jumpIfEqual, jt: 0, jf: 1, k: probeMagic },
+  { code: jumpIfEqual, jt: 0, jf: 1, k: magic },
   { code: returnConstant, jt: 0, jf: 0, k: 0xffff },
   { code: returnConstant, jt: 0, jf: 0, k: 0 },
 ]

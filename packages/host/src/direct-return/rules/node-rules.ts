@@ -5,8 +5,10 @@ import { tunnelPort } from '../../egress/tunnel.ts'
 import { bucketCount } from '../buckets/bucket.ts'
 import { connectionLabel } from '../buckets/own-claims.ts'
 import type { Search } from '../dsr-peers.ts'
+import { forwardProbeChains } from '../paths/forward-probe.ts'
 import { probeMagic } from '../return-path/probe-frame.ts'
 import { type Mesh, quotedDevices, type TunnelKind, tunnelKinds, tunnels } from '../tunnels.ts'
+import { expiryChain, isExpired, renewedSet } from './expiry.ts'
 import {
   type Action,
   actionOf,
@@ -32,6 +34,8 @@ export interface NodeRulesOptions {
   readonly unconfirmed: readonly string[]
   /** Whether the kernel can redirect outgoing packets, as replies through the tunnel need. */
   readonly hasEgressHook: boolean
+  /** Whether this process renews the rules, so that they may expire without it. */
+  readonly expires?: boolean
 }
 
 /**
@@ -62,6 +66,7 @@ const isProbe = ({ icmp }: FamilySyntax): string => `${icmp} type echo-reply @th
 
 /** The declarations of all sets and maps, other than the bucket tables. Names avoid words that some version of nft reserves. */
 export const declarations: readonly (readonly [TableFamily, kind: string, name: string, spec: string])[] = [
+  renewedSet,
   ['netdev', 'map', 'first-hop', 'type mark : classid;'],
   ['netdev', 'map', 'next-hop', 'type mark : classid;'],
   ['netdev', 'set', 'kept', 'type mark;'],
@@ -91,7 +96,9 @@ export const declarations: readonly (readonly [TableFamily, kind: string, name: 
 ]
 
 /** The chains that decide, from the bucket alone, where a packet of an unknown connection goes. */
-function routingChains({ search }: NodeRulesOptions): readonly Chain[] {
+function routingChains({ search, expires }: NodeRulesOptions): readonly Chain[] {
+  const ifExpired = (match: string, then = ''): readonly string[] =>
+    expires ? [`${match} ${isExpired} ${decide('expired')} ${then}`] : []
   const whileUnsure = (action: Action): readonly string[] =>
     !floods(search)
       ? []
@@ -101,6 +108,7 @@ function routingChains({ search }: NodeRulesOptions): readonly Chain[] {
   const chains: Readonly<Record<string, readonly string[]>> = {
     [routeChain]: [
       ...tunnelKinds.map(kind => `iifname ${device(kind)} goto from-${kind}`),
+      ...ifExpired('', 'goto receive'),
       'meta priority != @as-last goto from-chosen',
       // Fragments need reassembly, and this node may have the connection itself.
       ...families.map(({ fragment }) => `${fragment} goto receive`),
@@ -138,7 +146,12 @@ function routingChains({ search }: NodeRulesOptions): readonly Chain[] {
       `${isNotSyn} ${decide('drop')}`,
       'goto receive',
     ],
-    receive: ['meta mark set 0 accept'],
+    receive: [
+      // Expired rules still pass on detours, which belong to established connections.
+      ...ifExpired(isSyn),
+      ...ifExpired(`meta l4proto udp ${isAction('end')}`),
+      'meta mark set 0 accept',
+    ],
   }
   return Object.entries(chains).map(([name, rules]) => ({ table: 'netdev', name, rules }))
 }
@@ -237,7 +250,13 @@ function ipChains(syntax: FamilySyntax, options: NodeRulesOptions): readonly Cha
       overlaps: true,
     },
     chain('send-reset', undefined, `${label} meta l4proto tcp reject with tcp reset`),
-    chain('pods', 'nat hook prerouting priority -110', isElsewhere, `${ip} daddr vmap @vips`),
+    chain(
+      'pods',
+      'nat hook prerouting priority -110',
+      isElsewhere,
+      `${isAction('expired')} accept`,
+      `${ip} daddr vmap @vips`,
+    ),
     // After NAT has restored the VIP as the source.
     chain(
       'leaving',
@@ -262,7 +281,7 @@ function ipChains(syntax: FamilySyntax, options: NodeRulesOptions): readonly Cha
   ]
 }
 
-/** The maps from actions to next hops and to other actions. */
+/** The maps from actions to next hops and to other actions, and the first renewal. */
 export function peerElements(mesh: Mesh): readonly Elements[] {
   const peers = [...mesh.peers.values()]
   const converted = (action: Action): Elements['entries'] =>
@@ -273,6 +292,7 @@ export function peerElements(mesh: Mesh): readonly Elements[] {
   )
   const addresses = new Set([mesh.address, ...peers.map(({ address }) => address)])
   return [
+    { table: 'netdev', set: 'renewed', entries: [[0]] },
     { table: 'netdev', set: 'as-last', entries: converted('last') },
     { table: 'netdev', set: 'as-detour', entries: converted('detour') },
     { table: 'netdev', set: 'senders', entries: senders },
@@ -310,5 +330,6 @@ export function peerElements(mesh: Mesh): readonly Elements[] {
 export const nodeChains = (options: NodeRulesOptions): readonly Chain[] => [
   ...routingChains(options),
   ...deviceChains(options),
-  ...families.flatMap(syntax => ipChains(syntax, options)),
+  expiryChain,
+  ...families.flatMap(syntax => [...ipChains(syntax, options), ...forwardProbeChains(syntax)]),
 ]

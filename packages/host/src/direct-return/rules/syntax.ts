@@ -78,6 +78,8 @@ const actions = {
   /** Copy it to all peers. */
   flood: 0xca07,
   drop: 0xca08,
+  /** Leave it to kube-proxy, because no speaker keeps the rules up to date. */
+  expired: 0xca09,
 } as const
 
 export type Action = keyof typeof actions

@@ -11,8 +11,9 @@ export interface AddressFault {
    * - `conflict`: another device uses it too.
    * - `silent`: the owner's ARP or NDP replies do not arrive.
    * - `misdirected`: the network delivers frames for the owner's MAC address elsewhere.
+   * - `dsrPath`: a path of direct server return fails, so new connections avoid it.
    */
-  readonly code: 'unannounced' | 'failed' | 'conflict' | 'silent' | 'misdirected'
+  readonly code: 'unannounced' | 'failed' | 'conflict' | 'silent' | 'misdirected' | 'dsrPath'
   /** The node that announces the address, or should announce it. */
   readonly node?: string
   /** For a `conflict`: the other node that uses the address. Absent if the device is not a known node. */
@@ -56,6 +57,7 @@ export const faultCodes: readonly AddressFault['code'][] = [
   'silent',
   'conflict',
   'misdirected',
+  'dsrPath',
 ]
 
 /** Limits of a message: the number of faults, and the characters per text. */

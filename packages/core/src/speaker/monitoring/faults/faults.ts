@@ -50,6 +50,7 @@ const eventTypes = {
   conflict: 'addressConflict',
   silent: 'addressSilent',
   misdirected: 'addressMisdirected',
+  dsrPath: 'dsrPathFailed',
 } as const
 
 const compareFaults = (a: AddressFault, b: AddressFault): number =>
