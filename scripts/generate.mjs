@@ -29,11 +29,25 @@ const schemas = await loadSchemas()
 
 const definitions = schemas.kinds.map(kind => [`${kind.group}_${kind.plural}.yaml`, crd(kind)])
 const folders = ['deploy/crds', 'deploy/helm/carillon/files/crds']
+const initialCrds = 'deploy/helm/carillon/charts/initial-crds/crds'
+/** Helm 4 also applies these files to existing CRDs, which then leave their release. The annotation keeps Helm from deleting them. */
+const initialMetadata = `metadata:
+  labels:
+    carillon.io/initial-crd: "true"
+  annotations:
+    helm.sh/resource-policy: keep
+`
 /** @type {Map<string, string>} */
 const files = new Map([
   ...folders.flatMap(folder =>
     definitions.map(([name, text]) => /** @type {const} */ ([`${folder}/${name}`, text])),
   ),
+  ...definitions
+    .filter(([name]) => !/(states|statuses)\.yaml$/.test(name))
+    .map(
+      ([name, text]) =>
+        /** @type {const} */ ([`${initialCrds}/${name}`, text.replace(/^metadata:\n/m, initialMetadata)]),
+    ),
   ['deploy/helm/carillon/files/alerts.yaml', chartAlerts()],
   ['deploy/helm/carillon/README.md', chartReadme()],
   ['deploy/helm/carillon/values.yaml', chartValues()],
@@ -45,7 +59,7 @@ const files = new Map([
   ...benchmarkFiles(),
 ])
 
-const obsoleteCrds = folders
+const obsoleteCrds = [...folders, initialCrds]
   .filter(folder => existsSync(join(root, folder)))
   .flatMap(folder => readdirSync(join(root, folder)).map(name => `${folder}/${name}`))
   .filter(name => /\/(metallb|carillon)\.io_[^/]*$/.test(name) && !files.has(name))

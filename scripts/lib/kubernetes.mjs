@@ -17,6 +17,8 @@ const condaPackages = [
   'kubernetes-node=1.34.3',
   'kubernetes-client=1.34.3',
   'etcd=3.4.16',
+  // The tests' usual Helm is version 4.
+  'kubernetes-helm=3.19.0',
 ]
 const source = at('test/support/kubernetes')
 const programs = [
@@ -53,7 +55,7 @@ const installers = {
       join(folder, 'bin/etcd'),
       'go.etcd.io/etcd/server/v3',
     ])
-    for (const name of programs) symlinkSync(join(prebuilt, name), join(folder, 'bin', name))
+    for (const name of [...programs, 'helm']) symlinkSync(join(prebuilt, name), join(folder, 'bin', name))
   },
 
   async newest(folder) {
@@ -72,6 +74,7 @@ const installers = {
       '.',
     ])
     for (const name of ['etcd', ...programs]) symlinkSync('kubernetes', join(folder, 'bin', name))
+    symlinkSync(join(await installKubernetes('prebuilt'), 'helm'), join(folder, 'bin/helm'))
   },
 }
 

@@ -28,7 +28,7 @@ export const parts = {
   simulation: { runs: [['simulated-long']] },
   lab: { runs: [['lab'], ['lab-apiserver']], needs: ['lab'], kubernetes: 'prebuilt' },
   hosts: { runs: [['hosts']], needs: ['lab', 'hosts', 'browser'] },
-  dataplane: { runs: [['dataplane']], needs: ['lab'] },
+  dataplane: { runs: [['dataplane']], needs: ['lab'], kubernetes: 'prebuilt' },
   interop: { runs: [['interop']], needs: ['lab', 'interop'] },
   load: { runs: [['load']], needs: ['lab', 'browser'] },
   apiserver: { runs: [['apiserver']], kubernetes: 'current-etcd' },

@@ -1,11 +1,13 @@
-import { expect, it } from 'vitest'
+import { join } from 'node:path'
+import { describe, expect, it } from 'vitest'
 import { GuideShell } from '../docs/support/guide-shell.ts'
 import { commands, image } from '../docs/support/kubernetes-guide.ts'
 import { snippets } from '../docs/support/snippets.ts'
 import { startCluster } from '../kube/support/cluster.ts'
 import type { Json } from '../kube/support/json.ts'
-import { noClusterPrograms } from '../support/cluster-programs.ts'
+import { clusterProgram, noClusterPrograms } from '../support/cluster-programs.ts'
 import { eventually } from '../support/eventually.ts'
+import { kubernetesPrograms } from '../support/kubernetes-programs.ts'
 
 it("the guide's Helm commands install and uninstall the documented image, and another release can then take ownership", async context => {
   context.skip(noClusterPrograms !== undefined, noClusterPrograms)
@@ -28,10 +30,19 @@ it("the guide's Helm commands install and uninstall the documented image, and an
 const release = 'carillon deploy/helm/carillon --namespace metallb-system'
 const pool = (name: string, block: string): string => `--set 'ipAddressPools.${name}.addresses={${block}}'`
 
+/** Runs the chart's Job, if any, with the permissions of its ServiceAccount. This cluster has no kubelet. */
+const runJob = `k='kubectl -n metallb-system'; job=$($k get jobs -o 'jsonpath={.items[*].metadata.name}'); [ -n "$job" ] || exit 0
+for file in apply.mjs input.json; do $k get configmap $job -o "go-template={{index .data \\"$file\\"}}" > $file; done
+printf %s "$($k create token carillon-apply)" > token
+cluster() { kubectl config view --flatten -o "jsonpath={.clusters[0].cluster.$1}"; }
+cluster certificate-authority-data | base64 -d > ca.crt
+KUBERNETES_SERVICE_HOST=127.0.0.1 KUBERNETES_SERVICE_PORT=$(cluster server | sed 's/.*://') node apply.mjs .`
+
 /** A cluster without Carillon's CRDs. */
-async function freshCluster() {
+async function freshCluster(major = 4) {
   const cluster = await startCluster()
-  const shell = new GuideShell(cluster.kubeconfig())
+  const helm = major === 3 ? join(kubernetesPrograms(), 'helm') : clusterProgram('helm')
+  const shell = new GuideShell(cluster.kubeconfig(), { helm })
   await shell.run('kubectl get namespace metallb-system || kubectl create namespace metallb-system')
   expect(await shell.run('kubectl get crds -o name')).not.toContain('metallb.io')
   const kinds = [
@@ -65,45 +76,48 @@ async function freshCluster() {
   }
 }
 
-it('installs pools from the values on a fresh cluster, prunes them on upgrade, and keeps them on uninstall', async context => {
-  context.skip(noClusterPrograms !== undefined, noClusterPrograms)
-  await using cluster = await freshCluster()
-  const { api, shell, objects, names } = cluster
-  const labels = { 'node.kubernetes.io/exclude-from-external-load-balancers': '' }
-  await api.post('/api/v1/nodes', { metadata: { name: 'control-plane', labels } })
-  const notes = await shell.run(
-    `helm install ${release} ${pool('lan', '192.0.2.0/28')} ${pool('old', '192.0.2.16/28')}`,
-  )
-  expect(notes).toContain('so no node announces IPs')
-  expect(await objects()).toMatchObject({
-    'IPAddressPool lan': { addresses: ['192.0.2.0/28'] },
-    'L2Advertisement carillon': { ipAddressPools: ['lan', 'old'] },
-  })
-  const pools = '/apis/metallb.io/v1beta1/namespaces/metallb-system/ipaddresspools'
-  const own = { metadata: { name: 'own' }, spec: { addresses: ['198.51.100.0/28'] } }
-  await api.post(pools, { apiVersion: 'metallb.io/v1beta1', kind: 'IPAddressPool', ...own })
-  const { uid } = (await api.get(`${pools}/lan`)).metadata
+it.for([3, 4])(
+  'Helm %i installs pools from the values on a fresh cluster, prunes them on upgrade, and keeps them on uninstall',
+  async (major, context) => {
+    context.skip(noClusterPrograms !== undefined, noClusterPrograms)
+    await using cluster = await freshCluster(major)
+    const { api, shell, objects, names } = cluster
+    const labels = { 'node.kubernetes.io/exclude-from-external-load-balancers': '' }
+    await api.post('/api/v1/nodes', { metadata: { name: 'control-plane', labels } })
+    const notes = await shell.run(
+      `helm install ${release} ${pool('lan', '192.0.2.0/28')} ${pool('old', '192.0.2.16/28')}`,
+    )
+    expect(notes).toContain('so no node announces IPs')
+    expect(await objects()).toMatchObject({
+      'IPAddressPool lan': { addresses: ['192.0.2.0/28'] },
+      'L2Advertisement carillon': { ipAddressPools: ['lan', 'old'] },
+    })
+    const pools = '/apis/metallb.io/v1beta1/namespaces/metallb-system/ipaddresspools'
+    const own = { metadata: { name: 'own' }, spec: { addresses: ['198.51.100.0/28'] } }
+    await api.post(pools, { apiVersion: 'metallb.io/v1beta1', kind: 'IPAddressPool', ...own })
+    const { uid } = (await api.get(`${pools}/lan`)).metadata
 
-  const peer = `--set-json 'bgpPeers.router={"myASN":4200000000,"peerASN":64513,"peerAddress":"192.0.2.1"}'`
-  const upgrade = `helm upgrade ${release} --set speaker.ignoreExcludeLB=true ${pool('lan', '192.0.2.0/27')}`
-  expect(await shell.run(`${upgrade} ${peer}`)).not.toContain('so no node announces IPs')
-  const both = ['IPAddressPool lan', 'IPAddressPool own']
-  expect(await names()).toEqual([...both, 'BGPAdvertisement carillon', 'BGPPeer router'])
-  expect(await api.get(`${pools}/lan`)).toMatchObject({
-    metadata: { uid },
-    spec: { addresses: ['192.0.2.0/27'] },
-  })
-  await shell.run(upgrade)
-  expect(await names()).toEqual([...both, 'L2Advertisement carillon'])
+    const peer = `--set-json 'bgpPeers.router={"myASN":4200000000,"peerASN":64513,"peerAddress":"192.0.2.1"}'`
+    const upgrade = `helm upgrade ${release} --set speaker.ignoreExcludeLB=true ${pool('lan', '192.0.2.0/27')}`
+    expect(await shell.run(`${upgrade} ${peer}`)).not.toContain('so no node announces IPs')
+    const both = ['IPAddressPool lan', 'IPAddressPool own']
+    expect(await names()).toEqual([...both, 'BGPAdvertisement carillon', 'BGPPeer router'])
+    expect(await api.get(`${pools}/lan`)).toMatchObject({
+      metadata: { uid },
+      spec: { addresses: ['192.0.2.0/27'] },
+    })
+    await shell.run(upgrade)
+    expect(await names()).toEqual([...both, 'L2Advertisement carillon'])
 
-  await shell.run('helm uninstall carillon --namespace metallb-system')
-  expect(await names()).toEqual([...both, 'L2Advertisement carillon'])
-  await shell.run(`helm install ${release} ${pool('lan', '192.0.2.0/26')}`)
-  expect(await api.get(`${pools}/lan`)).toMatchObject({
-    metadata: { uid },
-    spec: { addresses: ['192.0.2.0/26'] },
-  })
-})
+    await shell.run('helm uninstall carillon --namespace metallb-system')
+    expect(await names()).toEqual([...both, 'L2Advertisement carillon'])
+    await shell.run(`helm install ${release} ${pool('lan', '192.0.2.0/26')}\n${runJob}`)
+    expect(await api.get(`${pools}/lan`)).toMatchObject({
+      metadata: { uid },
+      spec: { addresses: ['192.0.2.0/26'] },
+    })
+  },
+)
 
 it("the README's commands install a pool and announce it on layer 2", async context => {
   context.skip(noClusterPrograms !== undefined, noClusterPrograms)
@@ -125,3 +139,99 @@ it('installs a pool although the webhooks are registered before any controller r
   await cluster.shell.run('helm rollback carillon 1 --namespace metallb-system')
   expect(await cluster.objects()).toMatchObject({ 'IPAddressPool lan': { addresses: ['192.0.2.0/28'] } })
 })
+
+describe.skipIf(noClusterPrograms).each([3, 4])('Helm %i', major => {
+  const lan = '/apis/metallb.io/v1beta1/namespaces/metallb-system/ipaddresspools/lan'
+  const crd = (plural: string) =>
+    `/apis/apiextensions.k8s.io/v1/customresourcedefinitions/${plural}.metallb.io`
+  const [small, large] = ['192.0.2.0/28', '192.0.2.0/27'] as const
+  /** Makes the chart a later version, whose pools have a short name. */
+  const editCrds = `sed -i 's/^    plural: ipaddresspools/&\\n    shortNames: [later]/' $(find deploy/helm -name '*_ipaddresspools.yaml')`
+
+  it('keeps a pool through rollbacks that time out, because no Pod becomes ready', async () => {
+    await using cluster = await freshCluster(major)
+    const { api, shell } = cluster
+    await shell.run(`helm install ${release} ${pool('lan', small)}`)
+    const first = { metadata: { uid: (await api.get(lan)).metadata.uid }, spec: { addresses: [small] } }
+    const upgrade = `helm upgrade ${release} ${pool('lan', large)}`
+    await expect(shell.run(`${upgrade} --atomic --timeout 2s`)).rejects.toThrow('UPGRADE FAILED')
+    expect(await api.get(lan)).toMatchObject(first)
+    await shell.run(upgrade)
+    expect((await api.get(lan)).spec.addresses).toEqual([large])
+    await expect(
+      shell.run('helm rollback carillon 1 -n metallb-system --wait --timeout 2s'),
+    ).rejects.toThrow()
+    expect(await api.get(lan)).toMatchObject(first)
+  })
+
+  it('upgrades the CRDs, rolls them back, and reinstalls over them', async () => {
+    await using cluster = await freshCluster(major)
+    const { api, shell } = cluster
+    const state = async () => {
+      await shell.run(runJob)
+      const [pools, peers] = [await api.get(crd('ipaddresspools')), await api.get(crd('bgppeers'))]
+      return [
+        pools.spec.names.shortNames?.[0],
+        peers.spec.conversion.strategy,
+        pools.metadata.ownerReferences?.[0].kind,
+      ]
+    }
+    await shell.run(
+      `helm install ${release}\n${editCrds}\nhelm upgrade ${release} --set webhooks.enabled=false,crds.keep=false`,
+    )
+    expect(await state()).toEqual(['later', 'None', 'ClusterRole'])
+    await shell.run('helm rollback carillon 1 -n metallb-system')
+    expect(await state()).toEqual([undefined, 'Webhook', undefined])
+    await shell.run(`helm uninstall carillon -n metallb-system; helm install ${release}`)
+    expect(await state()).toEqual(['later', 'Webhook', undefined])
+  })
+
+  it('upgrades a release of 2bc3f564, whose objects are hooks', async () => {
+    await using cluster = await freshCluster(major)
+    const { api, shell, names } = cluster
+    // That chart's hooks can run before their CRDs are established, so they are applied by hand.
+    await shell.run(`mkdir old; git -C node_modules/.. archive 2bc3f564:deploy/helm/carillon | tar -xC old
+      helm install carillon old -n metallb-system --no-hooks ${pool('lan', small)} ${pool('old', '198.51.100.0/28')}
+      kubectl wait --for condition=Established crd --all
+      helm get hooks carillon -n metallb-system | kubectl ${major === 3 ? 'create' : 'apply --server-side'} --field-manager helm -f -`)
+    const { uid } = (await api.get(lan)).metadata
+    await shell.run(`${editCrds}\nhelm upgrade ${release} ${pool('lan', large)}\n${runJob}`)
+    expect(await api.get(lan)).toMatchObject({ metadata: { uid }, spec: { addresses: [large] } })
+    expect(await names()).toEqual(['IPAddressPool lan', 'L2Advertisement carillon'])
+    expect((await api.get(crd('ipaddresspools'))).spec.names.shortNames).toEqual(['later'])
+  })
+
+  it('installs as a conditional dependency', async () => {
+    await using cluster = await freshCluster(major)
+    const parent = {
+      apiVersion: 'v2',
+      name: 'site',
+      version: '1.0.0',
+      dependencies: [{ name: 'carillon', version: '*', condition: 'carillon.enabled' }],
+    }
+    await cluster.shell.run(`mkdir -p site/charts; cp -r deploy/helm/carillon site/charts; echo '${JSON.stringify(parent)}' > site/Chart.yaml
+      helm install carillon site -n metallb-system --set 'carillon.enabled=true,carillon.ipAddressPools.lan.addresses={${small}}'`)
+    expect(await cluster.names()).toEqual(['IPAddressPool lan', 'L2Advertisement carillon'])
+  })
+
+  it('refuses CRDs that another tool has installed, and leaves their specs unchanged', async () => {
+    await using cluster = await freshCluster(major)
+    await cluster.shell.run(
+      'kubectl apply -k deploy/crds; kubectl wait --for condition=Established crd --all',
+    )
+    const before = await cluster.api.get(crd('ipaddresspools'))
+    await expect(cluster.shell.run(`helm install ${release}`)).rejects.toThrow('invalid ownership metadata')
+    const after = await cluster.api.get(crd('ipaddresspools'))
+    // Helm 4 applies a chart's `crds/` before it checks ownership, which adds their label and annotation.
+    expect(after).toEqual(major === 3 ? before : { ...before, metadata: after.metadata })
+  })
+})
+
+it.skipIf(noClusterPrograms).each(Array.from({ length: 30 }, (_, i) => [i + 1, 3 + (i % 2)]))(
+  'first install %i, with Helm %i, creates the pool after its CRD',
+  async (_, major) => {
+    await using cluster = await freshCluster(major)
+    await cluster.shell.run(`helm install ${release} ${pool('lan', '192.0.2.0/28')}`)
+    expect(await cluster.names()).toEqual(['IPAddressPool lan', 'L2Advertisement carillon'])
+  },
+)

@@ -441,8 +441,22 @@ describe('RBAC roles', () => {
       clock,
       20,
     )
-    // `carillon doctor` makes this request from the speaker Pod.
-    expect(await findK3sDaemonSets(await clientOf(cluster, 'carillon-speaker'))).toEqual([])
+    // A stopping speaker reads its own DaemonSet, and may read no other.
+    const client = await clientOf(cluster, 'carillon-speaker')
+    const daemonSets = {
+      group: 'apps',
+      version: 'v1',
+      apiVersion: 'apps/v1',
+      kind: 'DaemonSet',
+      plural: 'daemonsets',
+      namespaced: true,
+    }
+    const { items } = await client.list(daemonSets, {
+      namespace,
+      fieldSelector: 'metadata.name=carillon-speaker',
+    })
+    expect(items).toHaveLength(1)
+    await expect(findK3sDaemonSets(client)).rejects.toThrow('may not list daemonsets')
     expect(logMessages(cluster).filter(text => text.includes('may not'))).toEqual([])
     const own = ['servicel2statuses', 'servicebgpstatuses', 'configurationstates'].map(
       one => `${one}.metallb.io`,

@@ -6,3 +6,7 @@ version: 0.1.0
 appVersion: 0.1.0
 kubeVersion: ">=1.22.0-0"
 keywords: [load-balancer, bare-metal, metallb, bgp, arp, ndp]
+dependencies:
+  - name: initial-crds
+    version: 0.0.0
+    condition: crds.enabled

@@ -42,6 +42,9 @@ spec:
         ["labels", "annotations", "finalizers"].all(field,
         dyn(object.metadata)[?field].orValue(null) == dyn(oldObject.metadata)[?field].orValue(null))
       message: Carillon may not change metadata.
+    # With --pod-failover=all, remove this rule here and below.
+    - expression: oldObject.metadata.namespace != "kube-system" || dyn(oldObject.metadata).?labels[?"k8s-app"].orValue("") != "kube-dns"
+      message: Carillon may not change the cluster DNS.
 ---
 apiVersion: admissionregistration.k8s.io/v1
 kind: ValidatingAdmissionPolicyBinding
@@ -83,6 +86,10 @@ spec:
         ["labels", "annotations", "finalizers", "ownerReferences"].all(field,
         dyn(object.metadata)[?field].orValue(null) == dyn(oldObject.metadata)[?field].orValue(null))
       message: Carillon may not change ports or metadata.
+    - expression: dyn(oldObject.metadata).?labels[?"endpointslice.kubernetes.io/managed-by"].orValue("") == "endpointslice-controller.k8s.io"
+      message: Carillon may only change the slices of Services with a selector.
+    - expression: oldObject.metadata.namespace != "kube-system" || dyn(oldObject.metadata).?labels[?"k8s-app"].orValue("") != "kube-dns"
+      message: Carillon may not change the cluster DNS.
 ---
 apiVersion: admissionregistration.k8s.io/v1
 kind: ValidatingAdmissionPolicyBinding
@@ -90,4 +97,32 @@ metadata:
   name: carillon-controller-endpoints
 spec:
   policyName: carillon-controller-endpoints
+  validationActions: [Deny]
+---
+# Limits the controllers' deletion of Pods to controller Pods.
+apiVersion: admissionregistration.k8s.io/v1
+kind: ValidatingAdmissionPolicy
+metadata:
+  name: carillon-controller-deletion
+spec:
+  failurePolicy: Fail
+  matchConstraints:
+    resourceRules:
+      - apiGroups: [""]
+        apiVersions: [v1]
+        operations: [DELETE]
+        resources: [pods]
+  matchConditions:
+    - name: controller
+      expression: request.userInfo.username.endsWith(":carillon-controller")
+  validations:
+    - expression: dyn(oldObject).spec.?serviceAccountName.orValue("") == "carillon-controller"
+      message: Carillon may only delete its own controller Pods.
+---
+apiVersion: admissionregistration.k8s.io/v1
+kind: ValidatingAdmissionPolicyBinding
+metadata:
+  name: carillon-controller-deletion
+spec:
+  policyName: carillon-controller-deletion
   validationActions: [Deny]

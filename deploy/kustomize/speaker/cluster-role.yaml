@@ -13,10 +13,6 @@ rules:
   - apiGroups: [""]
     resources: [events]
     verbs: [create, patch]
-  # On K3s, `carillon doctor` warns if ServiceLB is running.
-  - apiGroups: [apps]
-    resources: [daemonsets]
-    verbs: [list]
 ---
 apiVersion: rbac.authorization.k8s.io/v1
 kind: ClusterRoleBinding

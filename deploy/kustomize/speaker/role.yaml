@@ -24,6 +24,11 @@ rules:
   - apiGroups: [carillon.io]
     resources: [bgpsessionstates/status]
     verbs: [patch]
+  # A stopping speaker removes its DSR and egress rules if its DaemonSet no longer asks for them.
+  - apiGroups: [apps]
+    resources: [daemonsets]
+    resourceNames: [carillon-speaker]
+    verbs: [list]
   # Reads its own Pod, and lists the other speaker Pods to discover gossip peers.
   - apiGroups: [""]
     resources: [pods]

@@ -1,7 +1,8 @@
-import { execFileSync } from 'node:child_process'
+import { execFile, execFileSync } from 'node:child_process'
 import { mkdirSync, rmSync, writeFileSync } from 'node:fs'
 import { basename, delimiter, join } from 'node:path'
 import { env } from 'node:process'
+import { promisify } from 'node:util'
 import { execute, type Outcome } from '@carillon/cli/unstable'
 import { Lab, setUp } from '../../harness/lab.ts'
 import { clusterProgram } from '../../support/cluster-programs.ts'
@@ -171,10 +172,20 @@ export class KubernetesCluster extends ScenarioCluster implements AsyncDisposabl
   }
 
   /** Runs Helm as the cluster's administrator. Throws if Helm fails. */
-  async helm(...args: readonly string[]): Promise<void> {
-    const words = ['netns', 'exec', this.net.namespace('client'), clusterProgram('helm')]
-    const { code, stderr } = await execute('ip', [...words, `--kubeconfig=${this.kubeconfig()}`, ...args])
-    if (code !== 0) throw new Error(`helm ${args.join(' ')}: ${stderr}`)
+  helm(...args: readonly string[]): Promise<void> {
+    return this.#helm(clusterProgram('helm'), args)
+  }
+
+  helm3(...args: readonly string[]): Promise<void> {
+    return this.#helm(join(this.#programs, 'helm'), args)
+  }
+
+  async #helm(program: string, args: readonly string[]): Promise<void> {
+    const words = ['netns', 'exec', this.net.namespace('client'), program]
+    // `--wait` can outlast the timeout of `execute`.
+    await promisify(execFile)('ip', [...words, `--kubeconfig=${this.kubeconfig()}`, ...args], {
+      timeout: 300_000,
+    })
   }
 
   /** Starts a program on a node. Its output goes to `logs/<program>-<node>`. */

@@ -13,18 +13,20 @@ const plainKubectl = fileURLToPath(new URL('../../support/plain-kubectl.sh', imp
 export interface GuideShellOptions {
   /** Whether the cluster is the test API server, which kubectl reaches only through a wrapper script. */
   readonly plain?: boolean
+  /** The path of Helm. @default Helm 4 */
+  readonly helm?: string
 }
 
 /** Runs a guide's shell commands against a cluster, in a temporary directory laid out like a checkout. */
 export class GuideShell implements Disposable {
   readonly #folder = mkdtempSync(join(tmpdir(), 'carillon-'))
 
-  constructor(kubeconfig: string, { plain = false }: GuideShellOptions = {}) {
+  constructor(kubeconfig: string, { plain = false, helm = clusterProgram('helm') }: GuideShellOptions = {}) {
     cpSync(join(repository, 'deploy'), join(this.#folder, 'deploy'), { recursive: true })
     const programs = join(this.#folder, 'programs')
     mkdirSync(programs)
     symlinkSync(plain ? plainKubectl : clusterProgram('kubectl'), join(programs, 'kubectl'))
-    symlinkSync(clusterProgram('helm'), join(programs, 'helm'))
+    symlinkSync(helm, join(programs, 'helm'))
     symlinkSync(join(repository, 'node_modules'), join(this.#folder, 'node_modules'))
     writeFileSync(join(this.#folder, 'kubeconfig'), kubeconfig)
   }

@@ -11,6 +11,7 @@ const file = fileURLToPath(
 )
 const policies = '/apis/admissionregistration.k8s.io/v1/validatingadmissionpolicies'
 const bindings = '/apis/admissionregistration.k8s.io/v1/validatingadmissionpolicybindings'
+const managedBy = 'endpointslice.kubernetes.io/managed-by'
 const account = 'system:serviceaccount:metallb-system:carillon-controller'
 
 let cluster: Cluster
@@ -22,7 +23,11 @@ beforeAll(async () => {
 })
 afterAll(async () => {
   for (const path of [policies, bindings])
-    for (const name of ['carillon-controller', 'carillon-controller-endpoints'])
+    for (const name of [
+      'carillon-controller',
+      'carillon-controller-endpoints',
+      'carillon-controller-deletion',
+    ])
       await cluster.api.request('DELETE', `${path}/${name}`)
   await cluster[Symbol.asyncDispose]()
 })
@@ -63,6 +68,11 @@ async function install(): Promise<void> {
     () => patchSlice('/metadata/labels/a', 'b', '?dryRun=All'),
     isRefused,
   )
+  await eventually(
+    'the deletion policy to take effect',
+    () => cluster.api.request('DELETE', `${pod}?dryRun=All`, { headers }),
+    isRefused,
+  )
 }
 
 beforeEach(async context => {
@@ -76,7 +86,10 @@ beforeEach(async context => {
   const slices = `/apis/discovery.k8s.io/v1/namespaces/${namespace}/endpointslices`
   slice = `${slices}/web`
   await cluster.api.post(slices, {
-    metadata: { name: 'web', labels: { 'kubernetes.io/service-name': 'web' } },
+    metadata: {
+      name: 'web',
+      labels: { 'kubernetes.io/service-name': 'web', [managedBy]: 'endpointslice-controller.k8s.io' },
+    },
     addressType: 'IPv4',
     endpoints: ['192.0.2.1', '192.0.2.2'].map(address => ({
       addresses: [address],
@@ -129,4 +142,27 @@ it('the controller may mark an endpoint unready, and may not redirect traffic', 
   for (const [path, value] of refused) expect((await patchSlice(path, value)).text).toContain('Carillon may')
   expect((await patchSlice('/endpoints/0/conditions', conditions)).code).toBe(200)
   expect((await patchSlice('/endpoints/0/conditions/ready', true)).text).toContain('Carillon may')
+})
+
+it('the controller may not change the cluster DNS, or a slice that another program manages', async () => {
+  const unready = async () => (await patchSlice('/endpoints/0/conditions/ready', false)).text
+  const { endpoints, addressType, metadata } = await cluster.api.get(slice)
+  await cluster.api.patch(slice, 'merge', { metadata: { labels: { [managedBy]: null } } })
+  expect(await unready()).toContain('Services with a selector')
+  const slices = '/apis/discovery.k8s.io/v1/namespaces/kube-system/endpointslices'
+  await cluster.api.post(slices, {
+    endpoints,
+    addressType,
+    metadata: { name: 'dns', labels: { ...metadata.labels, 'k8s-app': 'kube-dns' } },
+  })
+  slice = `${slices}/dns`
+  expect(await unready()).toContain('cluster DNS')
+  await cluster.api.request('DELETE', slice)
+})
+
+it('the controller may delete only controller Pods', async () => {
+  const spec = { serviceAccountName: 'carillon-controller', containers: [{ name: 'own', image: 'carillon' }] }
+  await cluster.api.post(pod.replace(/\/web$/, ''), { metadata: { name: 'web-controller' }, spec })
+  expect((await cluster.api.request('DELETE', pod, { headers })).text).toContain('Carillon may')
+  expect((await cluster.api.request('DELETE', `${pod}-controller`, { headers })).code).toBe(200)
 })

@@ -211,3 +211,13 @@ resources:
 {{- end }}
 {{- if and $nodes (not $eligible) }}yes{{ end }}
 {{- end }}
+
+{{/* The kinds of `carillon.configuration`. Referenced kinds come first. The plural of a kind is its value in lower case. */}}
+{{- define "carillon.kinds" -}}
+- { kind: Community, apiVersion: metallb.io/v1beta1, value: communities }
+- { kind: BFDProfile, apiVersion: metallb.io/v1beta1, value: bfdProfiles }
+- { kind: IPAddressPool, apiVersion: metallb.io/v1beta1, value: ipAddressPools }
+- { kind: BGPPeer, apiVersion: metallb.io/v1beta2, value: bgpPeers }
+- { kind: L2Advertisement, apiVersion: metallb.io/v1beta1, value: l2Advertisements }
+- { kind: BGPAdvertisement, apiVersion: metallb.io/v1beta1, value: bgpAdvertisements }
+{{- end }}

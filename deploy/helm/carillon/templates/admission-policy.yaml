@@ -43,6 +43,10 @@ spec:
         ["labels", "annotations", "finalizers"].all(field,
         dyn(object.metadata)[?field].orValue(null) == dyn(oldObject.metadata)[?field].orValue(null))
       message: Carillon may not change metadata.
+    {{- if ne .Values.controller.podFailover "all" }}
+    - expression: oldObject.metadata.namespace != "kube-system" || dyn(oldObject.metadata).?labels[?"k8s-app"].orValue("") != "kube-dns"
+      message: Carillon may not change the cluster DNS.
+    {{- end }}
 ---
 apiVersion: admissionregistration.k8s.io/v1
 kind: ValidatingAdmissionPolicyBinding
@@ -84,6 +88,12 @@ spec:
         ["labels", "annotations", "finalizers", "ownerReferences"].all(field,
         dyn(object.metadata)[?field].orValue(null) == dyn(oldObject.metadata)[?field].orValue(null))
       message: Carillon may not change ports or metadata.
+    - expression: dyn(oldObject.metadata).?labels[?"endpointslice.kubernetes.io/managed-by"].orValue("") == "endpointslice-controller.k8s.io"
+      message: Carillon may only change the slices of Services with a selector.
+    {{- if ne .Values.controller.podFailover "all" }}
+    - expression: oldObject.metadata.namespace != "kube-system" || dyn(oldObject.metadata).?labels[?"k8s-app"].orValue("") != "kube-dns"
+      message: Carillon may not change the cluster DNS.
+    {{- end }}
 ---
 apiVersion: admissionregistration.k8s.io/v1
 kind: ValidatingAdmissionPolicyBinding
@@ -91,5 +101,35 @@ metadata:
   {{- include "carillon.clusterMetadata" (list $ "carillon-controller-endpoints") | nindent 2 }}
 spec:
   policyName: carillon-controller-endpoints
+  validationActions: [Deny]
+{{- end }}
+{{- if include "carillon.hasAdmissionPolicies" . }}
+---
+# Limits the controllers' deletion of Pods to controller Pods.
+apiVersion: admissionregistration.k8s.io/v1
+kind: ValidatingAdmissionPolicy
+metadata:
+  {{- include "carillon.clusterMetadata" (list $ "carillon-controller-deletion") | nindent 2 }}
+spec:
+  failurePolicy: Fail
+  matchConstraints:
+    resourceRules:
+      - apiGroups: [""]
+        apiVersions: [v1]
+        operations: [DELETE]
+        resources: [pods]
+  matchConditions:
+    - name: controller
+      expression: request.userInfo.username.endsWith(":carillon-controller")
+  validations:
+    - expression: dyn(oldObject).spec.?serviceAccountName.orValue("") == "carillon-controller"
+      message: Carillon may only delete its own controller Pods.
+---
+apiVersion: admissionregistration.k8s.io/v1
+kind: ValidatingAdmissionPolicyBinding
+metadata:
+  {{- include "carillon.clusterMetadata" (list $ "carillon-controller-deletion") | nindent 2 }}
+spec:
+  policyName: carillon-controller-deletion
   validationActions: [Deny]
 {{- end }}

@@ -95,6 +95,6 @@ rules:
   # when another node becomes available.
   - apiGroups: [""]
     resources: [pods]
-    verbs: [get, delete]
+    verbs: [get{{ if gt (int .Values.controller.replicas) 1 }}, delete{{ end }}]
 ---
 {{ include "carillon.binding" (list $ "Role" "carillon-controller" "carillon-controller") }}

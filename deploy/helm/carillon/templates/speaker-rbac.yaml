@@ -13,10 +13,6 @@ rules:
   - apiGroups: [""]
     resources: [events]
     verbs: [create, patch]
-  # On K3s, `carillon doctor` warns if ServiceLB is running.
-  - apiGroups: [apps]
-    resources: [daemonsets]
-    verbs: [list]
 ---
 {{ include "carillon.binding" (list $ "ClusterRole" "carillon-speaker" "carillon-speaker") }}
 ---
@@ -46,6 +42,11 @@ rules:
   - apiGroups: [carillon.io]
     resources: [bgpsessionstates/status]
     verbs: [patch]
+  # A stopping speaker removes its DSR and egress rules if its DaemonSet no longer asks for them.
+  - apiGroups: [apps]
+    resources: [daemonsets]
+    resourceNames: [carillon-speaker]
+    verbs: [list]
   # Reads its own Pod, and lists the other speaker Pods to discover gossip peers.
   - apiGroups: [""]
     resources: [pods]
