@@ -23,7 +23,14 @@ export async function deployPrimary(
   const { name, clock } = environment
   const options = { ...environment, log: context.trace.logger(name) }
   const quorum = Array.from({ length: nodes }, (_, i) => nameOf(i + 1))
-  const group = await join({ ...options, peers, quorum, quorumLeaseMs: leaseMs, bind: { port: gossipPort } })
+  const group = await join({
+    ...options,
+    peers,
+    quorum,
+    quorumLeaseMs: leaseMs,
+    stopTimeoutMs: 60_000,
+    bind: { port: gossipPort },
+  })
   const changeRole = (): Promise<void> =>
     new Promise(resolve => (promotionMs ? clock.after(promotionMs, resolve) : resolve()))
   let holds = (): boolean => false

@@ -27,6 +27,7 @@ export async function fenceTerm(
   let fence: Fence | undefined
   let lastEnd = 0
   let hasFailed = false
+  let isClosed = false
 
   async function apply(): Promise<void> {
     // In this order, a pause between the two clock readings only makes the deadline earlier.
@@ -42,7 +43,7 @@ export async function fenceTerm(
 
   const renew = (): void =>
     void apply().catch(error => {
-      if (!hasFailed)
+      if (!hasFailed && !isClosed)
         log.error({ err: error, address }, 'cannot renew the lease of the address in the kernel')
       hasFailed = true
     })
@@ -53,7 +54,7 @@ export async function fenceTerm(
     unwatch()
     signal.removeEventListener('abort', renew)
     // Renewals in flight are about to fail.
-    hasFailed = true
+    isClosed = true
     thread.close()
     // A fence that cannot be removed expires.
     await fence?.remove().catch(() => {})
