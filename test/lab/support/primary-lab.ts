@@ -14,7 +14,14 @@ export type PrimaryFault = (typeof primaryFaults)[number]
 
 /** On SIGUSR2, blocks the main thread until a line arrives on standard input. */
 const blockOnSignal = `import { readSync } from 'node:fs'
-process.on('SIGUSR2', () => readSync(0, Buffer.alloc(1)))
+process.on('SIGUSR2', () => {
+  for (;;)
+    try {
+      return readSync(0, Buffer.alloc(1))
+    } catch {
+      Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, 10)
+    }
+})
 `
 
 /** The start of a term, or an acknowledged commit. */
