@@ -51,7 +51,7 @@ export const programs = [
   {
     command: 'keepalived',
     debian: 'keepalived',
-    for: ['hosts', 'interop', 'bench'],
+    for: ['hosts', 'interop', 'debian', 'bench'],
     why: 'is a peer in VRRP interoperability tests, and the baseline of failover benchmarks',
   },
   {
@@ -139,6 +139,12 @@ export const programs = [
     debian: 'docker.io',
     for: ['debian'],
     why: 'installs firewall rules that forwarding must coexist with',
+  },
+  {
+    command: 'haproxy',
+    debian: 'haproxy',
+    for: ['debian'],
+    why: 'is the service of a migrated keepalived pair',
   },
   { command: 'ufw', debian: 'ufw', for: ['debian'], why: 'is a firewall that forwarding must coexist with' },
   {

@@ -71,7 +71,7 @@ function commonOptions(
   name: string,
   routing: () => AnnouncerFactory,
 ) {
-  const { sticky = false, spread = false, holdDownMs = 0, silent } = scenario
+  const { sticky = false, spread = false, holdDownMs = 0, frameBudget = 0, silent } = scenario
   const custom = defineAnnouncer({
     name: 'provider',
     // Periodic claims would hide a missing one.
@@ -80,8 +80,8 @@ function commonOptions(
     release: address => external.release('announcer', address, name),
   })
   const announcers = [
-    arp(),
-    ndp(),
+    arp({ frameBudget }),
+    ndp({ frameBudget }),
     ...(scenario.bgp ? [routing()] : []),
     ...(scenario.customAnnouncer ? [custom] : []),
   ]

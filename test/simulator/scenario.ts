@@ -66,6 +66,7 @@ export interface Scenario {
   readonly spread?: boolean
   readonly silent?: boolean
   readonly holdDownMs?: number
+  readonly frameBudget?: number
   readonly syncGroup?: boolean
   readonly healthChecks?: boolean
   readonly preferredNode?: number

@@ -101,6 +101,8 @@ speaker:
   ignoreExcludeLB: false
   # Spread addresses evenly across the eligible nodes.
   spread: false
+  # Most ARP and NDP frames per second and interface, at least 5; 10 suits dynamic ARP inspection. 0: no limit.
+  frameBudget: 0
   # Direct server return (DSR): connections survive a failover, and the client source IP is preserved.
   # `annotated` for Services annotated `carillon.io/direct-return`, `all` for all Services. Adds the `NET_ADMIN`
   # capability.

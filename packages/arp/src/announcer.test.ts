@@ -180,7 +180,8 @@ describe('gratuitous announcements', () => {
     expect((await listen(2)).length).toBe(128)
     const rest = await listen(40)
     expect(rest.length).toBe(2000 - 256)
-    const second = await listen(1100)
+    // The second round is spread over seven intervals.
+    const second = await listen(8 * 1100)
     expect(new Set(second).size).toBe(2000)
   })
 })
@@ -780,13 +781,13 @@ describe('probing before use (askFirst)', () => {
     client.transmit('eth0', claim('10.0.0.1'))
     await listen(300)
     announcer.askFirst?.(true)
-    expect(await listen(300)).toEqual([question, question, question, ...gratuitous('10.0.0.1')])
+    expect(await listen(300)).toEqual([question, question, question, gratuitous('10.0.0.1')[0]])
   })
 
   it('announces an address only after probing', async () => {
     const { announcer, listen } = await prepare()
     announcer.announce([advertise('10.0.0.1'), advertise('10.0.0.2')])
-    expect(await listen(100)).toEqual([question, question, question, ...gratuitous('10.0.0.2')])
+    expect(await listen(100)).toEqual([question, question, question, gratuitous('10.0.0.2')[0]])
   })
 
   it('announces once on a quiet segment, and again after the first frame from another host', async () => {
@@ -794,10 +795,11 @@ describe('probing before use (askFirst)', () => {
     const acquired: string[] = []
     announcer.events.on('address:acquired', address => acquired.push(address))
     announcer.announce([advertise('10.0.0.1'), advertise('10.0.0.2')])
-    expect((await listen(9000)).filter(text => text !== question)).toEqual(gratuitous('10.0.0.2'))
+    expect((await listen(9000)).filter(text => text !== question)).toEqual([gratuitous('10.0.0.2')[0]])
     expect(acquired).toEqual([])
     client.transmit('eth0', arpRequest('10.0.0.99'))
-    expect(await listen(100)).toEqual([question, question, question, ...gratuitous('10.0.0.2')])
+    expect(await listen(100)).toEqual([question, question, question, gratuitous('10.0.0.2')[0]])
+    expect(await listen(1100)).toEqual(gratuitous('10.0.0.2'))
     // A node that cannot send would see the same.
     expect(acquired).toEqual([])
   })
@@ -808,7 +810,7 @@ describe('probing before use (askFirst)', () => {
     expect(await listen(50)).toEqual([question, question, question])
     expect(await ask('10.0.0.2')).toEqual([])
     expect(await listen(50)).toEqual([question, question])
-    expect(await listen(10)).toEqual([...gratuitous('10.0.0.2'), ...answer('10.0.0.2')])
+    expect(await listen(10)).toEqual([gratuitous('10.0.0.2')[0], ...answer('10.0.0.2')])
   })
 
   const probeFrom = (from: string, address = '10.0.0.1') =>
@@ -840,7 +842,7 @@ describe('probing before use (askFirst)', () => {
     announcer.askFirst?.(true)
     expect((await listen(8000)).filter(text => text === gratuitous('10.0.0.1')[0])).toHaveLength(4)
     node.setLink({ name: 'eth0', mac: mac('02:00:00:00:00:02') })
-    expect(await listen(100)).toContain('gratuitous reply 10.0.0.1 02:00:00:00:00:02')
+    expect(await listen(100)).toContain('gratuitous request 10.0.0.1 02:00:00:00:00:02')
   })
 })
 

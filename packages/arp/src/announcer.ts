@@ -21,6 +21,7 @@ import { Counters } from './counters.ts'
 import { type DesiredAddress, readAdvertisement, sameInterfaces } from './desired.ts'
 import { unusable } from './eligibility.ts'
 import { FollowUps } from './follow-ups.ts'
+import { HostRouting } from './host-routing.ts'
 import {
   type InterfaceAddress,
   InterfaceResponder,
@@ -148,6 +149,9 @@ export class Layer2Announcer implements ClosableAnnouncer {
       clock: context.clock,
       log: this.#log,
       counters: this.#counters,
+      settings,
+      routing: new HostRouting(context.network, context.clock),
+      isCurrent: entry => !this.#isShuttingDown && !isSilent(entry.owned.text) && this.#holds(entry),
       isOwnMac: (frame, at) => this.#ownMacs.has(frame, at),
       claimed: (responder, owned, frame, at) => {
         owned.conflicts++
@@ -286,6 +290,7 @@ export class Layer2Announcer implements ClosableAnnouncer {
       sender: this.#sender,
       runQueueDelayMs: this.#runQueueDelayMs,
       changed: this.#vipChanged,
+      roundTripMs: () => this.#addresses.roundTripMs,
       resolve: (query: AddressQuery) => this.resolve(query),
     }
     this.#machines = isNeeded ? new VipMachines(context, held) : undefined
@@ -411,7 +416,23 @@ export class Layer2Announcer implements ClosableAnnouncer {
       if (!other?.ready || !this.#isFirstInSubnet(owned, other)) return false
       return outranks(other.link, responder.link, owned.bytes)
     })
-    return !isOutranked && this.#isFirstInSubnet(owned, responder)
+    return (
+      !isOutranked && this.#isFirstInSubnet(owned, responder) && !this.#belongsElsewhere(owned, responder)
+    )
+  }
+
+  /** See `Layer2Options.hostAddresses`. An interface that is down counts too, so that the address never moves to another network. */
+  #belongsElsewhere(owned: OwnedAddress, { link }: InterfaceResponder): boolean {
+    if (owned.interfaces !== 'all' || !this.#settings.hostAddresses.has(owned.text)) return false
+    return (
+      !isOnSubnet(link, owned.bytes) && this.#selectedLinks().some(other => isOnSubnet(other, owned.bytes))
+    )
+  }
+
+  #selectedLinks(): readonly Link[] {
+    return (this.#links?.current() ?? []).filter(
+      link => unusable({ ...link, up: true }, this.#settings) === undefined,
+    )
   }
 
   /** Whether the advertisement selects this interface, and no preferred interface in the same subnet. */
@@ -478,7 +499,8 @@ export class Layer2Announcer implements ClosableAnnouncer {
         if (owned && this.#shouldAnnounce(owned, added)) added.add(owned)
       opening.push(added.open())
     }
-    if (wereShared || this.#segments.hasAny) this.#reassignInterfaces()
+    if (wereShared || this.#segments.hasAny || this.#settings.hostAddresses.size > 0)
+      this.#reassignInterfaces()
     // With many containers, most link changes do not concern announced addresses.
     if (this.#linkFingerprint() === before) this.#updateStatus(this.#unannounced())
     else this.#updateStatus(this.#desired.keys())
@@ -503,10 +525,10 @@ export class Layer2Announcer implements ClosableAnnouncer {
     if (!this.#started || this.#disposed) return
     const responders = [...this.#responders.values()]
     const ready = responders.filter(responder => responder.ready).map(responder => responder.link.name)
-    const selected = (this.#links?.current() ?? []).filter(
-      link => unusable({ ...link, up: true }, this.#settings) === undefined,
+    const subnets = this.#subnets.update(
+      this.#selectedLinks(),
+      ({ index }) => this.#responders.get(index)?.ready === true,
     )
-    const subnets = this.#subnets.update(selected, ({ index }) => this.#responders.get(index)?.ready === true)
     const ability = abilityOn(this.name, ready, subnets, () =>
       unusableReasons(responders, this.#links?.current() ?? [], this.#settings, this.#unusable),
     )

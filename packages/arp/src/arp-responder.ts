@@ -22,7 +22,7 @@ const unspecified = new Uint8Array(4)
 export class ArpResponder implements Responder {
   readonly #context: ResponderContext
   readonly #reply: Uint8Array
-  readonly #announcements: readonly Uint8Array[]
+  readonly #announcements: readonly [request: Uint8Array, reply: Uint8Array]
 
   constructor(context: ResponderContext) {
     this.#context = context
@@ -111,13 +111,21 @@ export class ArpResponder implements Responder {
     return undefined
   }
 
-  announce(owned: OwnedAddress): void {
+  announce(owned: OwnedAddress, isBrief = false): void {
     const { bytes } = owned
     for (const frame of this.#announcements) {
       frame.set(bytes, SENDER)
       frame.set(bytes, TARGET)
       this.#context.send(frame)
       owned.gratuitous++
+      if (isBrief) break
+    }
+    const gateway = isBrief ? undefined : this.#context.gatewayFor?.(owned)
+    if (gateway) {
+      // A router that ignores gratuitous ARP still learns the sender of a request for its own address (RFC 826).
+      const [request] = this.#announcements
+      request.set(gateway, TARGET)
+      this.#context.send(request)
     }
     this.#context.counters.count(owned)
   }

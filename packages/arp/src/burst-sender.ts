@@ -3,7 +3,7 @@ import { Debounce } from '@carillon/runtime/unstable'
 import type { InterfaceAddress } from './interface-responder.ts'
 import { type Rounds, Schedule } from './schedule.ts'
 
-// Announcements are sent in bursts that fit a socket's send buffer: 64 addresses are at most 128 frames.
+// Announcements are sent in bursts that fit a socket's send buffer: 64 addresses are at most 192 frames.
 const BURST = 64
 const BURST_EVERY_MS = 2
 
@@ -11,7 +11,7 @@ const BURST_EVERY_MS = 2
 export class BurstSender {
   readonly #clock: Clock
   readonly #schedule: Schedule<InterfaceAddress>
-  readonly #send: (entry: InterfaceAddress) => void
+  readonly #send: (entry: InterfaceAddress, isRepeat: boolean) => void
   readonly #timer: Debounce
   #burstStart = Number.NEGATIVE_INFINITY
   #burstUsed = 0
@@ -20,7 +20,8 @@ export class BurstSender {
   constructor(
     clock: Clock,
     rounds: Rounds,
-    send: (entry: InterfaceAddress) => void = ({ responder, owned }) => responder.announce(owned),
+    send: (entry: InterfaceAddress, isRepeat: boolean) => void = ({ responder, owned }, isRepeat) =>
+      responder.announce(owned, isRepeat),
   ) {
     this.#clock = clock
     this.#send = send
@@ -39,8 +40,9 @@ export class BurstSender {
   sendNow(entry: InterfaceAddress, hasRepeats: boolean): void {
     if (this.#stopped) return
     const now = this.#clock.now()
-    entry.responder.announceNow(entry.owned)
-    const at = this.#schedule.sent(entry, now, hasRepeats)
+    entry.responder.announceNow(entry.owned, true)
+    this.#schedule.sent(entry, now, hasRepeats)
+    const at = this.#schedule.next()
     if (at !== undefined) this.#timer.within(at - now)
   }
 
@@ -61,13 +63,14 @@ export class BurstSender {
       this.#burstStart = now
       this.#burstUsed = 0
     }
+    const { triggered } = this.#schedule
     const due = this.#schedule.takeDue(now, BURST - this.#burstUsed)
     this.#burstUsed += due.length
-    for (const entry of due) this.#send(entry)
+    for (const [i, entry] of due.entries()) this.#send(entry, i >= triggered)
     this.#timer.cancel()
     const next = this.#schedule.next()
     if (next === undefined) return
     const at = next <= now ? this.#burstStart + BURST_EVERY_MS : next
-    this.#timer.within(at - now)
+    this.#timer.within(Math.ceil(at - now))
   }
 }

@@ -2,15 +2,21 @@ import type { AddressBytes, Clock, Frames, Link, Logger, Network } from '@carill
 import { CarillonError } from '@carillon/runtime'
 import { backOffMs, retryBackOff } from '@carillon/runtime/unstable'
 import type { Counters } from './counters.ts'
+import { FrameBudget, type FrameKind } from './frame-budget.ts'
 import { SolicitedNodeGroups } from './groups.ts'
+import type { HostRouting } from './host-routing.ts'
+import type { Layer2Settings } from './options.ts'
 import { AddressTable, type OwnedAddress } from './owned.ts'
 import type { Protocol } from './protocol.ts'
 import type { Responder } from './responder.ts'
+import { timeouts } from './vip/timeouts.ts'
 
 /** One address on one interface. */
 export interface InterfaceAddress {
   readonly responder: InterfaceResponder
   readonly owned: OwnedAddress
+  /** The time of the latest announcement. */
+  announcedAt: number
 }
 
 /** Dependencies and callbacks of an `InterfaceResponder`. */
@@ -20,6 +26,10 @@ export interface InterfaceResponderContext {
   readonly clock: Clock
   readonly log: Logger
   readonly counters: Counters
+  readonly settings: Pick<Layer2Settings, 'frameBudget' | 'hostAddresses' | 'rounds'>
+  readonly routing: HostRouting
+  /** Whether an announcement that has waited for the frame budget is still valid. */
+  readonly isCurrent: (entry: InterfaceAddress) => boolean
   readonly isOwnMac: (frame: Uint8Array, at: number) => boolean
   /** Another host claims an owned address. Its MAC address is at offset `at` of the frame. */
   readonly claimed: (
@@ -44,6 +54,7 @@ export class InterfaceResponder {
   readonly entries: Map<OwnedAddress, InterfaceAddress> = new Map()
   readonly #context: InterfaceResponderContext
   readonly #table = new AddressTable()
+  readonly #budget: FrameBudget | undefined
   #link: Link
   #state: 'opening' | 'open' | 'failed' | 'closed' = 'opening'
   #error: CarillonError | undefined
@@ -58,6 +69,9 @@ export class InterfaceResponder {
   constructor(context: InterfaceResponderContext, link: Link) {
     this.#context = context
     this.#link = link
+    const { network, clock, settings } = context
+    if (settings.frameBudget > 0)
+      this.#budget = FrameBudget.join(network, link.index, clock, this, settings.frameBudget)
   }
 
   get link(): Link {
@@ -80,7 +94,7 @@ export class InterfaceResponder {
 
   /** Adds an address; requests for it are received after `commit`. */
   add(owned: OwnedAddress): InterfaceAddress {
-    const entry = { responder: this, owned }
+    const entry = { responder: this, owned, announcedAt: Number.NEGATIVE_INFINITY }
     this.entries.set(owned, entry)
     this.#table.add(owned)
     this.#groups?.add(owned.bytes)
@@ -115,14 +129,45 @@ export class InterfaceResponder {
   }
 
   /** Sends a gratuitous announcement if the interface is ready. `maySend` can defer or suppress it. */
-  announce(owned: OwnedAddress): void {
+  announce(owned: OwnedAddress, isRepeat = false): void {
     const entry = this.entries.get(owned)
-    if (this.ready && entry && this.#context.maySend(entry)) this.announceNow(owned)
+    if (!this.ready || !entry || !this.#context.maySend(entry)) return
+    if (isRepeat) this.#announce('repeat', entry, false)
+    else this.announceNow(owned, this.#context.clock.now() - entry.announcedAt < timeouts.burstMs)
   }
 
-  /** Like `announce`, but bypasses `maySend`. */
-  announceNow(owned: OwnedAddress): void {
-    if (this.ready) this.#responder?.announce(owned)
+  /** Like `announce`, but bypasses `maySend`. Within a budget, each address gets one frame before any gets a second. */
+  announceNow(owned: OwnedAddress, isBrief = false): void {
+    const entry = this.entries.get(owned)
+    // Without repeats, the other frames would never follow.
+    const hasRepeats = this.#context.settings.rounds > 1
+    if (entry) this.#announce('announcement', entry, (isBrief && hasRepeats) || this.#budget !== undefined)
+  }
+
+  #announce(kind: FrameKind, entry: InterfaceAddress, isBrief: boolean): void {
+    const { owned } = entry
+    this.#whenDue(kind, entry, () => {
+      const isCurrent = !this.#budget || (this.entries.get(owned) === entry && this.#context.isCurrent(entry))
+      if (!this.ready || !isCurrent) return
+      entry.announcedAt = this.#context.clock.now()
+      this.#responder?.announce(owned, isBrief)
+    })
+  }
+
+  #whenDue(kind: FrameKind, key: unknown, action: () => void): void {
+    if (this.#budget) this.#budget.run(kind, key, action)
+    else action()
+  }
+
+  #send(frame: Uint8Array): void {
+    if (!this.#frames) return
+    this.#budget?.count()
+    this.#frames.send(frame)
+  }
+
+  /** Sends a request when the frame budget has room. `onTurn` is always called just before, and can skip the frame. */
+  request(frame: Uint8Array, onTurn: () => boolean): void {
+    this.#whenDue('request', frame, () => onTurn() && this.ready && this.#send(frame))
   }
 
   receive(frame: Uint8Array): void {
@@ -130,19 +175,24 @@ export class InterfaceResponder {
   }
 
   /** Sends a conflict probe for the address. A reply is reported through `claimed`. */
-  probe(owned: OwnedAddress): void {
-    if (this.ready) this.#frames?.send(this.#context.protocol.probe(this.#link, owned.bytes))
+  probe(owned: OwnedAddress, onTurn: () => boolean = () => this.entries.has(owned)): void {
+    this.request(this.#context.protocol.probe(this.#link, owned.bytes), onTurn)
   }
 
   /** Sends an ARP request or neighbour solicitation on behalf of the kernel, which processes the reply. */
   requestNeighbour(target: AddressBytes): void {
     const frame = this.#context.protocol.neighbourRequest(this.#link, target)
-    if (frame) this.#frames?.send(frame)
+    if (frame) this.#sendForKernel(frame)
   }
 
   /** Announces the host's own addresses. */
   announceHost(): void {
-    for (const frame of this.#context.protocol.ownAnnouncements(this.#link)) this.#frames?.send(frame)
+    for (const frame of this.#context.protocol.ownAnnouncements(this.#link)) this.#sendForKernel(frame)
+  }
+
+  /** These frames only save the kernel some time, so they have the lowest priority. */
+  #sendForKernel(frame: Uint8Array): void {
+    this.#whenDue('repeat', String(frame), () => this.#send(frame))
   }
 
   /** Updates the state of the interface. True when the addresses should be announced again. */
@@ -150,7 +200,7 @@ export class InterfaceResponder {
     const before = this.#link
     this.#link = link
     const macChanged = String(before.mac) !== String(link.mac)
-    if (macChanged && this.#frames) this.#responder = this.#createResponder(this.#frames)
+    if (macChanged && this.#frames) this.#responder = this.#createResponder()
     if (this.#state === 'failed') void this.open()
     return this.ready && (macChanged || !before.carrier || before.notifyPeers !== link.notifyPeers)
   }
@@ -178,7 +228,7 @@ export class InterfaceResponder {
     }
     this.#frames = frames
     this.#groups = groups
-    this.#responder = this.#createResponder(frames)
+    this.#responder = this.#createResponder()
     for (const owned of this.#table) groups?.add(owned.bytes)
     try {
       // Addresses may have been added or removed while the socket was opening.
@@ -197,18 +247,25 @@ export class InterfaceResponder {
     this.joinGroups()
   }
 
-  #createResponder(frames: Frames): Responder {
-    const { claimed, counters, isOwnMac, maySend, probed, protocol } = this.#context
+  #createResponder(): Responder {
+    const { claimed, counters, isOwnMac, maySend, probed, protocol, routing, settings } = this.#context
     return protocol.responder({
       mac: this.#link.mac,
       table: this.#table,
       counters,
-      send: frame => frames.send(frame),
+      send: frame => this.#send(frame),
+      gatewayFor: ({ bytes }) => routing.gatewayFor(this.#link, bytes),
+      isRouter: ({ text }) =>
+        (settings.hostAddresses.has(text) || text.startsWith('fe80:')) && routing.forwardsIpv6(this.#link),
       isOwnMac,
       claimed: (owned, frame, at) => claimed(this, owned, frame, at),
       mayAnswer: (owned, request) => {
         const entry = this.entries.get(owned)
-        return entry !== undefined && maySend(entry, request)
+        if (entry === undefined || !maySend(entry, request)) return false
+        if (this.#budget?.mayReply !== false) return true
+        const copy = Uint8Array.from(request)
+        this.#budget.run('reply', String(copy), () => this.receive(copy))
+        return false
       },
       probed: (owned, frame, at) => {
         const entry = this.entries.get(owned)
@@ -255,5 +312,6 @@ export class InterfaceResponder {
   close(): void {
     this.#closeSockets()
     this.#state = 'closed'
+    this.#budget?.leave(this)
   }
 }

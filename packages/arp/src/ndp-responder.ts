@@ -20,6 +20,7 @@ const FLAGS = 58
 const TARGET = 62
 const OPTIONS = 78
 
+const ROUTER = 0x80
 const SOLICITED = 0x40
 const OVERRIDE = 0x20
 const SOURCE_LINK_LAYER = 1
@@ -43,7 +44,7 @@ export class NdpResponder implements Responder {
 
   constructor(context: ResponderContext) {
     this.#context = context
-    // Router flag clear: a Service address is not a gateway. Override flag set: this node answers as the
+    // Override flag set: this node answers as the
     // owner of a unicast address, not as a proxy (RFC 4861 section 7.2.4), so its reply replaces the previous
     // owner's cache entry. Otherwise clients would use the stale MAC address until neighbour unreachability
     // detection fails.
@@ -189,7 +190,9 @@ export class NdpResponder implements Responder {
   }
 
   /** Completes and sends the prebuilt advertisement. The caller has set the destination. */
-  #send(owned: OwnedAddress, flags: number): void {
+  #send(owned: OwnedAddress, baseFlags: number): void {
+    // Without this flag, clients delete their default route through the address (RFC 4861 section 7.2.5).
+    const flags = this.#context.isRouter?.(owned) ? baseFlags | ROUTER : baseFlags
     const frame = this.#advertisement
     const target = owned.bytes
     for (let i = 0; i < 16; i++) {

@@ -1,5 +1,6 @@
-import { CarillonError } from '@carillon/runtime'
+import { CarillonError, canonicalAddress } from '@carillon/runtime'
 import { checkMisspelledOptions, hostOnlyInterfaces } from '@carillon/runtime/unstable'
+import { minFrameBudget } from './frame-budget.ts'
 
 /** Options of `arp` and `ndp`. */
 export interface Layer2Options {
@@ -28,6 +29,18 @@ export interface Layer2Options {
    * @default 0
    */
   readonly refreshMs?: number
+  /**
+   * The most frames that an interface sends in any second; 0: no limit. `arp` and `ndp` share the budget if both have one. Leave room for
+   * the kernel's own frames: 10 suits the limit of 15 of dynamic ARP inspection.
+   * @default 0
+   */
+  readonly frameBudget?: number
+  /**
+   * VIPs that behave like addresses of this host. Unless its advertisement names interfaces, such a VIP is announced only on the
+   * interfaces in its subnet, if there are any. On an interface that forwards IPv6, it has the Router flag.
+   * @default []
+   */
+  readonly hostAddresses?: readonly string[]
   /**
    * Grace period after another host first claims an address, in milliseconds. The address is then probed, and
    * a reply counts as a conflict. During a failover, the old owner briefly sees claims from the new owner.
@@ -61,6 +74,8 @@ export interface Layer2Settings {
   readonly rounds: number
   readonly roundIntervalMs: number
   readonly refreshMs: number
+  readonly frameBudget: number
+  readonly hostAddresses: ReadonlySet<string>
   readonly conflictGraceMs: number
   readonly defend: boolean
   readonly probe: boolean
@@ -76,6 +91,8 @@ export const defaultOptions: Required<Layer2Options> = Object.freeze({
   rounds: 5,
   roundIntervalMs: 1100,
   refreshMs: 0,
+  frameBudget: 0,
+  hostAddresses: [],
   conflictGraceMs: 1000,
   defend: true,
   probe: false,
@@ -102,7 +119,7 @@ function pattern(source: unknown, at: number): RegExp {
 
 /** Validates options and fills in defaults. Throws `BAD_OPTIONS`, which names the field. */
 export function parseOptions(options: Layer2Options = {}): Layer2Settings {
-  const { interfaces, excludeInterfaces, defend, probe, thread, ...numbers } = {
+  const { interfaces, excludeInterfaces, defend, probe, thread, frameBudget, hostAddresses, ...numbers } = {
     ...defaultOptions,
     ...options,
   }
@@ -116,6 +133,11 @@ export function parseOptions(options: Layer2Options = {}): Layer2Settings {
   if (refreshMs > 0 && refreshMs < 1000) throw bad('refreshMs', refreshMs, '0, or at least 1000')
   for (const [field, value] of Object.entries({ defend, probe, thread }))
     if (typeof value !== 'boolean') throw bad(field, value, 'true or false')
+  if (frameBudget !== 0 && !(Number.isInteger(frameBudget) && frameBudget >= minFrameBudget))
+    throw bad('frameBudget', frameBudget, `0, or an integer of at least ${minFrameBudget}`)
+  const addresses = [hostAddresses].flat().flatMap(text => canonicalAddress(String(text)) ?? [])
+  if (addresses.length !== hostAddresses?.length)
+    throw bad('hostAddresses', hostAddresses, 'a list of IP addresses')
   const names = readInterfaces(interfaces)
   if (!names) throw bad('interfaces', interfaces, "'all' or a list of names")
   if (!Array.isArray(excludeInterfaces))
@@ -127,6 +149,8 @@ export function parseOptions(options: Layer2Options = {}): Layer2Settings {
     rounds,
     roundIntervalMs,
     refreshMs,
+    frameBudget,
+    hostAddresses: new Set(addresses),
     conflictGraceMs,
     defend,
     probe,
@@ -146,6 +170,8 @@ const optionNames = Object.keys({
   rounds: true,
   roundIntervalMs: true,
   refreshMs: true,
+  frameBudget: true,
+  hostAddresses: true,
   conflictGraceMs: true,
   defend: true,
   probe: true,

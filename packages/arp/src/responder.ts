@@ -9,6 +9,10 @@ export interface ResponderContext {
   readonly counters: Counters
   /** Sends a frame. The caller may reuse the buffer afterwards. */
   send(frame: Uint8Array): void
+  /** The default gateway on this interface, if it is in the subnet of the address. */
+  gatewayFor?(owned: OwnedAddress): Uint8Array | undefined
+  /** Whether clients may use the address as their gateway. */
+  isRouter?(owned: OwnedAddress): boolean
   /** Whether the six bytes at `at` are the MAC address of any interface of this host. */
   isOwnMac(frame: Uint8Array, at: number): boolean
   /** Another host claims an owned address. Its MAC address is at offset `at` of the frame. */
@@ -23,8 +27,8 @@ export interface ResponderContext {
 export interface Responder {
   /** Handles a received frame without retaining the buffer. Never throws. */
   receive(frame: Uint8Array): void
-  /** Sends a gratuitous announcement of the address. */
-  announce(owned: OwnedAddress): void
+  /** Sends a gratuitous announcement of the address. A brief announcement has a single frame. */
+  announce(owned: OwnedAddress, isBrief?: boolean): void
 }
 
 /** Whether the MAC address at `at` is a valid unicast address: neither multicast nor all zero. */

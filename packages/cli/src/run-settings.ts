@@ -1,7 +1,7 @@
 import { hostname } from 'node:os'
 import { type Check, parseHook } from '@carillon/host'
 import { clientCertificate, parseChecks } from '@carillon/host/checks'
-import { type Notifiers, parseReleaseHook } from '@carillon/host/unstable'
+import { type Notifiers, parseReleaseHook, trackInterface } from '@carillon/host/unstable'
 import type { Endpoint } from '@carillon/runtime'
 import { definedFields } from '@carillon/runtime/unstable'
 import type { GossipSettings } from '@carillon/speaker/unstable'
@@ -34,10 +34,11 @@ export function runSettings(options: RunOptions): RunSettings {
   const { http, gossipAdvertise, bgpPasswordFile = [], check = [], onMove = [], onRelease = [] } = options
   const addresses = addressManifests(options)
   const certificate = clientCertificate(options.checkCert, options.checkKey)
+  const announced = announcing(options)
   return {
     node: options.node ?? hostname(),
     http: http === 'off' ? undefined : parseEndpoint('--http', http, 7472),
-    announced: announcing(options),
+    announced: { ...announced, layer2: { ...announced.layer2, hostAddresses: addresses?.fixed ?? [] } },
     gossip: {
       bind: parseEndpoint('--gossip-bind', options.gossipBind, 7946),
       join: checkJoinTargets('--gossip-join', options.gossipJoin ?? []),
@@ -56,7 +57,14 @@ export function runSettings(options: RunOptions): RunSettings {
     addresses,
     isWitness: addresses === undefined && options.manifests.length === 0,
     accept: options.accept ?? (addresses === undefined ? undefined : 'local'),
-    checks: check.flatMap(text => parseChecks(text, options.checkPeriod, certificate)),
-    hooks: { onMove: onMove.map(parseHook), onRelease: onRelease.map(parseReleaseHook) },
+    checks: [
+      ...check.flatMap(text => parseChecks(text, options.checkPeriod, certificate)),
+      ...(options.trackInterface ?? []).map(trackInterface),
+    ],
+    hooks: {
+      onMove: onMove.map(parseHook),
+      onRelease: onRelease.map(parseReleaseHook),
+      perGroup: options.hooksPerGroup,
+    },
   }
 }

@@ -16,6 +16,9 @@ export const topics = {
   witness: 4096,
   /** The faults of addresses that a node has detected, pushed to every speaker: `speaker/monitoring/faults/fault-message.ts`. */
   faults: 1 << 20,
+  /** Request and response for a probe of the neighbours that an owner cannot reach: `speaker/monitoring/owners/neighbour-vote.ts`. */
+  neighboursSilent: 4096,
+  neighbourReplies: 4096,
   /** VIPs that the sender has released to the receiver: `speaker/announcers/overlaps.ts`. */
   released: 4096,
   /** The addresses that an embedded speaker really announces. Handled in `@carillon/speaker`. */

@@ -1,4 +1,5 @@
 import { type ChildProcess, spawn } from 'node:child_process'
+import type { Socket } from 'node:net'
 
 /** Options of `runCommand`. */
 export interface SubprocessOptions {
@@ -17,6 +18,8 @@ export interface CommandResult {
   readonly stderr: string
 }
 
+/** How long the output is read after the command has exited. */
+const lastOutputMs = 50
 const maxLine = 100
 /** Enough for the last line. */
 const maxKept = 4096
@@ -58,9 +61,15 @@ async function run(
   }
   const abort = (): void => stop('was cancelled')
   signal?.addEventListener('abort', abort)
-  const timer = setTimeout(() => stop(`timed out after ${timeoutMs} ms`), timeoutMs)
+  let timer = setTimeout(() => stop(`timed out after ${timeoutMs} ms`), timeoutMs)
   await new Promise<void>(resolve => {
     child.once('exit', (code, by) => {
+      // A daemon that the command has started keeps the pipes open. They are still read, or its next write would kill it.
+      clearTimeout(timer)
+      timer = setTimeout(() => {
+        for (const pipe of [child.stdout, child.stderr]) (pipe as Socket | null)?.unref()
+        setImmediate(resolve)
+      }, lastOutputMs)
       hasEnded = true
       if (code !== 0) failure ??= code === null ? `was killed by ${by}` : `exited with code ${code}`
     })

@@ -261,6 +261,10 @@ export interface Network {
   links(): Promise<Links>
   /** The present neighbour table of the kernel, of both address families. */
   neighbours?(): Promise<readonly Neighbour[]>
+  /** The gateways of the default routes, each with the name of its interface. Never throws. */
+  gateways?(family: 4 | 6): readonly { readonly link: string; readonly address: string }[]
+  /** Whether the named interface acts as an IPv6 router. Never throws. */
+  forwardsIpv6?(link: string): boolean
   /**
    * The established TCP connections between any process of this host and `remote`. `all` includes connections
    * that are opening or closing.

@@ -25,6 +25,7 @@ import { hasNative, native } from './native.ts'
 import { openPortableDatagrams } from './portable/datagrams.ts'
 import { openPortableLinks, portableSourceAddress } from './portable/links.ts'
 import { connectPortably, openPortableListener } from './portable/streams.ts'
+import { defaultGateways, forwardsIpv6 } from './routing/default-route.ts'
 import { readNeighbours } from './routing/neighbours.ts'
 import { type LinkWatchers, openRouteTable } from './routing/route-table.ts'
 import { sourceAddress } from './routing/source-address.ts'
@@ -114,6 +115,8 @@ export function systemNetwork(): SystemNetwork {
     async neighbours(): Promise<readonly Neighbour[]> {
       return readNeighbours(native())
     },
+    gateways: defaultGateways,
+    forwardsIpv6,
     async connections(
       remote: string,
       { all = false }: { readonly all?: boolean } = {},

@@ -12,6 +12,9 @@ export interface AddressRow {
   /** `namespace/name` of the Services that share the address. */
   readonly services: readonly string[]
   readonly pool: string
+  readonly syncGroup?: string
+  /** Only for a VIP of `--address`: the interfaces of the queried node that are selected for it, or else in its subnet. */
+  readonly interfaces?: string
   /** Protocols whose advertisements select the pool. */
   readonly protocols: readonly ('bgp' | 'layer2')[]
   /** The node elected to announce the address on layer 2; absent if no node is elected. */

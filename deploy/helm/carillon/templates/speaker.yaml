@@ -56,6 +56,9 @@ spec:
             {{- if $own.spread }}
             - --spread
             {{- end }}
+            {{- with $own.frameBudget }}
+            - --frame-budget={{ int . }}
+            {{- end }}
             {{- with $own.bgp.listen }}
             - {{ printf "--bgp-listen=%s" . | quote }}
             {{- end }}

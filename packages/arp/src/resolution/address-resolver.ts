@@ -35,6 +35,8 @@ const drainMs = 5
 
 /** Resolves the addresses of other nodes as a client would, bypassing the kernel's neighbour cache. */
 export class AddressResolver implements Disposable {
+  /** The time until the first reply of recent queries. It rises at once, and falls slowly. */
+  roundTripMs = 0
   readonly #options: AddressResolverOptions
   readonly #sockets = new Map<InterfaceResponder, Promise<ReplySocket | undefined>>()
   #closed = false
@@ -45,7 +47,7 @@ export class AddressResolver implements Disposable {
 
   /** See `Announcer.resolve`. */
   async resolve(query: AddressQuery): Promise<readonly AddressAnswer[] | undefined> {
-    const { protocol, responders } = this.#options
+    const { protocol, responders, clock } = this.#options
     const address = tryParseAddress(query.address)
     const interfaces = readInterfaces(query.interfaces)
     const to = query.to === undefined ? undefined : tryParseMac(query.to)
@@ -58,9 +60,15 @@ export class AddressResolver implements Disposable {
       return frame ? [{ responder, frame }] : []
     })
     const answers: AddressAnswer[] = []
+    let sentAt = Number.NaN
     let answered = (): void => {}
     const firstAnswer = new Promise<void>(resolve => {
-      answered = resolve
+      answered = () => {
+        const ms = clock.now() - sentAt
+        if (ms <= query.waitMs) this.roundTripMs = Math.max(ms, 0.75 * this.roundTripMs)
+        sentAt = Number.NaN
+        resolve()
+      }
     })
     const pending: PendingQuery = { address, key: String(address), answers, answered }
     const sent = await Promise.all(
@@ -69,7 +77,13 @@ export class AddressResolver implements Disposable {
         if (!socket || this.#closed) return undefined
         socket.pending.add(pending)
         this.#updateFilter(socket)
-        socket.frames.send(frame)
+        await new Promise<void>(resolve =>
+          responder.request(frame, () => {
+            sentAt = clock.now()
+            resolve()
+            return true
+          }),
+        )
         return socket
       }),
     )

@@ -2,11 +2,15 @@
 export const timeouts = {
   /** Reply timeout of each probe. Several probes are sent because a probe or its reply may be lost or late. */
   probesMs: [10, 20, 30],
+  /** A long round-trip time raises each timeout up to this. */
+  maxProbeMs: 100,
   /**
    * The same after another host has claimed the VIP. That host may be a virtual machine that is paused for half a second, or
    * behind a lossy link, and a takeover would break its connections.
    */
   retriesMs: [100, 100, 100, 100, 100, 100, 100, 100, 100, 100],
+  /** Switches count frames per second, so an announcement within this time of another is brief, or waits if it needs probes. */
+  burstMs: 1000,
   /** From a reply until the next probe. */
   deferMs: 300,
   /** From another host's announcement until this node probes. If a partition has just healed, gossip settles the conflict first. */

@@ -5,6 +5,7 @@ import type { BurstSender } from '../burst-sender.ts'
 import type { InterfaceAddress, InterfaceResponder } from '../interface-responder.ts'
 import { LinkMonitor, type LinkMonitorContext } from './link-monitor.ts'
 import { answersProbes, initial, mayAnnounce, type VipEvent, type VipState, vipStep } from './step.ts'
+import { timeouts } from './timeouts.ts'
 
 /** Offset between the retries of deferred addresses, so that their probes are not sent all at once. */
 const staggerMs = 3
@@ -31,6 +32,8 @@ interface VipMachinesContext extends LinkMonitorContext {
   readonly sender: BurstSender
   /** Returns `RunQueueDelay.ms`. */
   readonly runQueueDelayMs: () => number
+  /** The measured round-trip time of ARP or NDP. */
+  readonly roundTripMs: () => number
   /** The name or the cause of a state has changed. */
   readonly changed: (entry: InterfaceAddress, state: VipState) => void
 }
@@ -77,7 +80,7 @@ export class VipMachines {
 
   handle(entry: InterfaceAddress, event: VipEvent): void {
     const { clock, sender, changed } = this.#context
-    const { responder, owned } = entry
+    const { responder } = entry
     const machine = this.#machineOf(entry)
     const before = machine.state
     const { state, send, timerMs } = vipStep(before, event, this.#linkOf(responder).reception)
@@ -87,17 +90,32 @@ export class VipMachines {
     )
     machine.state = state
     if (timerMs !== undefined || (state.probes === 0 && !state.isWaiting)) machine.cancel?.()
-    if (timerMs !== undefined) {
+    if (send === 'probe') this.#probe(entry, machine, timerMs ?? 0)
+    else if (timerMs !== undefined) {
       const isDeferral = state.name === 'deferring' && state.isWaiting
       if (isDeferral) machine.requests.length = 0
       machine.cancel = clock.after(timerMs + (isDeferral ? this.#extraDeferralMs() : 0), () =>
         this.handle(entry, 'timeout'),
       )
     }
-    if (send === 'probe') responder.probe(owned)
-    else if (send) sender.sendNow(entry, send === 'announcement')
+    if (send && send !== 'probe') sender.sendNow(entry, send === 'announcement')
     if (state.name === 'active') for (const request of machine.requests.splice(0)) responder.receive(request)
     if (state.name !== before.name || state.cause !== before.cause) changed(entry, state)
+  }
+
+  /** The timeout starts when the frame budget lets the probe pass. A series lasts at least two round trips. */
+  #probe(entry: InterfaceAddress, machine: Machine, timeoutMs: number): void {
+    const { clock, roundTripMs } = this.#context
+    const minMs = Math.min(timeouts.maxProbeMs, (2 * roundTripMs()) / timeouts.probesMs.length)
+    let isWanted = true
+    machine.cancel = () => {
+      isWanted = false
+    }
+    entry.responder.probe(entry.owned, () => {
+      if (isWanted)
+        machine.cancel = clock.after(Math.max(timeoutMs, minMs), () => this.handle(entry, 'timeout'))
+      return isWanted
+    })
   }
 
   #extraDeferralMs(): number {
@@ -126,7 +144,17 @@ export class VipMachines {
     for (const entry of entries) this.handle(entry, 'link')
     const isDue = (entry: InterfaceAddress): boolean =>
       reception === 'connected' || (reception === 'receiving' && this.stateOf(entry).owesAnnouncement)
-    this.#context.sender.trigger(entries.filter(isDue))
+    const { clock, sender } = this.#context
+    // On a quiet segment, the first frames are the result of the single announcement, so its repetition is not urgent.
+    const waitMs = (entry: InterfaceAddress): number =>
+      this.stateOf(entry).cause === 'noReception' ? entry.announcedAt + timeouts.burstMs - clock.now() : 0
+    const due = entries.filter(isDue)
+    for (const entry of due) {
+      const machine = this.#machineOf(entry)
+      if (waitMs(entry) > 0 && machine.state.probes === 0 && !machine.state.isWaiting)
+        machine.cancel = clock.after(waitMs(entry), () => sender.trigger([entry]))
+    }
+    sender.trigger(due.filter(entry => waitMs(entry) <= 0))
   }
 
   /** Drops the state of an address that was withdrawn from the interface. */

@@ -30,7 +30,7 @@ export function announcing(
   const { whenIsolated, holdDown, ignoreExcludeLb, excludeInterfaces, sticky, spread, ...others } = options
   const { avoidCordoned, vrrp, vrrpVersion, bgpListen, bgpImport, bgpImportTable, bgpDrainTime, ...more } =
     others
-  const { checkOwners, garpCount, garpInterval, garpRefresh, probeAddresses, ...rest } = more
+  const { checkOwners, garpCount, garpInterval, garpRefresh, frameBudget, probeAddresses, ...rest } = more
   assertNoFieldsLeft(rest)
   if (sticky && spread)
     throw new CarillonError(
@@ -68,6 +68,7 @@ export function announcing(
       rounds: garpCount,
       roundIntervalMs: garpInterval,
       refreshMs: garpRefresh,
+      frameBudget,
       probe: probeAddresses,
     }),
   }

@@ -3,6 +3,7 @@ import { env } from 'node:process'
 import { defaultExcludedInterfaces } from '@carillon/arp'
 import { KeyFile, Keyring } from '@carillon/gossip'
 import { CarillonError, type Link, type Links, type Network, systemClock } from '@carillon/runtime'
+import { definedFields } from '@carillon/runtime/unstable'
 import { systemNetwork } from '@carillon/sockets'
 import type { DoctorOptions } from '../command-line/flags/doctor.ts'
 import { checkClock } from '../doctor/clock.ts'
@@ -15,7 +16,7 @@ import { checkPrivileges } from '../doctor/privileges.ts'
 import { probeBgp } from '../doctor/probe/bgp.ts'
 import { probeSynchronised, watchClock } from '../doctor/probe/clock.ts'
 import { probeFirewall } from '../doctor/probe/firewall.ts'
-import { probeGossip } from '../doctor/probe/gossip.ts'
+import { probeGossip, probeSpeakerFlags } from '../doctor/probe/gossip.ts'
 import { probeKernel } from '../doctor/probe/kernel.ts'
 import { effectiveCapabilities, fileNumber } from '../doctor/probe/proc.ts'
 import { probePublishedPorts } from '../doctor/probe/published-ports.ts'
@@ -45,19 +46,34 @@ export async function doctor(options: DoctorOptions, terminal: Printer): Promise
   const driftMs = watchClock(Date.now, () => performance.now())
   const bind = parseEndpoint('--gossip-bind', options.gossipBind, 7946)
   const context = await collectContext(options, terminal)
-  const keyring = await keysOf(options.gossipKeyFile ?? mountedKeyFile())
+  const flags = await probeSpeakerFlags(bind.port)
+  const keyFile = options.gossipKeyFile ?? mountedKeyFile()
+  const keyring = await (keyFile === undefined
+    ? keysOf(flags.keyFile).catch(() => new Keyring())
+    : keysOf(keyFile))
+  // Members reject a probe without their key, and log it.
+  const lacksKey =
+    keyring.primary === undefined && context.status !== undefined && !context.status.unencrypted
   const network = systemNetwork()
   const links = await linksOf(network)
   const all = links?.current() ?? []
   const common = { network, clock: systemClock }
-  const label = options.gossipLabel === undefined ? {} : { label: options.gossipLabel }
+  const label = definedFields({ label: options.gossipLabel ?? flags.label })
   try {
     const { members, unknownMembers, peers, status, services } = context
     const realTime = await probeRealTime(bind.port)
     const [kernel, rules, gossip, arpFindings, bgp, synchronised, serviceLB, ports] = await Promise.all([
       probeKernel(network),
       probeFirewall(),
-      probeGossip({ ...common, random: Math.random, links: all, bind, members, keyring, ...label }),
+      probeGossip({
+        ...common,
+        random: Math.random,
+        links: all,
+        bind,
+        members: lacksKey ? [] : members,
+        keyring,
+        ...label,
+      }),
       responders(context, all, network),
       probeBgp({ ...common, peers, sessions: status?.sessions ?? [] }),
       probeSynchronised(),
@@ -72,6 +88,14 @@ export async function doctor(options: DoctorOptions, terminal: Printer): Promise
       ...checkFirewall({ rules, gossipPort: bind.port }),
       checkRoutes(await probeRoutes(all)),
       ...gossip,
+      ...(lacksKey && members.length > 0
+        ? [
+            skipped(
+              'gossip',
+              'unknown: the members need the gossip key: run as root, or specify --gossip-key-file',
+            ),
+          ]
+        : []),
       ...unknownMembers.map(unknownMember),
       ...(members.length + unknownMembers.length > 0
         ? []

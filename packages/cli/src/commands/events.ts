@@ -1,9 +1,11 @@
 import type { SpeakerEvent } from '@carillon/core'
+import { describeFailure } from '@carillon/core/unstable'
 import { CarillonError, type Clock } from '@carillon/runtime'
 import { backOffMs } from '@carillon/runtime/unstable'
 import { noService } from '../client.ts'
 import type { EventsOptions } from '../command-line/flags/queries.ts'
 import type { FollowEvents, StreamMessage } from '../follow-events.ts'
+import { groupName } from '../service-name.ts'
 import { type Printer, paint } from '../terminal.ts'
 
 /** Dependencies of `--follow`. */
@@ -23,6 +25,7 @@ const alarming: readonly SpeakerEvent['type'][] = [
   'addressConflict',
   'addressMisdirected',
   'dsrPathFailed',
+  'hookFailed',
   'addressSilent',
   'addressUnannounced',
   'announcementFailed',
@@ -35,7 +38,12 @@ const alarming: readonly SpeakerEvent['type'][] = [
   'sourceFailed',
 ]
 
-function line({ at, type, message }: SpeakerEvent, terminal: Printer): string {
+function line(event: SpeakerEvent, terminal: Printer): string {
+  const { at, type, syncGroup } = event
+  const subject = event.message.replace(/^default\/address-[\da-f-]+ \((\S+)\)/, '$1')
+  const message = [subject, syncGroup && `sync group ${groupName(syncGroup)}`, describeFailure(event)]
+    .filter(Boolean)
+    .join('; ')
   return `${at}  ${paint(terminal, alarming.includes(type) ? 'red' : 'cyan', type.padEnd(20))}  ${message}`
 }
 

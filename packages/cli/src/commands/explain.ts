@@ -1,12 +1,12 @@
 import type { EgressStatus, SpeakerStatus } from '@carillon/core'
-import { reasonText } from '@carillon/model'
-import { describeVip } from '@carillon/model/unstable'
+import { rangesHave, reasonText } from '@carillon/model'
+import { describeVip, segmentsOf } from '@carillon/model/unstable'
 import { CarillonError, canonicalAddress, familyOf } from '@carillon/runtime'
 import { abbreviate, announcementLines, groupRoutes } from '../announcement-lines.ts'
 import type { QueryOptions } from '../command-line/flags/queries.ts'
 import { faultText } from '../faults.ts'
 import { byOwner } from '../placements.ts'
-import { serviceName } from '../service-name.ts'
+import { groupName, isGeneratedPool, serviceName } from '../service-name.ts'
 import { sessionLine } from '../sessions.ts'
 import { type Printer, paint } from '../terminal.ts'
 import { findServices } from './where.ts'
@@ -43,9 +43,20 @@ export async function explain(what: string, options: QueryOptions, terminal: Pri
   line(
     'Addresses',
     service.addresses.length > 0
-      ? `${service.addresses.join(', ')}${service.pool ? ` from pool ${service.pool}` : ''}`
+      ? `${service.addresses.join(', ')}${service.pool && !isGeneratedPool(service.pool) ? ` from pool ${service.pool}` : ''}`
       : 'none',
   )
+  if (service.syncGroup !== undefined) {
+    const members = (await options.getStatus()).services.filter(
+      ({ syncGroup }) => syncGroup === service.syncGroup,
+    )
+    const vips = members.flatMap(({ addresses }) => addresses)
+    line('Sync group', `${groupName(service.syncGroup)}: ${abbreviate(vips)} move together`)
+    for (const { name, obstacles = [] } of status.members)
+      for (const { addresses, message } of obstacles)
+        if (addresses !== undefined && vips.some(vip => rangesHave(segmentsOf([addresses]), vip)))
+          line('Sync group', `${name} ${message}`)
+  }
   for (const part of byOwner(service)) {
     if (part.owner === null) continue
     const which = service.placements ? `${part.addresses.join(', ')}: ` : ''
@@ -58,7 +69,7 @@ export async function explain(what: string, options: QueryOptions, terminal: Pri
   for (const fault of faults) line('Fault', paint(terminal, 'red', faultText(fault)))
   const unknown = service.announcements.filter(({ node }) => service.unconfirmed?.includes(node))
   for (const text of announcementLines(service.announcements.filter(entry => !unknown.includes(entry))))
-    line('Announced', text)
+    line('Announced', isGeneratedPool(service.pool) ? text.replace(', interfaces all', '') : text)
   for (const text of announcementLines(unknown))
     line('Unknown', `${text}: planned, but not confirmed by the node`)
   if (service.state === 'assigned' && !announced && service.silent.length === 0) {
@@ -91,6 +102,9 @@ function reasonOf(part: SpeakerStatus['services'][number]): string {
   if (decision === 'claim' && placements) return 'so that the addresses of the Service are on different nodes'
   if (decision === 'claim' && part.namespace === '') return 'kept by the option sticky or placed by spread'
   if (decision === 'preference' && part.namespace === '') return 'preferred by preferredNodes'
+  if (decision === 'preference' && isGeneratedPool(part.pool)) return 'preferred by --prefer'
+  if (decision === 'place' && part.syncGroup !== undefined)
+    return 'because the other nodes have a lower priority for the sync group'
   if (decision === 'claim') return 'kept by --sticky or placed by --spread'
   if (decision === 'preference') return 'preferred by the preferredNodeSelectors of an L2Advertisement'
   if (decision === 'place')

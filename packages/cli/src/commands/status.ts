@@ -6,7 +6,7 @@ import { faultLines, leftTo } from '../faults.ts'
 import { leaseLines } from '../lease-lines.ts'
 import { membershipLines } from '../membership-lines.ts'
 import { byOwner } from '../placements.ts'
-import { serviceName } from '../service-name.ts'
+import { groupName, isGeneratedPool, serviceName } from '../service-name.ts'
 import { sessionTable } from '../sessions.ts'
 import { type Printer, paint, table } from '../terminal.ts'
 import { ago, duration } from '../time.ts'
@@ -53,9 +53,17 @@ function show(current: SpeakerStatus, terminal: Printer): void {
         .filter(name => name !== service.owner)
         .slice(0, 2)
         .join(', ') || '-',
+      service.syncGroup === undefined ? '-' : groupName(service.syncGroup),
       service.reason ? `${service.reason.code}: ${service.reason.message}` : '',
     ])
-    terminal.print(table(['SERVICE', 'ADDRESSES', 'OWNER', 'FOR', 'NEXT', 'REASON'], rows))
+    const titles = ['SERVICE', 'ADDRESSES', 'OWNER', 'FOR', 'NEXT', 'SYNC GROUP', 'REASON']
+    const hidden = [
+      services.every(({ pool }) => isGeneratedPool(pool)) && 'SERVICE',
+      services.every(({ syncGroup }) => !syncGroup) && 'SYNC GROUP',
+    ]
+    const shown = (row: readonly string[]): string[] =>
+      row.filter((_, i) => !hidden.includes(titles[i] ?? ''))
+    terminal.print(table(shown(titles), rows.map(shown)))
   }
   if (current.sessions.length > 0) {
     terminal.print('')

@@ -1,6 +1,8 @@
 import type { Plan, ServicePlan, SilenceReason } from '@carillon/model'
-import { sameList } from '@carillon/runtime/unstable'
+import type { Link } from '@carillon/runtime'
+import { localAddressFor, sameList } from '@carillon/runtime/unstable'
 import type { AddressRow, RowsEvent, Totals } from '@carillon/web'
+import { groupName, isGeneratedPool } from '../service-name.ts'
 
 /** Since when the placement at index `place` of a Service has had its owner; undefined without an owner. */
 export type SinceOf = (service: string, place: number) => Date | undefined
@@ -24,8 +26,19 @@ const same = (a: AddressRow, b: AddressRow): boolean =>
   a.since === b.since &&
   a.longer === b.longer &&
   a.pool === b.pool &&
+  a.syncGroup === b.syncGroup &&
+  a.interfaces === b.interfaces &&
   sameList(a.services, b.services) &&
   sameList(a.protocols, b.protocols)
+
+function interfacesOf(
+  address: string,
+  selected: 'all' | readonly string[] = 'all',
+  links: readonly Link[] = [],
+): string {
+  const inSubnet = links.filter(link => localAddressFor(address, [link]))
+  return (selected === 'all' ? inSubnet.map(({ name }) => name) : selected).join(', ') || 'all'
+}
 
 /** The most common reason why nodes do not announce a Service; undefined if a node announces it. */
 function mainReason(service: ServicePlan, nodes: readonly string[]): SilenceReason | undefined {
@@ -69,14 +82,19 @@ export class AddressTable {
   }
 
   /** Takes the next plan, and returns the differences. */
-  update(plan: Plan, sinceOf: SinceOf, startedAt: Date): Pick<RowsEvent, 'rows' | 'gone'> {
+  update(
+    plan: Plan,
+    sinceOf: SinceOf,
+    startedAt: Date,
+    links: readonly Link[] = [],
+  ): Pick<RowsEvent, 'rows' | 'gone'> {
     const rows = new Map<string, AddressRow>()
     const changed: AddressRow[] = []
     const owned = new Map<string, number>()
     const unserved = this.#findUnserved(plan)
     const silent = new Set(unserved.map(({ service }) => service))
     let announced = 0
-    for (const { address, services, node, decidedBy } of plan.addresses.values()) {
+    for (const { address, services, node, decidedBy, advertisement } of plan.addresses.values()) {
       const [first = ''] = services
       const service = plan.services.get(decidedBy ?? first)
       const place = service?.placements.findIndex(placement => placement.addresses.includes(address)) ?? 0
@@ -87,6 +105,10 @@ export class AddressTable {
         address,
         services,
         pool: service?.pool ?? '',
+        ...(service?.syncGroup !== undefined && { syncGroup: groupName(service.syncGroup) }),
+        ...(isGeneratedPool(service?.pool) && {
+          interfaces: interfacesOf(address, advertisement?.options.interfaces, links),
+        }),
         protocols: service?.protocols ?? [],
         ...(node === undefined ? {} : { owner: node }),
         ...(since === undefined ? {} : { since: since.toISOString() }),

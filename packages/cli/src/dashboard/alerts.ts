@@ -351,6 +351,7 @@ const faultTitles: Readonly<Record<AddressFault['code'], (node: string, addresse
   failed: (node, addresses) => `${node} cannot announce ${addresses}`,
   silent: (node, addresses) => `${node} does not answer for ${addresses}`,
   conflict: (_, addresses) => `Another device uses ${addresses}`,
+  hook: (node, addresses) => `A hook for ${addresses} fails on ${node}`,
   dsrPath: (node, addresses) => `Direct server return for ${addresses} fails on ${node}`,
   misdirected: (node, addresses) => `The network does not deliver traffic for ${addresses} to ${node}`,
 }

@@ -147,6 +147,7 @@ export class Feed implements Disposable {
       plan,
       (service, place) => speaker.placedSince(service, place),
       speaker.startedAt,
+      speaker.links,
     )
   }
 

@@ -1,6 +1,8 @@
 import type { Speaker, SpeakerEvent } from '@carillon/core'
+import { describeFailure } from '@carillon/core/unstable'
 import { reasonText } from '@carillon/model'
 import type { TimelineEntry } from '@carillon/web'
+import { groupName } from '../service-name.ts'
 
 type MutableEntry = { -readonly [Key in keyof TimelineEntry]: TimelineEntry[Key] } & {
   readonly counts: Map<string, number>
@@ -30,7 +32,8 @@ function withAddress(
 const noNode = ''
 
 /** Why addresses moved, in words. */
-function cause({ from, to, because, gapMs, failure, detail }: SpeakerEvent): string {
+function cause(event: SpeakerEvent): string {
+  const { from, to, because, gapMs, detail } = event
   if (from === undefined) return 'found an owner'
   if (because === undefined)
     return to === undefined ? `${from} withdrew removed addresses` : `${from} handed over`
@@ -38,8 +41,8 @@ function cause({ from, to, because, gapMs, failure, detail }: SpeakerEvent): str
     if (gapMs === 0) return `${from} left and handed over`
     return gapMs === undefined ? `${from} is down` : `${from} failed`
   }
-  if (failure === 'healthCheck') return `health check failed on ${from}${detail ? `: ${detail}` : ''}`
-  if (failure === 'network' && because === 'notOwner') return `${from} is unreachable for clients`
+  const failure = describeFailure(event)
+  if (failure !== undefined && (detail !== undefined || because === 'notOwner')) return failure
   if (because === 'notOwner') return `another node has priority over ${from}`
   return `${from} is ineligible: ${reasonText(because, 'layer2').sentence}`
 }
@@ -98,7 +101,8 @@ export class Timeline {
 
   #addMove(event: SpeakerEvent): void {
     const { at, from, to = noNode, because, address, gapMs } = event
-    const message = cause(event)
+    const message =
+      cause(event) + (event.syncGroup === undefined ? '' : ` (sync group ${groupName(event.syncGroup)})`)
     let entry = this.#recent(
       at,
       candidate => candidate.type === 'moved' && candidate.from === from && candidate.message === message,

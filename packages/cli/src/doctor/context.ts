@@ -18,7 +18,7 @@ import { planOf } from '../commands/plan.ts'
 import { parseAddressFlag, parseEndpoint } from '../endpoint.ts'
 import { resolveJoinTargets } from '../join-targets.ts'
 import type { Printer } from '../terminal.ts'
-import { probeJoinTargets } from './probe/gossip.ts'
+import { probeSpeakerFlags } from './probe/gossip.ts'
 
 /** An address and its owner, if known. */
 export interface KnownAddress {
@@ -48,7 +48,7 @@ export async function collectContext(options: DoctorOptions, terminal: Printer):
   })
   const node = options.node ?? status?.node ?? hostname()
   const { port } = parseEndpoint('--gossip-bind', options.gossipBind, 7946)
-  const targets = options.gossipJoin ?? (await probeJoinTargets(port))
+  const targets = options.gossipJoin ?? (await probeSpeakerFlags(port)).join
   const joined = await resolveJoinTargets('--gossip-join', targets, async name =>
     (await lookup(name, { all: true })).map(({ address }) => address),
   )

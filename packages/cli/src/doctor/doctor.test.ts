@@ -6,7 +6,7 @@ import { checkPeer, checkSession, type ProbedPeer } from './bgp.ts'
 import { checkClock } from './clock.ts'
 import type { Finding } from './finding.ts'
 import { checkFirewall } from './firewall.ts'
-import { checkPort, checkReach, isOurs, joinTargetsIn } from './gossip.ts'
+import { checkPort, checkReach, flagValuesIn, isOurs } from './gossip.ts'
 import { checkKernel, type KernelFacts } from './kernel.ts'
 import { checkPrivileges } from './privileges.ts'
 import { inodesOf } from './probe/proc.ts'
@@ -176,7 +176,7 @@ describe('gossip', () => {
 
   it('reads the join targets from a command line', () => {
     const words = 'node carillon run --gossip-join node-b --node a --gossip-join=10.0.0.3:7947'.split(' ')
-    expect(joinTargetsIn([...words, ''])).toEqual(['node-b', '10.0.0.3:7947'])
+    expect(flagValuesIn([...words, ''], '--gossip-join')).toEqual(['node-b', '10.0.0.3:7947'])
   })
 
   it('finds the sockets of a port in the tables of /proc', () => {

@@ -14,13 +14,11 @@ export type Holder =
 export const isOurs = (command: string): boolean =>
   /(^|[/\s])carillon(\.js|\.mjs)?(\s|$)|@carillon\//.test(command)
 
-const joinFlag = '--gossip-join'
-
-/** The `--gossip-join` targets in a speaker's command line. */
-export const joinTargetsIn = (words: readonly string[]): readonly string[] =>
+/** The values of a flag in a speaker's command line. */
+export const flagValuesIn = (words: readonly string[], flag: string): readonly string[] =>
   words.flatMap((word, i) => {
-    if (word === joinFlag) return words.slice(i + 1, i + 2)
-    return word.startsWith(`${joinFlag}=`) ? [word.slice(joinFlag.length + 1)] : []
+    if (word === flag) return words.slice(i + 1, i + 2)
+    return word.startsWith(`${flag}=`) ? [word.slice(flag.length + 1)] : []
   })
 
 /** Whether the gossip can use its port. */
@@ -93,7 +91,7 @@ export function checkReach(to: Endpoint, { datagram, stream, back }: MemberProbe
               `${subject} TCP`,
               'error',
               `cannot be reached (${stream.code})`,
-              `open TCP port ${port} between the nodes`,
+              `check that the host and its link are up, and open TCP port ${port} between the nodes`,
             )
     }
   })()

@@ -10,18 +10,21 @@ const resultOf = (because: string): Result =>
 
 /**
  * Findings from the running speaker, which may have fewer privileges than this process: why it is ineligible,
- * egress and DSR failures, and kernel state that other programs keep removing.
+ * hook, egress and DSR failures, and kernel state that other programs keep removing.
  */
 export function checkSpeaker(status: SpeakerStatus | undefined): readonly Finding[] {
   if (!status) return [finding('', 'skipped', 'no speaker is reachable at --http')]
   const { obstacles = [] } = status.members.find(({ name }) => name === status.node) ?? {}
-  const { egress = [], directReturn = [], restored = [] } = status
+  const { egress = [], directReturn = [], restored = [], faults = [] } = status
   return [
     ...(obstacles.length === 0
       ? [finding('', 'ok', 'eligible for all of its roles')]
       : obstacles.map(({ because, duty = '', message, advice }) =>
           finding(duty, resultOf(because), message, advice),
         )),
+    ...faults.flatMap(({ code, node, message, advice }) =>
+      code === 'hook' && node === status.node ? finding('hook', 'error', message, advice) : [],
+    ),
     ...egress.flatMap(({ service, because }) =>
       because === undefined ? [] : [finding(`egress of ${service}`, 'warning', because)],
     ),

@@ -103,6 +103,7 @@ describe('failover log', () => {
     expect(move).toEqual({
       message: 'address owners changed',
       takeover: death?.takeover,
+      cause: 'node-b is down',
       takes: expect.any(Number),
       gives: 0,
       addresses: expect.arrayContaining([expect.stringMatching(/^10\.0\.0\./)]),

@@ -7,7 +7,7 @@ import { dump } from 'js-yaml'
 /** The flags `--address`, `--interface`, `--prefer` and `--sync-group`. */
 export interface HostAddresses {
   /**
-   * `192.168.1.240`, optionally with a prefix length as `ip address` prints it. `dhcp` or `dhcp:web` leases
+   * `192.168.1.240`, optionally with a prefix length and an interface: `192.168.1.240/24%eth0`. `dhcp` or `dhcp:web` leases
    * an IPv4 address, and `dhcp6` or `dhcp6:web` an IPv6 address.
    */
   readonly address?: readonly string[]
@@ -23,6 +23,8 @@ export interface HostAddresses {
 export interface AddressManifests {
   /** Names of the DHCP leases, such as `dhcp:web`. */
   readonly leases: readonly string[]
+  /** The addresses that are not leased. */
+  readonly fixed: readonly string[]
   /**
    * The manifests as YAML.
    *
@@ -33,13 +35,14 @@ export interface AddressManifests {
 
 /** The name must be a DNS label, and short enough to be part of a Service name. */
 const lease = /^dhcp6?:[a-z]([-a-z0-9]{0,50}[a-z0-9])?$/
+const zone = /%([^\s/%,:]{1,15})(?=$|\/)/
 const isLease = (text: string): boolean => lease.test(text)
 
 /** The canonical form of an address or a `dhcp:` name; undefined for other text. */
 function canonical(text: string): string | undefined {
   const named = /^dhcp6?$/.test(text) ? `${text}:carillon` : text
   if (isLease(named)) return named
-  return canonicalAddress(text.replace(/\/\d+$/, ''))
+  return canonicalAddress(text.replace(zone, '').replace(/\/\d+$/, ''))
 }
 
 function addressIn(text: string): string {
@@ -120,6 +123,11 @@ export function addressManifests({
     return undefined
   }
   const names = namesOf(addresses)
+  const zones = new Map<string, readonly string[]>()
+  for (const text of address) {
+    const [[, name] = [], key] = [zone.exec(text) ?? [], addressIn(text)]
+    if (name !== undefined) zones.set(key, [...new Set([...(zones.get(key) ?? []), name])].sort())
+  }
   const preferred = preferences(prefer, addresses)
   const groups = syncGroups(syncGroup, addresses, preferred)
   const leases = addresses.filter(isLease)
@@ -127,7 +135,7 @@ export function addressManifests({
     const present = addresses.flatMap((entry, i) => {
       const address = isLease(entry) ? leased.get(entry) : entry
       const policy = {
-        layer2: definedFields({ interfaces }),
+        layer2: definedFields({ interfaces: zones.get(entry) ?? interfaces }),
         ...definedFields({ preferredNodes: preferred.get(entry) }),
       }
       const group = definedFields({ syncGroup: groups.get(entry) })
@@ -137,7 +145,7 @@ export function addressManifests({
       .map(object => dump(object, { noRefs: true }))
       .join('---\n')
   }
-  return { leases, text }
+  return { leases, fixed: addresses.filter(entry => !isLease(entry)), text }
 }
 
 /** Manifest text that can change at runtime. */

@@ -12,11 +12,35 @@ function exclusionProblems(node: string, { nodes }: Plan): readonly Problem[] {
   ]
 }
 
-/** Warnings about IPs that are not announced although the configuration is valid. */
+/** A sync group with one Service is most likely a misspelling. */
+function syncGroupProblems(node: string, { services }: Plan): readonly Problem[] {
+  const groups = new Map<string, string | undefined>()
+  for (const { syncGroup, key } of services.values())
+    if (syncGroup !== undefined) groups.set(syncGroup, groups.has(syncGroup) ? undefined : key)
+  return [...groups].flatMap(([group, only]) =>
+    only === undefined
+      ? []
+      : {
+          severity: 'warning',
+          kind: 'Speaker',
+          name: node,
+          field: 'syncGroup',
+          message: `${only} is the only Service in the sync group ${JSON.stringify(group)}: check its annotation carillon.io/sync-group`,
+        },
+  )
+}
+
+/** Warnings about IPs that are not announced as intended although the configuration is valid. */
 export const announcementProblems = (
   node: string,
   plan: Plan | undefined,
   config: Config | undefined,
   services: readonly Service[],
 ): readonly Problem[] =>
-  plan && config ? [...exclusionProblems(node, plan), ...externalIpProblems(services, config.pools)] : []
+  plan && config
+    ? [
+        ...exclusionProblems(node, plan),
+        ...syncGroupProblems(node, plan),
+        ...externalIpProblems(services, config.pools),
+      ]
+    : []

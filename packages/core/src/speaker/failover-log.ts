@@ -4,6 +4,7 @@ import type { Clock, Logger } from '@carillon/runtime'
 import { diffLists } from '@carillon/runtime/unstable'
 import { withoutHostPrefix } from './announcers/announcement.ts'
 import type { SpeakerEvent } from './history.ts'
+import { describeFailure } from './monitoring/owner-failure.ts'
 
 /** The newly acquired addresses of one announcer, tracked until all are announced or have failed. */
 interface PendingAnnouncements {
@@ -38,6 +39,7 @@ export class FailoverLog {
   #alive: ReadonlySet<string> | undefined
   /** The number of Services by old and new owner. */
   #moves = new Map<string, number>()
+  #cause: string | undefined
   #acquired = new Set<string>()
   #released = new Set<string>()
   /** By announcer and address, whether the announcement succeeded. Holds results that arrive before `end`. */
@@ -110,8 +112,10 @@ export class FailoverLog {
   }
 
   /** Counts a speaker event if it is an owner change. */
-  countMove({ type, from, to }: Omit<SpeakerEvent, 'at'>): void {
+  countMove(event: Omit<SpeakerEvent, 'at'>): void {
+    const { type, from, to } = event
     if (type !== 'ownerChanged') return
+    this.#cause ??= describeFailure(event)
     const move = `${from ?? 'nobody'} > ${to ?? 'nobody'}`
     this.#moves.set(move, (this.#moves.get(move) ?? 0) + 1)
   }
@@ -133,6 +137,7 @@ export class FailoverLog {
       const addresses = [...this.#acquired]
       const fields = {
         takeover: this.takeover,
+        ...(this.#cause !== undefined && { cause: this.#cause }),
         takes: addresses.length,
         gives: this.#released.size,
         ...(addresses.length > 0 ? { addresses: addresses.slice(0, maxAddresses) } : {}),
@@ -156,6 +161,7 @@ export class FailoverLog {
         this.#complete(announcer, pending, address, succeeded)
     }
     this.#id = undefined
+    this.#cause = undefined
     this.#since = undefined
     this.#moves = new Map()
     this.#acquired = new Set()

@@ -37,6 +37,7 @@ export interface SpeakerEvent {
     | 'addressSilent'
     | 'addressMisdirected'
     | 'dsrPathFailed'
+    | 'hookFailed'
     | 'faultResolved'
   readonly message: string
   readonly address?: string
@@ -56,8 +57,10 @@ export interface SpeakerEvent {
    * or do not arrive. Absent if the previous owner did not fail, as in a planned handover.
    */
   readonly failure?: 'nodeDown' | 'healthCheck' | 'network'
-  /** For the failure `healthCheck`: the result of the check, if known. */
+  /** For the failure `healthCheck`: the result of the check, if known. For `network`: the link or the VIPs that have failed. */
   readonly detail?: string
+  /** For `ownerChanged`: the sync group, as `namespace/name`. `failure` may concern any of its members. */
+  readonly syncGroup?: string
 }
 
 /**

@@ -2,7 +2,7 @@ import type { Plan, ServicePlan, SilenceReason } from '@carillon/model'
 import type { Clock } from '@carillon/runtime'
 import { Interner } from '@carillon/runtime/unstable'
 import type { SpeakerEvent } from './history.ts'
-import { ownerFailure } from './monitoring/owner-failure.ts'
+import { ownerFailure, type PreviousOwner } from './monitoring/owner-failure.ts'
 
 interface Ownership {
   readonly owner: string
@@ -33,6 +33,8 @@ export class OwnerTracker {
   readonly #owners = new Map<string, Ownership>()
   /** Number of placements of each Service that has more than one. */
   readonly #placementCounts = new Map<string, number>()
+  /** The failure of each sync group's previous owner, for the current plan. */
+  readonly #groupFailures = new Map<string, ReturnType<typeof ownerFailure>>()
   #updated = false
 
   /** @param silentMs returns how long a failed node had been unreachable; see `Membership` */
@@ -60,6 +62,7 @@ export class OwnerTracker {
     // passed here.
     const changed = this.#updated ? plan.changed : plan.services.keys()
     this.#updated = true
+    this.#groupFailures.clear()
     const since = this.#clock.date()
     const ownerships = new Interner<Ownership>()
     for (const service of changed) {
@@ -86,6 +89,8 @@ export class OwnerTracker {
     const why = because(plan.services.get(service), before)
     const gapMs = why === 'notAlive' && before !== undefined ? this.#silentMs(before) : undefined
     const facts = before === undefined ? undefined : plan.nodes.get(before)
+    const previous = { because: why, facts, gapMs }
+    const syncGroup = plan.services.get(service)?.syncGroup
     this.#report({
       type: 'ownerChanged',
       message: [`${subject}:`, before ?? 'nobody', '->', owner ?? 'nobody'].join(' '),
@@ -95,7 +100,22 @@ export class OwnerTracker {
       ...(owner === undefined ? {} : { to: owner }),
       ...(why === undefined ? {} : { because: why }),
       ...(gapMs === undefined ? {} : { gapMs }),
-      ...ownerFailure({ because: why, facts, gapMs }, addresses),
+      ...(syncGroup === undefined
+        ? ownerFailure(previous, addresses)
+        : { syncGroup, ...this.#groupFailure(plan, syncGroup, previous) }),
     })
+  }
+
+  #groupFailure(plan: Plan, group: string, previous: PreviousOwner): ReturnType<typeof ownerFailure> {
+    const key = `${group} ${previous.facts?.name} ${previous.because}`
+    const members = (): readonly string[] =>
+      previous.facts?.inability?.lost
+        ? [...plan.services.values()].flatMap(service =>
+            service.syncGroup === group ? service.addresses : [],
+          )
+        : []
+    const failure = this.#groupFailures.get(key) ?? ownerFailure(previous, members())
+    this.#groupFailures.set(key, failure)
+    return failure
   }
 }

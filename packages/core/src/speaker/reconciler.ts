@@ -33,6 +33,7 @@ import { PeerHealth } from './eligibility/peer-health.ts'
 import { UnhealthyAddresses } from './eligibility/unhealthy-addresses.ts'
 import type { SpeakerEvent } from './history.ts'
 import { KnownMembers } from './known-members.ts'
+import type { LinkStates } from './links/link-states.ts'
 import type { SpeakerOptions } from './options.ts'
 import type { Peers } from './peers.ts'
 import type { Rejoin } from './rejoin/rejoin.ts'
@@ -43,6 +44,7 @@ interface ReconcilerContext {
   readonly runners: readonly AnnouncerRunner[]
   readonly peers: Peers
   readonly rejoin: Rejoin
+  readonly links: LinkStates
   /** Returns the IPv6 prefixes of this host. */
   readonly prefixes: () => Prefixes
   readonly report: (event: Omit<SpeakerEvent, 'at'>) => void
@@ -99,7 +101,13 @@ export class Reconciler implements Disposable {
     options.health?.events.on('health:changed', replan)
     this.#unhealthy = new UnhealthyAddresses(options.health)
     this.#peerHealth = sticky && options.health ? new PeerHealth(clock, peers, changed) : undefined
-    this.#conditions = new LocalConditions({ runners, rejoin, prepare, changed: replan })
+    this.#conditions = new LocalConditions({
+      runners,
+      rejoin,
+      links: context.links,
+      prepare,
+      changed: replan,
+    })
     this.#endpointDelay = standalone ? undefined : new EndpointDelay(clock, changed)
     const standsBy = runners.some(({ announcer }) => isStandingBy(roleOf(announcer)))
     this.#metadata = new MetadataExchange({

@@ -26,6 +26,8 @@ import { EligibilityReport } from './eligibility/eligibility-report.ts'
 import type { IneligibleReason } from './eligibility/ineligible-reason.ts'
 import { FailoverLog } from './failover-log.ts'
 import { History, type SpeakerEvent } from './history.ts'
+import { LinkProber } from './links/link-prober.ts'
+import { LinkStates } from './links/link-states.ts'
 import { FailoverMetrics } from './monitoring/failover-metrics.ts'
 import { FaultMonitor } from './monitoring/fault-monitor.ts'
 import type { Faults } from './monitoring/faults/faults.ts'
@@ -84,6 +86,7 @@ export class Speaker implements AsyncDisposable {
   readonly #classes: ClassOptions
   readonly #announcers: AnnouncerSet
   readonly #rejoin: Rejoin
+  readonly #linkStates: LinkStates
   readonly #overlaps: Overlaps
   readonly #aliveNodes: AliveNodes
   readonly #reconciler: Reconciler
@@ -151,6 +154,7 @@ export class Speaker implements AsyncDisposable {
     const prepare = (): Promise<void> => announcers.prepare()
     const reclaim = (addresses: ReadonlySet<string> | undefined): void => {
       if (this.#isShuttingDown) return
+      this.#overlaps.reclaimedAt = clock.now()
       void prepare()
       announcers.reannounce()
       this.events.emit('addresses:contested', addresses)
@@ -192,7 +196,20 @@ export class Speaker implements AsyncDisposable {
       rejoin,
       changed,
     })
+    const prober = new LinkProber({ network: options.network, membership, runners, links: () => this.links })
+    const { vips } = announcers
+    this.#linkStates = new LinkStates({
+      node,
+      clock,
+      holdDownMs,
+      prober,
+      peers,
+      rejoin,
+      vips,
+      changed: replan,
+    })
     const reconciler = new Reconciler(options, {
+      links: this.#linkStates,
       classes: this.#classes,
       runners,
       peers,
@@ -251,6 +268,7 @@ export class Speaker implements AsyncDisposable {
     // Prepare before joining: peers hand addresses to this node as soon as it is a member.
     if (expected) await this.#options.prepare?.(expected)
     await membership?.start?.()
+    if (expected) await this.#linkStates.start(expected, this.#reconciler.conditions.subnets ?? [])
     this.#rejoin.join()
     await this.#reconciler.waitForConfigs(() => this.#warmUp())
     this.#started = true
@@ -338,6 +356,7 @@ export class Speaker implements AsyncDisposable {
     const { standsBy } = this.#reconciler
     this.#announcers.apply(plan, { config, labels }, { isPaused, probesFirst, standsBy })
     this.#standbyNotifier.update(isPaused)
+    this.#linkStates.update(plan, this.#reconciler.conditions.subnets)
     this.#overlaps.update(plan, this.#announcers.vips.held)
     this.#reconciler.claim(plan, this.#announcers.vips)
     // Causes are reported before the moves that they lead to.
@@ -570,6 +589,7 @@ export class Speaker implements AsyncDisposable {
     membership?.events.off('membership:changed', this.#schedule)
     membership?.events.off('meta:changed', this.#schedule)
     this.#aliveNodes[Symbol.dispose]()
+    this.#linkStates[Symbol.dispose]()
     this.#reconciler[Symbol.dispose]()
     this.#rejoin[Symbol.dispose]()
     this.#standbyNotifier[Symbol.dispose]()

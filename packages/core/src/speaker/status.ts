@@ -131,6 +131,8 @@ export type ServiceStatus = Omit<PlanDocument['services'][number], 'silent'> &
      * top-level owner fields then repeat the first group that has an owner. Absent for most Services.
      */
     readonly placements?: readonly (OwnerStatus & { readonly addresses: readonly string[] })[]
+    /** `namespace/name` of the sync group, if any. */
+    readonly syncGroup?: string
   }
 
 /** The owner and the failover order of a Service's addresses. */
@@ -293,6 +295,7 @@ function servicesOf(parts: StatusParts): readonly ServiceStatus[] {
     const reason = (needsReason && parts.whyPending?.(service.key)) || described.reason
     return {
       ...described,
+      ...(service.syncGroup !== undefined && { syncGroup: service.syncGroup }),
       reason,
       silent: described.silent.map(entry => detail(entry, described.addresses)),
       ...first,

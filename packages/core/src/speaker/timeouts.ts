@@ -46,3 +46,12 @@ export const rolloutMs = 5000
 
 /** Nodes get the same objects or address list up to three seconds apart. The rest is for gossip. */
 export const skewMs = 3500
+
+/** Interval at which a link that does not count as working is checked. */
+export const linkPollMs = 300
+
+/** Flap damping: the hold-down of a link that keeps failing within `maxMs` of its last recovery. */
+export const flapBackOff = { firstMs: 5000, maxMs: 60_000 } as const
+
+/** How long an isolated node that has released a sync group waits for a peer to answer for it. */
+export const groupTakeoverMs = 3000

@@ -1,4 +1,4 @@
-import { readFileSync } from 'node:fs'
+import { existsSync, readFileSync } from 'node:fs'
 import { CarillonError } from '@carillon/runtime'
 import { type Check, defaultTiming, serviceNamed } from './check.ts'
 import { type ClientCertificate, commandProbe, type HealthProbe, httpProbe, tcpProbe } from './probe.ts'
@@ -22,7 +22,8 @@ export function parseChecks(text: string, periodMs = 1000, client?: ClientCertif
     ...(name !== undefined && { service: serviceNamed(name) }),
   }
   if (/^(?:https?|tcp):/.test(target)) return [{ ...common, ask: urlProbe(target, client, refuse) }]
-  if (/\.(?:ya?ml|json)$/.test(target)) {
+  // A command can have such a file as its last argument.
+  if (/\.(?:ya?ml|json)$/i.test(target) && (!/\s/.test(target) || existsSync(target))) {
     try {
       return readProbes(readFileSync(target, 'utf8')).map(probe => ({ ...common, ...probe }))
     } catch (error) {

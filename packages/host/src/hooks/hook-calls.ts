@@ -8,6 +8,8 @@ export interface HookCallsOptions<Event> {
   readonly log: Logger
   readonly tell: (event: Event, signal: AbortSignal) => Promise<void>
   readonly order?: HookOrder
+  /** Called with the error of each failed call, and without an error when the notification has succeeded or is cancelled. */
+  readonly onResult?: ((address: string, failure?: string) => void) | undefined
 }
 
 const hookBackOff = { firstMs: 1000, maxMs: 60_000 }
@@ -38,7 +40,7 @@ export class HookCalls<Event extends { readonly address: string }> implements Di
 
   /** Replaces the pending notification of the VIP. Resolves when a call succeeds or the notification is cancelled. */
   async start(event: Event, delayMs = 0): Promise<void> {
-    const { log } = this.#options
+    const { log, onResult } = this.#options
     const controller = new AbortController()
     const { signal } = controller
     this.#pending.get(event.address)?.abort()
@@ -50,11 +52,18 @@ export class HookCalls<Event extends { readonly address: string }> implements Di
         await this.#order.run(this.#kind, event.address, signal, () => this.#call(event, signal))
         if (signal.aborted) return
         this.#pending.delete(event.address)
+        onResult?.(event.address)
         log.info({ ...event }, successMessages[this.#kind])
         return
       } catch (error) {
         if (signal.aborted) return
-        log.warn({ ...event, err: error, againMs: waitMs }, `the ${this.#kind} hook failed; retrying`)
+        const { message = String(error), cause } = (error ?? {}) as Error
+        const failure = cause instanceof Error ? `${message}: ${cause.message}` : message
+        onResult?.(event.address, failure)
+        log.warn(
+          { ...event, err: { message: failure }, againMs: waitMs },
+          `the ${this.#kind} hook failed; retrying`,
+        )
       }
       await this.#wait(waitMs, signal)
     }
@@ -66,6 +75,7 @@ export class HookCalls<Event extends { readonly address: string }> implements Di
       if (isSelected(address)) {
         controller.abort()
         this.#pending.delete(address)
+        this.#options.onResult?.(address)
       }
   }
 

@@ -1,11 +1,13 @@
 import type { Plan } from '@carillon/model'
 import type { Clock, Logger } from '@carillon/runtime'
-import { HookCalls } from './hook-calls.ts'
+import { HookCalls, type HookCallsOptions } from './hook-calls.ts'
 import type { HookOrder } from './hook-order.ts'
 
 /** The move of a VIP to this host. */
 export interface Move {
   readonly address: string
+  /** With `--hooks-per-group`: all VIPs of the sync group, of which `address` is the first. */
+  readonly addresses?: readonly string[]
   /** `namespace/name` of the first Service on the VIP. */
   readonly service: string
   /** The previous holder, or null if none is known. */
@@ -30,6 +32,7 @@ interface MoveHookOptions {
   readonly tell: MoveNotifier
   /** Shared with the release hooks, if there are any. */
   readonly order?: HookOrder
+  readonly onResult?: HookCallsOptions<Move>['onResult']
 }
 
 /** Delay before the first notification: a starting host may hold a VIP only until it discovers its peers. */

@@ -1,3 +1,4 @@
+import { accessSync, constants } from 'node:fs'
 import { CarillonError, type Clock, systemClock } from '@carillon/runtime'
 import { runCommand } from '../subprocess.ts'
 import type { Move, MoveNotifier } from './move-hook.ts'
@@ -7,7 +8,7 @@ type Notifier = (move: Move | Release, signal: AbortSignal) => Promise<void>
 
 const timeoutMs = 30_000
 
-/** POSTs the move as JSON. Any 2xx status is a success. */
+/** POSTs the move as JSON. Any 2xx status is a success. Errors omit the path, which may contain a token. */
 export const urlHook =
   (url: string, clock: Pick<Clock, 'after'> = systemClock): Notifier =>
   async (move, signal) => {
@@ -17,7 +18,7 @@ export const urlHook =
     signal.addEventListener('abort', end)
     // Avoids `AbortSignal.any`, whose timeout signal Node 20 may garbage-collect.
     const cancel = clock.after(timeoutMs, () =>
-      call.abort(new Error(`${url} does not answer within ${timeoutMs / 1000} s`)),
+      call.abort(new Error(`${new URL(url).origin} does not answer within ${timeoutMs / 1000} s`)),
     )
     try {
       const response = await fetch(url, {
@@ -27,7 +28,7 @@ export const urlHook =
         signal: call.signal,
       })
       await response.body?.cancel()
-      if (!response.ok) throw new Error(`${url} answers ${response.status}`)
+      if (!response.ok) throw new Error(`${new URL(url).origin} answers ${response.status}`)
     } finally {
       cancel()
       signal.removeEventListener('abort', end)
@@ -37,16 +38,18 @@ export const urlHook =
 /** Passes the move in environment variables, never in the command line, to prevent shell injection. */
 const run =
   (command: string): Notifier =>
-  async ({ address, service, from, to }, signal) => {
+  async ({ address, addresses = [address], service, from, to }, signal) => {
     const env = {
       ...process.env,
       CARILLON_ADDRESS: address,
+      CARILLON_ADDRESSES: addresses.join(' '),
       CARILLON_SERVICE: service,
       CARILLON_FROM: from ?? '',
       CARILLON_TO: to ?? '',
     }
     const { failure, stderr } = await runCommand(['/bin/sh', '-c', command], { env, signal, timeoutMs })
-    if (failure !== undefined) throw new Error(`${command} ${failure}${stderr === '' ? '' : `: ${stderr}`}`)
+    if (failure !== undefined)
+      throw new Error(`${command.split(/\s/)[0]} ${failure}${stderr === '' ? '' : `: ${stderr}`}`)
   }
 
 /** Parses an `--on-move` value: a URL, or a command with an absolute path. Throws `USAGE`. */
@@ -59,9 +62,20 @@ export function parseReleaseHook(text: string): ReleaseNotifier {
   return parseNotifier('--on-release', text)
 }
 
+/** Only a plain path is checked, because the shell may expand any other. */
+function commandProblem(command: string): string | undefined {
+  const [, file] = /^([\w/.@+-]+)(?:\s|$)/.exec(command) ?? []
+  try {
+    if (file !== undefined) accessSync(file, constants.X_OK)
+    return undefined
+  } catch (error) {
+    return `${file} ${(error as NodeJS.ErrnoException).code === 'ENOENT' ? 'does not exist' : 'is not executable'}`
+  }
+}
+
 function parseNotifier(flag: string, text: string): Notifier {
   if (/^https?:\/\//.test(text) && URL.canParse(text)) return urlHook(text)
-  if (text.startsWith('/')) return run(text)
+  if (text.startsWith('/')) return Object.assign(run(text), { problem: () => commandProblem(text) })
   throw new CarillonError(
     'USAGE',
     `${flag} ${text}: give a URL such as http://192.168.1.5/moved, or the full path of a command`,

@@ -4,6 +4,8 @@ import { HookCalls, type HookCallsOptions } from './hook-calls.ts'
 /** The release of a VIP by this host. */
 export interface Release {
   readonly address: string
+  /** With `--hooks-per-group`: all VIPs of the sync group, of which `address` is the first. */
+  readonly addresses?: readonly string[]
   /** `namespace/name` of the first Service on the VIP. */
   readonly service: string
   /** This host. */

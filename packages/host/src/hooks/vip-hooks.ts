@@ -1,6 +1,8 @@
 import type { Speaker } from '@carillon/core'
 import type { Clock, Logger } from '@carillon/runtime'
-import { HookOrder } from './hook-order.ts'
+import { HookFaults, type HookProblem } from './hook-faults.ts'
+import { HookGroups } from './hook-groups.ts'
+import { type HookKind, HookOrder } from './hook-order.ts'
 import { MoveHook, type MoveNotifier } from './move-hook.ts'
 import { ReleaseHook, type ReleaseNotifier } from './release-hook.ts'
 
@@ -8,6 +10,8 @@ import { ReleaseHook, type ReleaseNotifier } from './release-hook.ts'
 export interface Notifiers {
   readonly onMove: readonly MoveNotifier[]
   readonly onRelease: readonly ReleaseNotifier[]
+  /** Calls each hook once for a sync group, instead of once for each of its VIPs. */
+  readonly perGroup?: boolean | undefined
 }
 
 interface HookContext {
@@ -23,25 +27,41 @@ export class VipHooks implements Disposable {
   /** The longest time that `releaseAll` takes. */
   readonly releaseTimeoutMs: number
   readonly #context: HookContext
+  readonly #faults: HookFaults[] = []
   #moves: readonly MoveHook[]
   #releases: readonly ReleaseHook[]
 
   constructor(
-    speaker: Pick<Speaker, 'events' | 'node'> & Partial<Pick<Speaker, 'withholds'>>,
-    { onMove, onRelease }: Notifiers,
+    speaker: Pick<Speaker, 'events' | 'node'> & Partial<Pick<Speaker, 'withholds' | 'faults'>>,
+    { onMove, onRelease, perGroup }: Notifiers,
     context: HookContext,
   ) {
     const common = { ...context, node: speaker.node, order: new HookOrder() }
     this.#context = context
-    this.#moves = onMove.map(tell => new MoveHook({ ...common, tell }))
-    this.#releases = onRelease.map(tell => new ReleaseHook({ ...common, tell }))
+    const groups = new HookGroups()
+    const optionsOf = <Event extends { readonly address: string }>(
+      kind: HookKind,
+      notify: ((event: Event, signal: AbortSignal) => Promise<void>) & { readonly problem?: HookProblem },
+    ) => {
+      const faults = new HookFaults(kind, notify.problem, { ...common, faults: speaker.faults })
+      this.#faults.push(faults)
+      const tell: typeof notify = (event, signal) =>
+        notify(perGroup ? { ...event, addresses: groups.membersOf(event.address) } : event, signal)
+      return { ...common, tell, onResult: faults.onResult }
+    }
+    this.#moves = onMove.map(notify => new MoveHook(optionsOf('move', notify)))
+    this.#releases = onRelease.map(notify => new ReleaseHook(optionsOf('release', notify)))
     this.releaseTimeoutMs = onRelease.length > 0 ? releaseTimeoutMs : 0
+    const isWithheld = (address: string): boolean =>
+      groups.membersOf(address).some(member => speaker.withholds?.(member))
     speaker.events.on('plan:changed', plan => {
-      for (const hook of [...this.#moves, ...this.#releases])
-        hook.update(plan, address => speaker.withholds?.(address) ?? false)
+      const reduced = perGroup ? groups.reduce(plan) : plan
+      const [first] = plan.addresses.keys()
+      for (const hook of [...this.#moves, ...this.#releases]) hook.update(reduced, isWithheld)
+      for (const faults of this.#faults) if (first !== undefined) faults.check(first)
     })
     speaker.events.on('addresses:affirmed', addresses => {
-      for (const hook of this.#moves) hook.affirm(addresses)
+      for (const hook of this.#moves) hook.affirm(addresses && groups.withFirst(addresses))
     })
   }
 
@@ -65,7 +85,7 @@ export class VipHooks implements Disposable {
   }
 
   [Symbol.dispose](): void {
-    for (const hook of this.#moves) hook[Symbol.dispose]()
+    for (const part of [...this.#moves, ...this.#faults]) part[Symbol.dispose]()
     this.#moves = []
   }
 }

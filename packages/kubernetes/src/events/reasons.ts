@@ -16,6 +16,7 @@ export const eventReasons = {
   addressSilent: 'addressSilent',
   addressMisdirected: 'addressMisdirected',
   dsrPathFailed: 'dsrPathFailed',
+  hookFailed: 'hookFailed',
   hostDead: 'hostDead',
   egressAssigned: 'egressAssigned',
   egressFailed: 'egressFailed',

@@ -40,6 +40,7 @@ const reasons: Readonly<Record<AddressFault['code'], string>> = {
   silent: eventReasons.addressSilent,
   misdirected: eventReasons.addressMisdirected,
   dsrPath: eventReasons.dsrPathFailed,
+  hook: eventReasons.hookFailed,
 }
 
 /** Emits warning events for the IP faults that this node detected. Each node reports only its own findings. */

@@ -122,6 +122,11 @@ export class ServicePlan {
     return ownerOf(this.#record)
   }
 
+  /** `namespace/name` of the sync group with which the Service is elected, if any. */
+  get syncGroup(): string | undefined {
+    return isSynced(this.#record) ? this.#record.elections[0]?.address : undefined
+  }
+
   /** The Service's addresses, grouped by election. Most Services have a single placement. */
   get placements(): readonly [Placement, ...Placement[]] {
     return placementsOf(this.#record, this.#state)

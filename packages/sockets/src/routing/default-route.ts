@@ -88,3 +88,7 @@ export const defaultGateways = (family: Family): readonly DefaultGateway[] =>
   (family === 4 ? defaultRoutes4 : defaultRoutes6)(beginningOf(routeFiles[family]))
     .filter(({ gateway }) => gateway.some(byte => byte !== 0))
     .map(({ link, gateway }) => ({ link, address: formatAddress(gateway) }))
+
+/** Whether an interface acts as an IPv6 router. */
+export const forwardsIpv6 = (link: string): boolean =>
+  Number(beginningOf(`/proc/sys/net/ipv6/conf/${link}/forwarding`)) > 0

@@ -21,9 +21,6 @@ export interface AddressesProps {
 /** How long a row is highlighted after a move, in milliseconds. */
 const highlightMs = 8000
 
-/** The pool that `--address` generates. Its name, and the names of its Services, mean nothing to the user. */
-const generatedPool = 'host-addresses'
-
 /** Returns the addresses that match the search, sorted. */
 export function useAddresses(
   store: Store,
@@ -60,7 +57,19 @@ export function AddressesView(
   const { store, failoverOrders, items, sorting, sort, selected, open, find, search } = props
   const now = store.now()
   const plan = store.parts?.seen.plan ?? 0
-  const standbyOf = (address: string): string | undefined => failoverOrders.of(address)?.[1]
+  const standbyCell = (address: string): JSX.Element | string | undefined => {
+    const name = failoverOrders.of(address)?.[1]
+    const failure = store.parts?.nodes
+      .find(node => node.name === name)
+      ?.obstacles?.find(({ because }) => because === 'cannotAnnounce')
+    return failure ? (
+      <span class="bad" title={`${name} ${failure.message}`}>
+        {name} (degraded)
+      </span>
+    ) : (
+      name
+    )
+  }
   const columns: readonly Column<IndexedAddress>[] = [
     {
       name: 'address',
@@ -93,6 +102,12 @@ export function AddressesView(
       ),
     },
     { name: 'pool', title: 'Pool', sortable: true, cell: ({ row }) => row.pool },
+    { name: 'interfaces', title: 'Interface', cell: ({ row }) => row.interfaces ?? '' },
+    {
+      name: 'group',
+      title: 'Sync group',
+      cell: ({ row }) => row.syncGroup ?? <span class="quiet absent">–</span>,
+    },
     {
       name: 'owner',
       title: 'Owner',
@@ -132,7 +147,7 @@ export function AddressesView(
       name: 'next',
       title: 'Standby',
       cell: ({ row }) =>
-        standbyOf(row.address) ?? (
+        standbyCell(row.address) ?? (
           <span class={row.owner === undefined ? 'quiet absent' : 'quiet'}>
             {row.owner === undefined ? '–' : failoverOrders.of(row.address) === undefined ? '…' : 'none'}
           </span>
@@ -151,12 +166,17 @@ export function AddressesView(
       ),
     },
   ]
-  const isGenerated = items.length > 0 && items.every(({ row }) => row.pool === generatedPool)
+  // The names that `--address` generates mean nothing to the user.
+  const isGenerated = items.length > 0 && items.every(({ row }) => row.interfaces !== undefined)
+  const hidden = [
+    ...(isGenerated ? ['service', 'pool'] : ['interfaces']),
+    ...(items.some(({ row }) => row.syncGroup) ? [] : ['group']),
+  ]
   return (
     <Table
       label="Addresses"
       kind="addresses"
-      columns={isGenerated ? columns.filter(({ name }) => name !== 'service' && name !== 'pool') : columns}
+      columns={columns.filter(({ name }) => !hidden.includes(name))}
       items={items}
       keyOf={({ row }) => row.address}
       classOf={({ row, movedAt }) =>

@@ -22,6 +22,7 @@ const classByType: Readonly<Record<string, string>> = {
   addressConflict: 'bad',
   addressMisdirected: 'bad',
   dsrPathFailed: 'bad',
+  hookFailed: 'bad',
   addressSilent: 'bad',
   addressUnannounced: 'bad',
   silenced: 'bad',

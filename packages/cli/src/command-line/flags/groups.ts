@@ -5,6 +5,8 @@ const groups: Readonly<Record<string, readonly string[]>> = {
   'Failover and health checks:': [
     'prefer',
     'syncGroup',
+    'hooksPerGroup',
+    'trackInterface',
     'spread',
     'sticky',
     'holdDown',
@@ -23,6 +25,7 @@ const groups: Readonly<Record<string, readonly string[]>> = {
     'garpCount',
     'garpInterval',
     'garpRefresh',
+    'frameBudget',
     'probeAddresses',
     'checkOwners',
     'vrrp',

@@ -34,13 +34,14 @@ const ownFlags = {
   address: {
     value: '<address>',
     description:
-      'virtual IP to share between the hosts, or "dhcp" ("dhcp:web" with a name, "dhcp6" for IPv6) to lease one; needs no manifests; added to lo on the active host, as with --accept local (repeatable)',
+      'virtual IP to share between the hosts, or "dhcp" ("dhcp:web" with a name, "dhcp6" for IPv6) to lease one; needs no manifests; added to lo on the active host, as with --accept local; "%eth0" after an IP sets its interface (repeatable)',
     type: 'many',
     needsNoManifests: true,
   },
   interface: {
     value: '<name>',
-    description: 'announce --address only on this interface (repeatable)',
+    description:
+      'announce --address only on this interface (repeatable; default: those in its subnet, or else all)',
     type: 'many',
   },
   prefer: {
@@ -53,6 +54,14 @@ const ownFlags = {
     value: '<addresses>',
     description:
       'comma-separated VIPs that always have the same owner and fail over together; must be the same on all hosts (repeatable)',
+    type: 'many',
+  },
+  hooksPerGroup: {
+    description: 'call --on-move and --on-release once for each sync group, instead of for each of its VIPs',
+  },
+  trackInterface: {
+    value: '<name>',
+    description: 'fail over while this interface is down or has no carrier (repeatable)',
     type: 'many',
   },
   printManifests: { description: 'print the manifests that --address generates, and exit', default: false },

@@ -114,6 +114,13 @@ export const announcingFlags = {
     type: 'count',
     min: 1000,
   },
+  frameBudget: {
+    value: '<n>',
+    description:
+      'most ARP and NDP frames per second and interface; 10 suits dynamic ARP inspection (default: no limit)',
+    type: 'count',
+    min: 5,
+  },
   probeAddresses: {
     description: 'after announcing an IP, probe for a device outside the cluster that also uses it',
     default: false,

@@ -2,7 +2,7 @@ import { answerPings, type Keyring, type NonMemberOptions, probeMember } from '@
 import { CarillonError, type Clock, type Endpoint, type Link, type Network } from '@carillon/runtime'
 import { localAddressFor } from '@carillon/runtime/unstable'
 import type { Finding } from '../finding.ts'
-import { checkPort, checkReach, type Holder, isOurs, joinTargetsIn } from '../gossip.ts'
+import { checkPort, checkReach, flagValuesIn, type Holder, isOurs } from '../gossip.ts'
 import { fileText, holderOf } from './proc.ts'
 
 export interface GossipProbe {
@@ -39,11 +39,22 @@ export async function probeGossip(probe: GossipProbe): Promise<readonly Finding[
   }
 }
 
-/** The join targets of the speaker on this port. Its status omits targets that it has never reached. */
-export async function probeJoinTargets(port: number): Promise<readonly string[]> {
+/** The gossip flags of the speaker on this port. Its status has no key, and omits join targets that it has never reached. */
+export async function probeSpeakerFlags(port: number): Promise<{
+  readonly join: readonly string[]
+  readonly keyFile?: string | undefined
+  readonly label?: string | undefined
+}> {
   const speaker = await holderOf('tcp', port)
-  if (!speaker || !isOurs(speaker.command)) return []
-  return joinTargetsIn(((await fileText(`/proc/${speaker.pid}/cmdline`)) ?? '').split('\0'))
+  if (!speaker || !isOurs(speaker.command)) return { join: [] }
+  const words = ((await fileText(`/proc/${speaker.pid}/cmdline`)) ?? '').split('\0')
+  const path = flagValuesIn(words, '--gossip-key-file').at(-1)
+  return {
+    join: flagValuesIn(words, '--gossip-join'),
+    // The speaker may have another root directory or working directory.
+    keyFile: path && `/proc/${speaker.pid}/${path.startsWith('/') ? 'root' : 'cwd/'}${path}`,
+    label: flagValuesIn(words, '--gossip-label').at(-1),
+  }
 }
 
 /** The opened socket, or the error code. */

@@ -11,6 +11,7 @@ import type {
   SessionStatus,
   StandbyAddress,
 } from '@carillon/model'
+import { answersLocally } from '@carillon/model/unstable'
 import { type CarillonError, type Clock, familyOf, type Logger } from '@carillon/runtime'
 import { backOffMs, retryBackOff } from '@carillon/runtime/unstable'
 import type { SpeakerEvent } from '../history.ts'
@@ -263,3 +264,13 @@ export class AnnouncerRunner implements AsyncDisposable {
     await this.announcer[Symbol.asyncDispose]()
   }
 }
+
+/** Returns the running announcer that answers ARP or NDP for this address. */
+export const layer2Runner = (
+  runners: readonly AnnouncerRunner[],
+  address: string,
+): AnnouncerRunner | undefined =>
+  runners.find(
+    ({ started, announcer }) =>
+      started && answersLocally(announcer) && announcer.families.includes(familyOf(address)),
+  )

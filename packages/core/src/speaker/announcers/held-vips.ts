@@ -1,4 +1,4 @@
-import type { Advertisement } from '@carillon/model'
+import type { Advertisement, VipStatus } from '@carillon/model'
 import { answersLocally, holdsVip } from '@carillon/model/unstable'
 import { familyOf } from '@carillon/runtime'
 import { sameSet } from '@carillon/runtime/unstable'
@@ -29,8 +29,13 @@ export class HeldVips {
 
   /** The VIPs that this node serves although it is isolated: `verified` on a working link, `unanswered` on a link that receives. */
   activeBy(cause: 'verified' | 'unanswered'): readonly string[] {
+    return this.states().flatMap(([address, vip]) => (vip.cause === cause ? address : []))
+  }
+
+  /** The state of each VIP, while this node probes first. */
+  states(): readonly (readonly [address: string, state: VipStatus])[] {
     return this.probers.flatMap(runner =>
-      runner.status().flatMap(({ address, vip }) => (vip?.cause === cause ? address : [])),
+      runner.status().flatMap(({ address, vip }) => (vip ? [[address, vip] as const] : [])),
     )
   }
 

@@ -23,6 +23,8 @@ interface OverlapsContext {
  * second peer gets the message too, and relays it to the owner in its own plan.
  */
 export class Overlaps {
+  /** When this node last repeated its claims, which can coincide with a handover. */
+  reclaimedAt: number = Number.NEGATIVE_INFINITY
   readonly #context: OverlapsContext
   #plan: Plan | undefined
   #held: readonly Advertisement[] = []
@@ -55,7 +57,7 @@ export class Overlaps {
     this.#held = held
     this.#heldSince = since
     const gone = [...before].filter(([address]) => !since.has(address))
-    const isBrief = gone.some(([, at]) => now - at <= handoverMs)
+    const isBrief = gone.some(([, at]) => now - Math.max(at, this.reclaimedAt) <= handoverMs)
     this.#notify(
       gone.map(([address]) => address),
       { isBrief, isRelayed: false },

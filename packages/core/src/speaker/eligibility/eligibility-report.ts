@@ -5,7 +5,8 @@ import { isEmptyConfig } from '../election/election-config.ts'
 import type { SpeakerEvent } from '../history.ts'
 import type { Peers } from '../peers.ts'
 import { rolloutMs } from '../timeouts.ts'
-import { formatRange, type IneligibleReason, ineligibleReasonsOf } from './ineligible-reason.ts'
+import { formatRange } from './format-range.ts'
+import { type IneligibleReason, ineligibleReasonsOf } from './ineligible-reason.ts'
 import { hasNoAvailableRole, type NodeRoles, nodeRolesOf } from './node-roles.ts'
 
 export interface EligibilityReportOptions {
@@ -22,7 +23,7 @@ export interface EligibilityReportOptions {
 
 /** The active plan and its inputs. */
 export interface PlanContext {
-  readonly plan: Pick<Plan, 'nodes' | 'pools'>
+  readonly plan: Pick<Plan, 'nodes' | 'pools'> & Partial<Pick<Plan, 'addresses'>>
   readonly config: Config
   /** The conditions of this node. */
   readonly own: NodeConditions
@@ -92,6 +93,7 @@ export class EligibilityReport {
       : metadata !== undefined && isEmptyConfig(metadata.knows)
     return ineligibleReasonsOf({
       facts: facts && lacksConfig ? { ...facts, apart: false } : facts,
+      plan,
       conditions,
       roles: labels => (self ? this.#roles : nodeRolesOf(config, labels)),
       ...(localLinks && { links: localLinks }),
@@ -140,7 +142,7 @@ export class EligibilityReport {
       const what =
         addresses === undefined
           ? `${duty && roleTexts[duty]}${part}`
-          : `has normal priority for ${formatRange(addresses)}`
+          : `has normal priority for ${formatRange(addresses, this.#context?.plan)}`
       log.info({ duty }, `this node ${what} again`)
       report({ type: 'standsAgain', message: `${node} ${what} again` })
     }

@@ -1,4 +1,4 @@
-import type { LabelMap } from '@carillon/model'
+import type { LabelMap, Plan } from '@carillon/model'
 import {
   type NodeConditions,
   type NodeFacts,
@@ -10,6 +10,7 @@ import { dutyOf, everyAddress } from '@carillon/model/unstable'
 import type { Link } from '@carillon/runtime'
 import { listed } from '@carillon/runtime/unstable'
 import { isolatedReasonPrefix } from '../rejoin/policy.ts'
+import { formatRange } from './format-range.ts'
 import { type NodeRoles, unusableAds } from './node-roles.ts'
 
 /** A reason why a node is ineligible or has the lowest priority, for all addresses or for some. */
@@ -32,6 +33,7 @@ export interface IneligibleReason {
 /** Everything known about a node that can affect its eligibility. */
 export interface EligibilityFacts {
   readonly facts: NodeFacts | undefined
+  readonly plan?: Partial<Pick<Plan, 'addresses'>>
   /** The conditions that the node's speaker publishes. */
   readonly conditions: NodeConditions | undefined
   /** Returns the roles of a node with these labels. */
@@ -86,14 +88,9 @@ function describeInterface(name: string, links: readonly Link[] | undefined): st
   return `interface ${name} is missing${links ? '' : ' or down'}`
 }
 
-/** Formats a single-address range (`a-a`) as that address. */
-export function formatRange(range: string): string {
-  const [first = '', last] = range.split('-')
-  return first === last ? first : range
-}
-
 function* conditionReasons({
   facts,
+  plan,
   conditions,
   roles,
   links,
@@ -111,7 +108,7 @@ function* conditionReasons({
       because: 'cannotAnnounce',
       addresses,
       healthCheck: why,
-      message: `has the lowest priority for ${formatRange(addresses)}${why && `: ${why}`}`,
+      message: `has the lowest priority for ${formatRange(addresses, plan)}${why && `: ${why}`}`,
       advice: 'check the backend on that node: its health check is failing',
     }
   }
@@ -122,12 +119,17 @@ function* conditionReasons({
   // The rest of `lost` is either a suppressed range (`a-b`) or a subnet whose link is down.
   for (const addresses of deprioritized ?? []) {
     if (unhealthy?.has(addresses) || everyAddress.includes(addresses)) continue
+    if (conditions.subnets?.has(addresses)) {
+      const message = `has the lowest priority for ${addresses}: its link to that subnet is in hold-down`
+      yield { because: 'heldDown', addresses, message, advice: reasons.heldDown.advice }
+      continue
+    }
     const duty = dutyOf(addresses.includes(':') ? 6 : 4)
     yield addresses.includes('-')
       ? {
           because: 'cannotAnnounce',
           addresses,
-          message: `has the lowest priority for ${formatRange(addresses)}: its replies do not arrive`,
+          message: `has the lowest priority for ${formatRange(addresses, plan)}: its replies do not arrive`,
           advice: `check for an ${duty === 'ipv4' ? 'ARP' : 'NDP'} filter on that node and on its switch port`,
         }
       : {
@@ -135,7 +137,7 @@ function* conditionReasons({
           duty,
           addresses,
           message: `has the lowest priority for ${addresses}: its link to that subnet is down`,
-          advice: 'bring the link up on that node',
+          advice: 'bring the link up on that node, and check that its switch port forwards',
         }
   }
   // Most nodes have all roles and interfaces available, so skip computing their roles.

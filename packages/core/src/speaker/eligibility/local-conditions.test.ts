@@ -80,6 +80,7 @@ function setup(...announcers: readonly FakeAnnouncer[]) {
   const answering: boolean[] = []
   let changes = 0
   const ability = new LocalConditions({
+    links: { bySubnet: new Map(), onLinkUp() {}, onLinkDown() {} },
     runners: announcers.map(announcer => ({ announcer, ability: () => announcer.can })),
     rejoin,
     prepare: () => Promise.all(announcers.map(announcer => announcer.prepare())),

@@ -1,11 +1,14 @@
 import type { Config, LabelMap, NodeConditions } from '@carillon/model'
-import { everyAddress, sameInability } from '@carillon/model/unstable'
+import { dutyOf, everyAddress, sameInability } from '@carillon/model/unstable'
+import { familyOf } from '@carillon/runtime'
+import type { LinkStates } from '../links/link-states.ts'
 import type { Rejoin } from '../rejoin/rejoin.ts'
 import { announcerConditions, type CapabilitySource } from './announcer-conditions.ts'
 
 export interface LocalConditionsContext {
   readonly runners: readonly CapabilitySource[]
   readonly rejoin: Pick<Rejoin, 'policy' | 'hasJoined' | 'setCanAnswer'>
+  readonly links: Pick<LinkStates, 'bySubnet' | 'onLinkUp' | 'onLinkDown'>
   /** Resolves when the announcers are ready to forward traffic. */
   readonly prepare: () => Promise<unknown>
   /** Called when `own` has changed. */
@@ -25,7 +28,7 @@ const allHealthy: ReadonlyMap<string, string> = new Map()
  * ineligible. A deprioritized address range leaves it eligible, but only as the last resort. There are five
  * causes for the latter:
  *
- * - link down: the interface on the subnet is down.
+ * - link down: the interface on the subnet is down, or has a `LinkState`.
  * - resolving: the link is up again, but the neighbours on the subnet are not resolved yet.
  * - suppressed: peers get no ARP or NDP replies from this node for the range.
  * - unhealthy: the health check for the range fails on this node.
@@ -95,11 +98,28 @@ export class LocalConditions {
     const before = this.#fromAnnouncers
     const fromAnnouncers = announcerConditions(this.#context.runners, this.#config, this.#labels)
     this.#fromAnnouncers = fromAnnouncers
-    for (const prefix of before?.lost ?? [])
-      if (!fromAnnouncers.lost?.has(prefix)) void this.#resolveNeighbours(prefix)
+    const { links } = this.#context
+    for (const prefix of fromAnnouncers.lost ?? []) links.onLinkDown(prefix)
+    for (const prefix of before?.lost ?? []) {
+      if (fromAnnouncers.lost?.has(prefix)) continue
+      links.onLinkUp(prefix, before?.unable[dutyOf(familyOf(prefix))] !== undefined)
+      void this.#resolveNeighbours(prefix)
+    }
   }
 
   #derive(): void {
+    const { rejoin, links } = this.#context
+    const conditions = this.#conditionsWith(links.bySubnet)
+    // An isolated node probes before it announces, so it preempts no peer.
+    const own = rejoin.policy.isIsolated
+      ? this.#conditionsWith(new Map([...links.bySubnet].filter(([, state]) => state === 'deaf')))
+      : conditions
+    const published: NodeConditions = rejoin.policy.isUnconfirmed ? { ...conditions, last: true } : conditions
+    if (!sameInability(own, this.#own)) this.#own = own
+    if (!sameInability(published, this.#published)) this.#published = published
+  }
+
+  #conditionsWith(links: LinkStates['bySubnet']): NodeConditions {
     const { policy, hasJoined } = this.#context.rejoin
     const fromAnnouncers = this.#fromAnnouncers ?? { unable: {}, without: {} }
     const drained = this.#drained
@@ -113,10 +133,18 @@ export class LocalConditions {
     }
     const linkDown = fromAnnouncers.lost ?? none
     const unhealthy = [...this.#unhealthy.keys()]
-    const deprioritized = new Set([...linkDown, ...this.#resolving, ...this.#suppressed, ...unhealthy])
+    const deprioritized = new Set([
+      ...linkDown,
+      ...links.keys(),
+      ...this.#resolving,
+      ...this.#suppressed,
+      ...unhealthy,
+    ])
     if (this.#cordoned) for (const prefix of everyAddress) deprioritized.add(prefix)
-    const subnets = [...(fromAnnouncers.subnets ?? [])].filter(prefix => !this.#resolving.has(prefix))
-    const own: NodeConditions = {
+    const subnets = [...(fromAnnouncers.subnets ?? [])].filter(
+      prefix => !this.#resolving.has(prefix) && (links.get(prefix) ?? 'holdDown') === 'holdDown',
+    )
+    return {
       ...fromAnnouncers,
       unable,
       ...(drained && { drained }),
@@ -126,9 +154,6 @@ export class LocalConditions {
       // Not before joining: with `last` set, this node would leave gossip in case there are MetalLB peers.
       ...(policy.lowestPriority && hasJoined && { last: true }),
     }
-    const published: NodeConditions = policy.isUnconfirmed ? { ...own, last: true } : own
-    if (!sameInability(own, this.#own)) this.#own = own
-    if (!sameInability(published, this.#published)) this.#published = published
   }
 
   readonly #abilityChanged = (): void => {

@@ -138,7 +138,7 @@ it('names a failed health check in the events of every node, and in the metrics 
   await b.setHealth(undefined)
   for (const { nodeEvents } of [a, b])
     expect(nodeEvents()).toEqual([
-      'healthCheckFailed: health check failed on b for 10.1.0.1-10.1.0.2: port 80 is closed',
+      'healthCheckFailed: health check failed on b for 10.1.0.1, 10.1.0.2: port 80 is closed',
       'healthCheckPassed: health checks pass on b again',
     ])
   expect(failing(b)).toBeUndefined()
@@ -161,7 +161,7 @@ it('attributes a move to the network only for addresses on the lost link', () =>
     typeof ownerFailure
   >[0]
   expect([ownerFailure(owner, ['10.1.0.1']), ownerFailure(owner, ['10.2.0.1'])]).toEqual([
-    { failure: 'network' },
+    { failure: 'network', detail: 'its link to 10.1.0.0/24 is down' },
     {},
   ])
 })

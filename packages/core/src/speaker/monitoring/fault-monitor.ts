@@ -1,6 +1,6 @@
 import type { Plan, StandbyAddress } from '@carillon/model'
 import type { Link } from '@carillon/runtime'
-import type { AnnouncerRunner } from '../announcers/announcer-runner.ts'
+import { type AnnouncerRunner, layer2Runner } from '../announcers/announcer-runner.ts'
 import type { SpeakerEvent } from '../history.ts'
 import type { SpeakerOptions } from '../options.ts'
 import type { Peers } from '../peers.ts'
@@ -9,7 +9,7 @@ import { FaultDetector } from './faults/fault-detector.ts'
 import { Faults } from './faults/faults.ts'
 import { createOwnerMonitor } from './owners/create-owner-monitor.ts'
 import type { OwnerMonitor } from './owners/owner-monitor.ts'
-import { layer2Runner, OwnerResponder } from './owners/owner-responder.ts'
+import { OwnerResponder } from './owners/owner-responder.ts'
 
 /** Dependencies of `FaultMonitor` besides the speaker's options. */
 interface FaultMonitorContext {

@@ -2,7 +2,7 @@ import { type NodeFacts, type Plan, rangesHave } from '@carillon/model'
 import { segmentsOf } from '@carillon/model/unstable'
 import type { Counter, Gauge, Labels, Metrics } from '@carillon/runtime'
 import { listed } from '@carillon/runtime/unstable'
-import { formatRange } from '../eligibility/ineligible-reason.ts'
+import { formatRange } from '../eligibility/format-range.ts'
 import type { SpeakerEvent } from '../history.ts'
 
 /** Address ranges (`a-b`) whose health check fails, each with the result of the check, which may be empty. */
@@ -28,7 +28,11 @@ function notCovered(failures: Failures, others: Failures): Failures {
   return new Map([...failures].filter(([range]) => !isCovered(range)))
 }
 
-const rangesText = (failures: Failures): string => listed([...failures.keys()].map(formatRange), maxListed)
+const rangesText = (failures: Failures, plan: Plan): string =>
+  listed(
+    [...failures.keys()].map((range, i) => formatRange(range, i < maxListed ? plan : undefined)),
+    maxListed,
+  )
 
 /** Reports the health checks of all nodes as events, and those of this node as metrics. */
 export class HealthReport {
@@ -59,11 +63,11 @@ export class HealthReport {
     const isAlive = (name: string): boolean => alive?.has(name) ?? true
     // A node that is down has not recovered, and its checks are reported again when it returns.
     for (const name of this.#failures.keys()) if (!isAlive(name)) this.#failures.delete(name)
-    for (const [name, facts] of plan.nodes) if (isAlive(name)) this.#compare(name, facts)
+    for (const [name, facts] of plan.nodes) if (isAlive(name)) this.#compare(name, facts, plan)
     this.#publish(plan)
   }
 
-  #compare(node: string, facts: NodeFacts): void {
+  #compare(node: string, facts: NodeFacts, plan: Plan): void {
     const [before, now] = [this.#failures.get(node) ?? none, failuresOf(facts)]
     if (now === before) return
     if (now.size > 0) this.#failures.set(node, now)
@@ -71,7 +75,7 @@ export class HealthReport {
     const failed = notCovered(now, before)
     if (failed.size > 0) {
       const results = [...new Set(failed.values())].filter(Boolean).slice(0, maxListed).join('; ')
-      const message = `health check failed on ${node} for ${rangesText(failed)}${results && `: ${results}`}`
+      const message = `health check failed on ${node} for ${rangesText(failed, plan)}${results && `: ${results}`}`
       this.#report({ type: 'healthCheckFailed', node, message })
       if (node === this.#node) this.#failureCounter.inc()
     }

@@ -1,5 +1,5 @@
 import { type NodeFacts, rangesHave, type SilenceReason } from '@carillon/model'
-import { segmentsOf } from '@carillon/model/unstable'
+import { everyAddress, segmentsOf } from '@carillon/model/unstable'
 import type { SpeakerEvent } from '../history.ts'
 
 /** What is known about the previous owner of an address. */
@@ -22,14 +22,42 @@ export function ownerFailure(
   addresses: readonly string[],
 ): Pick<SpeakerEvent, 'failure' | 'detail'> {
   if (because === 'notAlive') return gapMs === 0 ? {} : { failure: 'nodeDown' }
-  const { lost, unserved, drained } = facts?.inability ?? {}
+  const { lost, unserved, drained, subnets } = facts?.inability ?? {}
   if (drained) return {}
-  if (because === 'cannotAnnounce' || because === 'nodeNetworkUnavailable') return { failure: 'network' }
-  if (because !== 'notOwner' || !lost) return {}
+  const isIneligible = because === 'cannotAnnounce' || because === 'nodeNetworkUnavailable'
+  const otherwise = isIneligible ? ({ failure: 'network' } as const) : {}
+  if (
+    !lost ||
+    !(isIneligible || because === 'notOwner' || because === 'otherSubnet' || because === 'syncGroup')
+  )
+    return otherwise
   const ranges = parsed.get(lost) ?? segmentsOf(lost)
   parsed.set(lost, ranges)
   const covering = ranges.filter(range => addresses.some(address => rangesHave([range], address)))
   const [detail] = covering.flatMap(({ text }) => unserved?.get(text) ?? [])
-  if (detail !== undefined) return { failure: 'healthCheck', ...(detail !== '' && { detail }) }
-  return covering.length > 0 ? { failure: 'network' } : {}
+  if (detail !== undefined && !isIneligible)
+    return { failure: 'healthCheck', ...(detail !== '' && { detail }) }
+  // A cordon and a hold-down are no failures.
+  const failed = covering.find(
+    ({ text }) => !everyAddress.includes(text) && !subnets?.has(text) && !unserved?.has(text),
+  )?.text
+  if (failed === undefined) return otherwise
+  return {
+    failure: 'network',
+    detail: failed.includes('/') ? `its link to ${failed} is down` : 'its replies do not arrive',
+  }
+}
+
+/** The failure that caused a move, in words. */
+export function describeFailure({
+  from,
+  failure,
+  detail,
+}: Pick<SpeakerEvent, 'from' | 'failure' | 'detail'>): string | undefined {
+  const texts = {
+    nodeDown: `${from} is down`,
+    healthCheck: `health check failed on ${from}`,
+    network: `${from} is unreachable for clients`,
+  }
+  return failure && `${texts[failure]}${detail ? `: ${detail}` : ''}`
 }

@@ -12,8 +12,9 @@ export interface AddressFault {
    * - `silent`: the owner's ARP or NDP replies do not arrive.
    * - `misdirected`: the network delivers frames for the owner's MAC address elsewhere.
    * - `dsrPath`: a path of direct server return fails, so new connections avoid it.
+   * - `hook`: a move hook or release hook fails, or its script is missing.
    */
-  readonly code: 'unannounced' | 'failed' | 'conflict' | 'silent' | 'misdirected' | 'dsrPath'
+  readonly code: 'unannounced' | 'failed' | 'conflict' | 'silent' | 'misdirected' | 'dsrPath' | 'hook'
   /** The node that announces the address, or should announce it. */
   readonly node?: string
   /** For a `conflict`: the other node that uses the address. Absent if the device is not a known node. */
@@ -58,6 +59,7 @@ export const faultCodes: readonly AddressFault['code'][] = [
   'conflict',
   'misdirected',
   'dsrPath',
+  'hook',
 ]
 
 /** Limits of a message: the number of faults, and the characters per text. */

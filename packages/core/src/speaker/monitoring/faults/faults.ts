@@ -51,6 +51,7 @@ const eventTypes = {
   silent: 'addressSilent',
   misdirected: 'addressMisdirected',
   dsrPath: 'dsrPathFailed',
+  hook: 'hookFailed',
 } as const
 
 const compareFaults = (a: AddressFault, b: AddressFault): number =>

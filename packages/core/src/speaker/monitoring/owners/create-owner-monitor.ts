@@ -1,12 +1,14 @@
 import { type Plan, rangesHave } from '@carillon/model'
 import { segmentsOf } from '@carillon/model/unstable'
 import { isAliveMember, type Link, type Member } from '@carillon/runtime'
-import type { AnnouncerRunner } from '../../announcers/announcer-runner.ts'
+import { type AnnouncerRunner, layer2Runner } from '../../announcers/announcer-runner.ts'
+import { LinkProber } from '../../links/link-prober.ts'
 import type { SpeakerOptions } from '../../options.ts'
 import type { ConflictDiagnoser } from '../conflict-diagnoser.ts'
+import { NeighbourVote } from './neighbour-vote.ts'
 import type { FaultList } from './owner-faults.ts'
 import { OwnerMonitor } from './owner-monitor.ts'
-import { layer2Runner, type OwnerResponder } from './owner-responder.ts'
+import type { OwnerResponder } from './owner-responder.ts'
 
 interface OwnerMonitorContext {
   readonly runners: readonly AnnouncerRunner[]
@@ -29,6 +31,13 @@ export function createOwnerMonitor(
   const { runners, plan, links, responder, faults, diagnoser } = context
   const readers = (): readonly Member[] =>
     membership.members().filter(member => isAliveMember(member) && context.isReader(member))
+  const prober = new LinkProber({ network: options.network, membership, runners, links })
+  const vote = new NeighbourVote({
+    node,
+    membership,
+    prober,
+    onVote: report => responder.handleFailureReport(report),
+  })
   return new OwnerMonitor({
     node,
     clock,
@@ -57,7 +66,10 @@ export function createOwnerMonitor(
         .map(({ name }) => name)
     },
     onQuery: inquiry => responder.handleQuery(inquiry),
-    onFailureReport: report => responder.handleFailureReport(report),
+    onFailureReport: report => {
+      responder.handleFailureReport(report)
+      void vote.request(report)
+    },
     faults,
     diagnoser,
   })

@@ -1,8 +1,7 @@
 import { numberToAddress, parseAddressEntry, rangeOf, rangesHave } from '@carillon/model'
-import { answersLocally } from '@carillon/model/unstable'
 import { type Clock, familyOf, formatAddress, formatMac, type Link } from '@carillon/runtime'
-import type { AnnouncerRunner } from '../../announcers/announcer-runner.ts'
-import { FailureReports } from './failure-reports.ts'
+import { type AnnouncerRunner, layer2Runner } from '../../announcers/announcer-runner.ts'
+import { type FailureReport, FailureReports } from './failure-reports.ts'
 import { maxListed, type Received } from './monitor-message.ts'
 import { SuppressedAddresses } from './suppressed-addresses.ts'
 
@@ -22,16 +21,6 @@ export interface OwnerResponderOptions {
 const macLearningMs = 50
 
 const wholeFamily = { 4: '0.0.0.0/0', 6: '::/0' } as const
-
-/** Returns the running announcer that answers ARP or NDP for this address. */
-export const layer2Runner = (
-  runners: readonly AnnouncerRunner[],
-  address: string,
-): AnnouncerRunner | undefined =>
-  runners.find(
-    ({ started, announcer }) =>
-      started && answersLocally(announcer) && announcer.families.includes(familyOf(address)),
-  )
 
 /**
  * The owner's side of `OwnerMonitor`. Responds to queries from monitoring peers, and suppresses addresses for
@@ -75,7 +64,7 @@ export class OwnerResponder implements Disposable {
   }
 
   /** Suppresses the addresses that a quorum confirms as silent, or their whole subnet if many are affected. */
-  handleFailureReport(report: Received<'result'>): void {
+  handleFailureReport(report: FailureReport): void {
     const { clock, canFailOver } = this.#options
     const { addresses, isSubnetWide } = this.#failureReports.add(report, clock.now())
     const silent = addresses.filter(address => this.#announcingLinks(address).length > 0)

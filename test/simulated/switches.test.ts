@@ -1,0 +1,161 @@
+import { describe, expect, it } from 'vitest'
+import { Cluster } from '../simulator/cluster.ts'
+import { inject } from '../simulator/faults.ts'
+import type { Fault, Scenario } from '../simulator/scenario.ts'
+import { SwitchPort } from '../simulator/site/switch-port.ts'
+
+const manyVips = (count: number) => Array.from({ length: count }, (_, i) => `10.9.1.${i + 1}`)
+
+/** A cluster in which n1 holds all VIPs. */
+async function formed(settings: Partial<Scenario>, policedAt?: number) {
+  const scenario = { seed: 1, nodes: 2, vips: [], faults: [], gateway: true, preferredNode: 1, ...settings }
+  const cluster = new Cluster(scenario, false)
+  const { site, client, nodes } = cluster
+  const ports = nodes.map(({ name }) => new SwitchPort(site, name, policedAt))
+  /** The nodes in the client's cache. */
+  const cached = () => [...new Set(scenario.vips.map(vip => client.cache.get(vip)))].join()
+  const sendTraffic = () => {
+    client.sendTraffic()
+    site.clock.after(100, sendTraffic)
+  }
+  sendTraffic()
+  await cluster.form()
+  await site.run(5000)
+  expect(cached()).toBe('n1')
+  const isServedBy = (node: string) =>
+    cached() === node && scenario.vips.every(vip => site.holders(vip).join() === node)
+  return {
+    site,
+    ports,
+    cached,
+    begin: (kind: Fault['kind'], fields: Partial<Fault> = {}) =>
+      inject(cluster, { kind, node: 1, at: 0, ms: 0, ...fields }) ?? (() => {}),
+    movesTo: (node: string, ms: number) => site.until(`${node} serves all VIPs`, ms, () => isServedBy(node)),
+    staysOn: (node: string, ms: number) =>
+      site.run(ms, () => expect(isServedBy(node), cluster.trace.lines.join('\n')).toBe(true), 100),
+  }
+}
+
+describe('a limit on ARP frames', () => {
+  it.each([2, 3])(
+    'holds for %i nodes with a frame budget, through the start, failover and failback of 20 VIPs',
+    async nodes => {
+      const vips = [...manyVips(16), ...[1, 2, 3, 4].map(i => `fd09::1:${i}`)]
+      const { site, ports, cached, begin, movesTo } = await formed({ nodes, vips, frameBudget: 10 })
+      const end = begin('crash')
+      await site.until('the failover', nodes === 2 ? 20_000 : 3000, () => !cached().includes('n1'))
+      end()
+      await movesTo('n1', 5000)
+      await site.run(10_000)
+      expect(Math.max(...ports.map(({ peak }) => peak))).toBeLessThanOrEqual(15)
+    },
+  )
+
+  it('leaves room for the replies that keep an isolated standby from taking over', async () => {
+    const { begin, staysOn } = await formed({ vips: manyVips(20), frameBudget: 10 })
+    begin('blockGossip', { node: 2 })
+    await staysOn('n1', 30_000)
+  })
+
+  it.each([
+    [2, 'crash'],
+    [2, 'stop'],
+    [3, 'crash'],
+  ] as const)('of 50 a second lets 100 VIPs converge in ten seconds: %i nodes, %s', async (nodes, kind) => {
+    const { begin, movesTo } = await formed({ nodes, witness: nodes === 3, vips: manyVips(100) }, 50)
+    begin(kind)
+    await movesTo('n2', 10_000)
+  })
+
+  it.each([1, 20].flatMap(count => [true, false].map(gateway => ({ count, gateway }))))(
+    'of six a second for each of $count VIPs, and seven more, needs no budget (known gateway: $gateway)',
+    async ({ count, gateway }) => {
+      const { site, ports, begin, movesTo } = await formed({ vips: manyVips(count), gateway })
+      const end = begin('unplug')
+      await site.run(8000)
+      end()
+      await movesTo('n1', 2000)
+      await site.run(8000)
+      expect(Math.max(...ports.map(({ peak }) => peak))).toBeLessThanOrEqual(6 * count + 7)
+    },
+  )
+})
+
+describe.each([
+  ['10.9.1.1', '10.8.1.1'],
+  ['fd09::1:1', 'fd08::1:1'],
+])('a firewall pair with %s and %s', (...vips) => {
+  const firewalls = (settings: Partial<Scenario> = {}) => formed({ vips, syncGroup: true, ...settings })
+
+  it('does not preempt through a port that spanning tree blocks', async () => {
+    const { begin, movesTo, staysOn } = await firewalls()
+    const end = begin('blockedPort', { segment: 'wan' })
+    await movesTo('n2', 300)
+    await staysOn('n2', 10_000)
+    end()
+    await movesTo('n1', 1500)
+  })
+
+  it('does not preempt after a start behind a blocked port', async () => {
+    const { begin, movesTo, staysOn } = await firewalls()
+    const boot = begin('crash')
+    await movesTo('n2', 1000)
+    const end = begin('isolate', { segment: 'wan' })
+    boot()
+    await staysOn('n2', 10_000)
+    end()
+    await movesTo('n1', 1500)
+  })
+
+  it.each(['lan', 'wan'] as const)(
+    'applies the hold-down to the %s link, unless the peer fails',
+    async segment => {
+      const { site, begin, movesTo, staysOn } = await firewalls({ holdDownMs: 5000 })
+      for (const peerFails of [false, true]) {
+        const end = begin('unplug', { segment })
+        await site.run(3000)
+        end()
+        await site.run(1000)
+        await staysOn('n2', peerFails ? 1000 : 4000)
+        if (peerFails) begin('crash', { node: 2 })
+        await movesTo('n1', 2000)
+      }
+    },
+  )
+
+  it('damps a flapping link', async () => {
+    const { site, begin, movesTo, staysOn } = await firewalls()
+    for (let flap = 0; flap < 5; flap++) {
+      const end = begin('unplug', { segment: 'wan' })
+      await site.run(1000)
+      end()
+      await (flap < 2 ? site.run(3000) : staysOn('n2', 3000))
+    }
+    await movesTo('n1', 20_000)
+  })
+
+  it.each([
+    ['lan', 3000],
+    ['wan', 12_000],
+  ] as const)("moves as a whole when the owner's %s port drops frames", async (segment, ms) => {
+    const { begin, movesTo, staysOn } = await firewalls()
+    begin('isolate', { segment })
+    await movesTo('n2', ms)
+    await staysOn('n2', 15_000)
+  })
+
+  it.each(['lan', 'wan'] as const)("stays when the standby's %s port drops frames", async segment => {
+    const { site, begin, staysOn } = await firewalls()
+    begin('isolate', { node: 2, segment })
+    await site.run(1000)
+    await staysOn('n1', 20_000)
+  })
+})
+
+it('an isolated standby waits for replies that take 90 ms', async () => {
+  const { site, begin, staysOn } = await formed({ vips: manyVips(1) })
+  site.network.impair({ delayMs: 45 }, ({ from, to }) => from === 'n1' || to === 'n1')
+  await site.run(10_000)
+  begin('blockGossip', { node: 2 })
+  await staysOn('n1', 5000)
+})
