@@ -11,8 +11,10 @@ export interface DemoOptions {
 export interface Demo<Report> {
   /** Runs the demo, and prints its progress. */
   run(print: (text: string) => void): Promise<Report>
-  /** Whether everything went as expected. */
-  succeeded(report: Report): boolean
+  /** What did not go as expected, one sentence each. */
+  problems(report: Report): readonly string[]
+  /** The result of a successful run, and the next command to try. */
+  summary(report: Report): string
 }
 
 /** Runs a demonstration until it ends or Ctrl-C is pressed. Returns the exit code. */
@@ -33,9 +35,12 @@ export async function runDemo<Report>(
     return 130
   }
   if (json) terminal.json(ended)
+  const problems = demo.problems(ended)
+  for (const problem of problems) terminal.warn(`carillon: the demo failed: ${problem}`)
+  if (problems.length === 0) print(`\n${demo.summary(ended)}`)
   if (keep) {
     print(`\nThe lab stays until Ctrl-C. Look inside with: nsenter -a -t ${process.ppid} ip netns`)
     await interrupted
   }
-  return demo.succeeded(ended) ? 0 : 1
+  return problems.length === 0 ? 0 : 1
 }

@@ -150,7 +150,13 @@ export async function runEcmpDemo(
   await using lab = new RoutedLab(program)
   const demo: Demo<BgpLabReport> = {
     run: print => run(lab, program.name, terminal, print),
-    succeeded: ({ nextHops: hops, losses }) => hops.length === nodes.size && losses.length > 0,
+    problems: ({ nextHops: hops, losses }) => [
+      ...(everyNode(hops) ? [] : [`the router has ${hops.length} next hops instead of ${nodes.size}`]),
+      ...(losses.length > 0 ? [] : ['the client saw no failover']),
+    ],
+    summary: ({ losses }) =>
+      `The router removed a node ${losses.length} times. The longest downtime at the client was ${Math.round(Math.max(...losses.map(({ gapMs }) => gapMs)))} ms.\n` +
+      'Next, share a VIP between your own hosts: "carillon run --help".',
   }
   return await runDemo(demo, options, terminal)
 }

@@ -107,8 +107,15 @@ export async function runFailoverDemo(
   await using lab = new Lab(allNodes.slice(0, pair ? 2 : 3))
   const demo: Demo<LabReport> = {
     run: print => run(lab, terminal, print),
-    succeeded: ({ moves, stays }) =>
-      moves.every(move => move.to !== move.from) && stays.every(({ changes }) => changes === 0),
+    problems: ({ moves, stays }) => [
+      ...moves.flatMap(({ what, from, to }) => (to === from ? `${what}, but the VIP stayed on ${from}` : [])),
+      ...stays.flatMap(({ what, changes }) =>
+        changes > 0 ? `${what}, and the VIP moved ${changes} times` : [],
+      ),
+    ],
+    summary: ({ moves }) =>
+      `The VIP moved ${moves.length} times. The longest downtime at the client was ${Math.round(Math.max(...moves.map(({ gapMs }) => gapMs)))} ms.\n` +
+      'Next, try the same with a BGP router: "carillon lab --bgp", or in a clone "npm start -- --bgp".',
   }
   return await runDemo(demo, options, terminal)
 }
