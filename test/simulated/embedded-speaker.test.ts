@@ -2,6 +2,7 @@ import { once } from 'node:events'
 import { createServer } from 'node:http'
 import type { AddressInfo } from 'node:net'
 import { silentLogger } from '@carillon/core'
+import { join } from '@carillon/group'
 import { arp, bgp, createSpeaker, defineAnnouncer, holdAddress } from '@carillon/speaker'
 import { Registry } from 'prom-client'
 import { describe, expect, it } from 'vitest'
@@ -246,6 +247,31 @@ describe('holdAddress', () => {
     mainThread.pause()
     await site.run(3100)
     expect(hasRoute()).toBe(false)
+  })
+
+  it('ends the BGP route of a leased address without the main thread', async () => {
+    const { site, router } = await controllers([])
+    const machine = site.addMachine('d')
+    const { options, mainThread } = machine.spawn()
+    const group = await site.during(
+      3000,
+      join({ ...options, name: 'd', quorum: ['d'], quorumLeaseMs: 500, log: silentLogger }),
+    )
+    group.lead('primary', async term => {
+      await holdAddress('192.0.2.1', { ...options, announcers: [bgp({ asn: 65001, peers })], term })
+      await new Promise(resolve => term.signal.addEventListener('abort', resolve))
+    })
+    const state = () => [
+      machine.accepts('192.0.2.1'),
+      router.routes('192.0.2.1', machine.host.addresses[0] ?? ''),
+    ]
+    await site.run(5000)
+    expect(state()).toEqual([true, true])
+    mainThread.pause()
+    await site.run(500)
+    expect(state()[0]).toBe(false)
+    await site.run(2600)
+    expect(state()).toEqual([false, false])
   })
 
   it('gives up its address during a stall', async () => {
