@@ -79,9 +79,10 @@ it.each([
   expect(await options.metrics.metrics()).toContain('# TYPE carillon_gossip_')
 })
 
-it('rejects a confusable option of Gossip.create', async () => {
-  const options = { name: 'a', ...host(), seeds: ['10.0.0.2'] }
-  await expect(Gossip.create(options)).rejects.toThrow('unknown option "seeds"; did you mean "join"?')
+it('warns of a confusable option of Gossip.create', async () => {
+  const options = { name: 'a', ...host(), seeds: ['10.0.0.2'], log: new RecordingLogger() }
+  await using _ = await Gossip.create(options)
+  expect(options.log.lines[0]?.message).toContain('unknown option "seeds"; did you mean "join"?')
 })
 
 it.each([
@@ -94,13 +95,11 @@ it.each([
     'interval',
     'intervalMs',
   ],
-] as const)(
-  '%s rejects a misspelled option, and warns of other unknown options',
-  (name, create, typo, meant) => {
-    const given = (key: string): object => ({ [key]: 1 })
-    expect(() => create(given(typo))).toThrow(`${name}: unknown option "${typo}"; did you mean "${meant}"?`)
-    const log = new RecordingLogger()
-    create(given('database'))(announcerContext({ node: 'a', ...host(), log }))
-    expect(log.lines).toMatchObject([{ level: 'warn', fields: { function: name, options: ['database'] } }])
-  },
-)
+] as const)('%s warns of a misspelled option, and of other unknown options', (name, create, typo, meant) => {
+  const log = new RecordingLogger()
+  create({ [typo]: 1, database: 1 } as object)(announcerContext({ node: 'a', ...host(), log }))
+  expect(log.lines).toMatchObject([
+    { level: 'warn', message: `${name}: unknown option "${typo}"; did you mean "${meant}"?` },
+    { level: 'warn', fields: { function: name, options: ['database'] } },
+  ])
+})

@@ -178,7 +178,7 @@ const optionNames = Object.keys({
   thread: true,
 } satisfies Record<keyof Layer2Options, true>)
 
-/** Throws a `TypeError` for a misspelled option. Returns a function that warns of other unknown options. */
+/** Returns a function that warns of unknown options. */
 export const checkOptionNames = (
   subject: string,
   options: Layer2Options,

@@ -145,7 +145,7 @@ function checkStallTimeout(ms: unknown): void {
   )
 }
 
-/** Adapts `log` and `metrics`. Throws a `TypeError` for an invalid or misspelled option, and warns of other unknown options. */
+/** Adapts `log` and `metrics`. Throws a `TypeError` for an invalid option, and warns of unknown options. */
 export function adaptOptions(options: GossipOptions): AdaptedOptions {
   const warn = checkMisspelledOptions('Gossip.create', options, optionNames, aliases)
   checkStallTimeout(options.stallTimeoutMs)

@@ -52,10 +52,7 @@ const mistakes: readonly (readonly [given: Record<string, unknown>, expected: st
   [{ bind: 7947 }, "bind must be an endpoint such as { address: '0.0.0.0', port: 7947 }, not 7947"],
   [{ bind: { address: '0.0.0.0', port: 70_000 } }, 'not { address'],
   [{ bind: { host: '10.0.0.1', port: 7947 } }, 'not { host'],
-  [{ seeds: ['10.0.0.2'] }, 'join: unknown option "seeds"; did you mean "peers"?'],
-  [{ bind: undefined, port: 7000 }, 'unknown option "port"; did you mean "bind"?'],
   [{ quorum: 0 }, 'quorum must be a number of votes'],
-  [{ keyfile: 'keys' }, 'did you mean "keyFile"?'],
   [{ log: 'debug' }, 'the option log must be'],
   [{ metrics: true }, 'the option metrics must be'],
   [{ data: 8080 }, 'data is an object such as { http: 8080 }, not 8080'],
@@ -70,6 +67,20 @@ it.each(mistakes)('rejects the invalid options %o immediately', async (given, ex
   await using _same = await network.datagrams(bind)
   await using _streams = await network.listen(bind)
   expect(clock.pending).toBe(0)
+})
+
+it.each([
+  ['seeds', 'peers'],
+  ['keyfile', 'keyFile'],
+])('warns of the misspelled option %s', async (typo, meant) => {
+  const log = new RecordingLogger()
+  await Promise.all([
+    join({ ...options, [meant]: undefined, log, [typo]: 'x' }).then(group => group.leave()),
+    clock.advanceAsync(10_000),
+  ])
+  expect(log.lines.map(({ message }) => message)).toContain(
+    `join: unknown option "${typo}"; did you mean "${meant}"?`,
+  )
 })
 
 it('accepts every form of peer address', async () => {

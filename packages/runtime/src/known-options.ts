@@ -16,13 +16,13 @@ export function checkKnownOptions(
   const [name] = unknownNames(options, known)
   if (name === undefined) return
   const meant = intendedName(name, known, aliases)
-  if (meant !== undefined) throw misspelled(subject, name, meant)
+  if (meant !== undefined) throw new TypeError(misspelled(subject, name, meant))
   throw new TypeError(`${subject}: unknown option "${name}"; the options are ${known.join(', ')}`)
 }
 
 /**
- * `checkKnownOptions` for released functions, whose callers may pass extra keys. Throws only for an alias or a near
- * miss, and only if the intended option is absent. Returns a function that logs one warning for the other unknown keys.
+ * `checkKnownOptions` for released functions, whose callers may pass extra keys. Returns a function that logs a warning for
+ * each alias or near miss, and one for the other unknown keys.
  */
 export function checkMisspelledOptions(
   subject: string,
@@ -31,13 +31,16 @@ export function checkMisspelledOptions(
   aliases: Aliases = {},
 ): (log: Logger) => void {
   const unknown = unknownNames(options, known)
+  const hints = new Map<string, string>()
   for (const name of unknown) {
     const meant = intendedName(name, known, aliases)
     if (meant !== undefined && Reflect.get(options, meant) === undefined)
-      throw misspelled(subject, name, meant)
+      hints.set(name, misspelled(subject, name, meant))
   }
+  const others = unknown.filter(name => !hints.has(name))
   return log => {
-    if (unknown.length > 0) log.warn({ function: subject, options: unknown }, 'unknown options are ignored')
+    for (const hint of hints.values()) log.warn({}, hint)
+    if (others.length > 0) log.warn({ function: subject, options: others }, 'unknown options are ignored')
   }
 }
 
@@ -47,5 +50,5 @@ const unknownNames = (options: object, known: readonly string[]): string[] =>
 const intendedName = (name: string, known: readonly string[], aliases: Aliases): string | undefined =>
   Object.hasOwn(aliases, name) ? aliases[name] : nearest(name, known)
 
-const misspelled = (subject: string, name: string, meant: string): TypeError =>
-  new TypeError(`${subject}: unknown option "${name}"; did you mean "${meant}"?`)
+const misspelled = (subject: string, name: string, meant: string): string =>
+  `${subject}: unknown option "${name}"; did you mean "${meant}"?`
