@@ -9,7 +9,7 @@ import { bfd, bgp, dual, l2, node, peer, pool, service } from '../acceptance/man
 const folder = new URL('../../', import.meta.url)
 const page = readFileSync(new URL('docs/comparison.md', folder), 'utf8')
 const [heads = [], , ...rows] = page
-  .slice(page.indexOf('\n| |'), page.indexOf('\n`?` means'))
+  .slice(page.indexOf('\n| |'), page.indexOf('\nThe columns follow'))
   .trim()
   .split('\n')
   .map(line =>
