@@ -186,7 +186,7 @@ describeLab('carillon doctor', ['nft', 'iptables', 'setpriv', 'python3'], () => 
       expect(of('gossip', `${at}:7946 TCP`)).toMatchObject({
         result: 'error',
         message: 'cannot be reached (ETIMEDOUT)',
-        advice: 'open TCP port 7946 between the nodes',
+        advice: 'check that the host and its link are up, and open TCP port 7946 between the nodes',
       })
       expect(of('gossip', `${at}:7946 UDP`).result).toBe('ok')
       expect(code).toBe(1)

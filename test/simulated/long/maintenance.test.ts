@@ -104,8 +104,8 @@ describe(`the last member, with --when-isolated silent (CARILLON_SEED=${seed})`,
 
 describe(`a standby that receives nothing (CARILLON_SEED=${seed})`, () => {
   it.each([
-    [['a', 'b'], 0, 2],
-    [['a', 'b', 'c'], 0, 2],
+    [['a', 'b'], 0, 1],
+    [['a', 'b', 'c'], 0, 1],
     [['a', 'b'], 3, 0],
   ])('does not attract clients (hosts %j, %i known neighbours)', async (names, known, frames) => {
     const hosts = await start(names)

@@ -40,7 +40,9 @@ const verifyMs = 400
 /** The clients' side of a partition is not the larger one, and has no single node that alone can verify its link. */
 function isAmbiguous(situation: Situation, fault: Fault, nodes: number): boolean {
   const { reachable, isolated } = situation.from('lan')
-  const near = situation.alive.filter(node => reachable.includes(node)).length
+  const side = situation.alive.filter(node => reachable.includes(node))
+  // A node without gossip does not count towards the size of its side.
+  const near = side.filter(node => !isolated.includes(node)).length || side.length
   return (
     fault.kind === 'partition' &&
     (isolated.some(node => isCutOff(node, fault)) || ((near > 1 || fault.ms < verifyMs) && 2 * near <= nodes))

@@ -79,8 +79,11 @@ export class Situation {
     const isolated = this.running.filter(
       node => !this.alive.some(peer => peer !== node && this.gossips(node, peer)),
     )
+    // An isolated node releases a sync group whose LAN link has failed.
+    const releases = (node: ClusterNode): boolean | undefined =>
+      scenario.silent || (scenario.syncGroup && !this.#passes('client', node.name, 'lan'))
     const mayHold = (node: ClusterNode): boolean =>
-      !node.isWitness && node.drained === 0 && !(scenario.silent && isolated.includes(node))
+      !node.isWitness && node.drained === 0 && !(releases(node) && isolated.includes(node))
     return {
       reachable,
       isolated,
