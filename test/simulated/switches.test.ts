@@ -152,6 +152,16 @@ describe.each([
   })
 })
 
+it('the owner of a sync group keeps it when its standby fails, although a budget delays its probes', async () => {
+  const { begin, staysOn } = await formed({
+    vips: [...manyVips(10), '10.8.1.1'],
+    syncGroup: true,
+    frameBudget: 10,
+  })
+  begin('crash', { node: 2 })
+  await staysOn('n1', 15_000)
+})
+
 it('an isolated standby waits for replies that take 90 ms', async () => {
   const { site, begin, staysOn } = await formed({ vips: manyVips(1) })
   site.network.impair({ delayMs: 45 }, ({ from, to }) => from === 'n1' || to === 'n1')

@@ -63,6 +63,8 @@ export class LinkStates implements Disposable {
           (await this.#replies(subnet, this.#vipsIn(subnet), settleMs / 2)) || this.#prove(subnet, 0),
       ),
     )
+    // In that plan, this node owns every VIP.
+    this.#plan = undefined
   }
 
   onLinkDown(subnet: string): void {
@@ -98,7 +100,7 @@ export class LinkStates implements Disposable {
     const isProven = async (): Promise<boolean> =>
       this.#context.prober.carriesGossip(subnet)
         ? !rejoin.policy.isUnconfirmed
-        : this.#replies(subnet, this.#peerVipsIn(subnet))
+        : this.#plan !== undefined && this.#replies(subnet, this.#peerVipsIn(subnet))
     this.bySubnet.set(subnet, 'unproven')
     this.#poll(subnet, isProven, () => {
       const until = clock.now() + waitMs
@@ -109,16 +111,16 @@ export class LinkStates implements Disposable {
     })
   }
 
-  /** A quiet link is no failure, so this needs a neighbour that should reply. */
+  /** A quiet link is no failure, and VIPs may still wait for their probes, so known neighbours must be silent too. */
   #suspect(subnet: string): void {
     const { prober } = this.#context
-    let hasNeighbours = false
+    let isSilent = false
     const check = async (): Promise<boolean> => {
-      hasNeighbours = (await prober.neighboursOf(subnet)).length > 0
+      isSilent = (await prober.anyReplies(subnet, await prober.neighboursOf(subnet))) === false
       return true
     }
     this.#poll(subnet, check, () => {
-      const vip = hasNeighbours && this.#splitVip(subnet)
+      const vip = isSilent && this.#splitVip(subnet)
       if (vip) this.#release(subnet, vip)
     })
   }
