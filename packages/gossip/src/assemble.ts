@@ -115,8 +115,11 @@ export function assemble(
   })
   const failoverMs = (): number => failoverTimes(settings, swim.members.size).processMs
   const pauseMs = watch ? watch.intervalMs + watch.pauseMs : toleratedMs
+  // Reaping the last dead peer does not end an isolation.
   const check = (): Promise<LivenessCheck> =>
-    checkOwnLiveness(swim, pushPull, slowClock, () => selfStatus.declaredDead())
+    selfStatus.state === 'isolated' && swim.members.size === 1
+      ? Promise.resolve('unanswered')
+      : checkOwnLiveness(swim, pushPull, slowClock, () => selfStatus.declaredDead())
   const selfStatus: SelfStatus = new SelfStatus({
     clock,
     slowClock,
@@ -143,6 +146,7 @@ export function assemble(
     },
     refuted: again => {
       if (failureDetector && !again) swim.own.announce()
+      isolationDetector?.onSuspected()
       notifier.refuted()
     },
     declaredDead: () => selfStatus.declaredDead(),

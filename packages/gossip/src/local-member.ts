@@ -194,6 +194,12 @@ export class LocalMember implements GossipMember {
     pushPull.pollWhileObserving()
   }
 
+  /** Exchanges the delegate's state with a peer now, and with two more soon. */
+  syncState(): void {
+    this.#components.pushPull.syncWithRandom()
+    this.#components.pushPull.syncLater()
+  }
+
   broadcast(payload: Uint8Array): void {
     const bytes = encodeMessage({ type: 'user', payload })
     const { swim } = this.#components

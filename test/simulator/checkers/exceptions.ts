@@ -72,9 +72,13 @@ export const exceptions: Readonly<Record<string, Exception>> = {
   ambiguousPartition: {
     after: moves,
     applies: (situation, { scenario }) =>
-      scenario.sticky === true &&
-      (situation.faults.some(fault => isAmbiguous(situation, fault, scenario.nodes)) ||
-        situation.recent.some(fault => losesMajority(situation, fault, scenario.nodes))),
+      scenario.sticky
+        ? situation.faults.some(fault => isAmbiguous(situation, fault, scenario.nodes)) ||
+          situation.recent.some(fault => losesMajority(situation, fault, scenario.nodes))
+        : situation.faults.some(
+            fault =>
+              scenario.holdDownMs && fault.ms < verifyMs && isAmbiguous(situation, fault, scenario.nodes),
+          ),
   },
   hiddenOwner: {
     during: ['flapping', 'flappingUnderLoss'],

@@ -1,5 +1,5 @@
 import type { Cluster, ClusterNode } from '../cluster.ts'
-import { segmentOf } from '../scenario.ts'
+import { nameOf, segmentOf } from '../scenario.ts'
 import type { Segment } from '../site/site.ts'
 import type { Deadlines } from './deadlines.ts'
 import type { Situation } from './situation.ts'
@@ -29,6 +29,8 @@ export class VipChecker {
   readonly #lasting: ReturnType<Deadlines['for']>
   /** When each node was last affected by a fault, or ineligible. */
   readonly #affectedAt = new Map<ClusterNode, number>()
+  /** The nodes whose ARP replies were lost while they gossiped. They have the lowest priority for longer than a run lasts. */
+  readonly #demoted = new Set<string | undefined>()
   readonly #firstOwner: ClusterNode | undefined
   /** The node in the client's cache. */
   #cached: ClusterNode | undefined
@@ -167,6 +169,8 @@ export class VipChecker {
     for (const node of nodes)
       if (situation.affects(node) || node.phase !== 'ready' || (scenario.silent && isolated.includes(node)))
         this.#affectedAt.set(node, now)
+    for (const { kind, node, segment } of situation.faults)
+      if (segment === 'wan' && kind !== 'unplug') this.#demoted.add(nameOf(node))
     if (this.#incumbent && this.#affectedAt.get(this.#incumbent) === now) this.#incumbent = undefined
     const incumbent = this.#incumbent
     const hasLost = incumbent !== undefined && incumbent !== server
@@ -181,7 +185,7 @@ export class VipChecker {
       now - this.#cachedAt > establishedMs &&
       calmMs > this.#deadlines.boundMs + (scenario.holdDownMs ?? 0)
     )
-      this.#incumbent = server
+      this.#incumbent = this.#demoted.has(server?.name) ? undefined : server
   }
 
   /** Events, `lo`, the status and the external system must agree with the wire. */

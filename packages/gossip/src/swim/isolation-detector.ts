@@ -24,12 +24,14 @@ interface IsolationDetectorOptions {
  * `suspicionMult + 1` intervals to declare this node dead. A silent node therefore releases its VIPs just before they can
  * fail over, and a shorter outage has no effect.
  *
- * With a single peer, the silence may just as well be that peer's. This node is then isolated once it declares the peer dead.
+ * With a single peer, the silence may just as well be that peer's. This node is then isolated once it declares the peer dead,
+ * unless a suspect message shows that the peer runs.
  */
 export class IsolationDetector {
   readonly #options: IsolationDetectorOptions
   #cancel: (() => void) | undefined
   #isStopped = false
+  #isSuspected = false
 
   constructor(options: IsolationDetectorOptions) {
     this.#options = options
@@ -42,7 +44,13 @@ export class IsolationDetector {
       swim.withdrawVerdicts()
       selfStatus.onPeerHeard()
     }
+    this.#isSuspected = false
     this.#restartTimer()
+  }
+
+  /** Called when this node refutes a peer's message. */
+  onSuspected(): void {
+    this.#isSuspected = true
   }
 
   /** Called when a peer is declared dead, before this node can take over its VIPs. */
@@ -69,7 +77,7 @@ export class IsolationDetector {
     const hadContact = timer !== this.#cancel
     if (this.#isStopped || hadContact) return
     if (isConnected || swim.isLastMember) return this.onContact()
-    if (swim.livePeers().length !== 1) selfStatus.setState('isolated')
+    if (swim.livePeers().length !== 1 || this.#isSuspected) selfStatus.setState('isolated')
     this.#restartTimer()
   }
 

@@ -156,13 +156,14 @@ export class SelfStatus {
     try {
       for (let unanswered = 0; this.#needsCheck; ) {
         this.#peerHeard = false
+        const wasMute = this.#options.isMute?.() ?? false
         const result = await this.#options.check()
         // A long pause has started new checks.
         if (this.#stopped || pauses !== this.#longPauses) return
         if (result === 'unanswered') unanswered++
         if (result === 'refuted') this.#peerHeard = true
         if (result === 'confirmed') this.setState('confirmed')
-        else if (unanswered >= maxUnanswered) this.#onUnanswered()
+        else if (unanswered >= maxUnanswered) this.#onUnanswered(wasMute)
         if (this.#needsCheck) await new Promise<void>(resolve => slowClock.after(retryMs, resolve))
       }
     } finally {
@@ -170,9 +171,9 @@ export class SelfStatus {
     }
   }
 
-  #onUnanswered(): void {
+  #onUnanswered(wasMute: boolean): void {
     if (this.#state !== 'isolated') this.setState('isolated')
-    // If only UDP gets through, push/pull never succeeds, and hearing a peer has to suffice.
-    else if (this.#peerHeard && !this.#options.isMute?.()) this.setState('confirmed')
+    // If only UDP gets through, push/pull never succeeds, and responses throughout a check have to suffice.
+    else if (this.#peerHeard && !wasMute && !this.#options.isMute?.()) this.setState('confirmed')
   }
 }

@@ -11,6 +11,7 @@ import {
 import type { GossipEvents } from '../gossip-events.ts'
 import { GuardedEmitter } from '../guarded-emitter.ts'
 import { LocalMember } from '../local-member.ts'
+import { sameBytes } from '../swim/node-address.ts'
 import { ChangeBatcher } from './change-batcher.ts'
 import type { MainThreadProcedures, SerializedOptions, WorkerProcedures } from './protocol.ts'
 
@@ -55,6 +56,7 @@ export function serve(port: ThreadPort, host: NetworkThreadHost): void {
   const batcher = new ChangeBatcher(clock, changes => mainThread.tell('changed', changes))
   let name = ''
   let state: Uint8Array = new Uint8Array(0)
+  let isStateStale = false
 
   async function open({
     module,
@@ -126,10 +128,19 @@ export function serve(port: ThreadPort, host: NetworkThreadHost): void {
 
   async function prepareState(join: boolean): Promise<void> {
     let cancel = (): void => {}
-    const late = new Promise<typeof state>(resolve => {
-      cancel = clock.after(stateTimeoutMs, () => resolve(state))
+    const late = new Promise<void>(resolve => {
+      cancel = clock.after(stateTimeoutMs, () => {
+        isStateStale = true
+        resolve()
+      })
     })
-    state = await Promise.race([mainThread.ask('localState', join), late]).catch(() => state)
+    const fresh = mainThread.ask('localState', join).then(current => {
+      // A peer that has received the stale state would keep it until the next periodic push/pull.
+      if (isStateStale && !sameBytes(state, current)) member?.syncState()
+      isStateStale = false
+      state = current
+    })
+    await Promise.race([fresh, late]).catch(() => {})
     cancel()
   }
 

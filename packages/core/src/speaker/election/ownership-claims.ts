@@ -91,7 +91,7 @@ export class OwnershipClaims {
   readonly #unplanned = new Map<string, number>()
   /** By address and challenger. */
   readonly #challenges = new Map<string, OwnershipClaim>()
-  /** The number of recent defences of each address, and the time of the last. */
+  /** The number of recent defences by address and challenger, and the time of the last. */
   readonly #defences = new Map<string, number>()
   #defendedAt = Number.NEGATIVE_INFINITY
   /** The claims of this node for addresses that it has stopped holding. They are not shared, and yield to any takeover. */
@@ -190,14 +190,14 @@ export class OwnershipClaims {
         const isEarlier = known.since < claim.since
         // A node that has only just taken over from a live owner has no clients to keep.
         const hasServed = !isEarlier && this.#clock.date().getTime() - known.since > reannounceMs
-        const count = (this.#defences.get(address) ?? 0) + 1
+        const count = (this.#defences.get(key) ?? 0) + 1
         if (
           isContested &&
           known.node === self &&
           (isRecent || hasServed) &&
           count <= maxDefences(evidenceFor(address), isEarlier)
         ) {
-          this.#defences.set(address, count)
+          this.#defences.set(key, count)
           this.#defendedAt = now
           defences.push(this.#set({ ...known, term: claim.term + 1 }))
         } else if (isContested && !alive.has(claim.node)) continue
