@@ -8,9 +8,9 @@ function setUp(members: number) {
   const runs: number[] = []
   const run = (): void => void runs.push(clock.now() - start)
   const throttle = new BurstThrottle({ clock, freeRuns: 2, members: () => members, run })
-  const requestEachMs = (ms: number): void => {
+  const requestEachMs = (ms: number, isFailure = false): void => {
     for (let i = 0; i < ms; i++) {
-      throttle.request()
+      throttle.request(isFailure)
       clock.advance(1)
     }
   }
@@ -22,6 +22,12 @@ it('doubles the gap between runs during a burst, and runs after the last request
   requestEachMs(400)
   clock.advance(1000)
   expect(runs).toEqual([0, 1, 21, 61, 141, 301, 461])
+})
+
+it('keeps the gaps short for failures', () => {
+  const { runs, requestEachMs } = setUp(100)
+  requestEachMs(200, true)
+  expect(runs).toEqual([0, 1, 21, 61, 101, 141, 181])
 })
 
 it('keeps the gaps short in a small cluster', () => {

@@ -5,6 +5,8 @@ const firstGapMs = 20
 /** The longest gap grows with the cluster, as the cost of a run does. */
 const maxGapPerMemberMs = 2
 const maxGapMs = 160
+/** A failover waits for the news of a failure, at each hop. */
+const maxFailureGapMs = 40
 /** Time without a run that ends a burst. */
 const quietMs = 400
 
@@ -37,10 +39,10 @@ export class BurstThrottle {
   }
 
   /** Runs now, or when the current gap ends. */
-  request(): void {
+  request(isFailure = false): void {
     const sinceMs = this.#options.clock.now() - this.#ranAt
     if (sinceMs >= quietMs) this.#runs = 0
-    const leftMs = this.#gapMs - sinceMs
+    const leftMs = (isFailure ? Math.min(this.#gapMs, maxFailureGapMs) : this.#gapMs) - sinceMs
     if (leftMs <= 0) this.#timer.now()
     else this.#timer.within(leftMs)
   }

@@ -316,8 +316,9 @@ export class FastFailureDetector {
     const cutOff =
       all &&
       (unheard || !silent.some(({ name }) => this.#reports.hasOtherReporter(name, this.#swim.name, now)))
-    // Silence during the cut-off is not held against the members.
-    if (this.#cutOff && !cutOff) for (const target of this.#list.all()) target.reset(now)
+    // Silence during the cut-off is not held against the members. If other watchers miss them too, one round of pings suffices.
+    if (this.#cutOff && !cutOff)
+      for (const target of this.#list.all()) target.reset(all ? now - alarmMs : now)
     this.#cutOff = cutOff
     const checks = [...this.#list.all()].map(target => ({ target, dueAt: this.#check(target, now) }))
     this.#checkIsolation(now)
@@ -395,9 +396,10 @@ export class FastFailureDetector {
     const due = first || now - target.suspectedAt >= resendSuspectMs
     const suspicion = due ? this.#suspect(target, record, now) : undefined
     this.#declareIfDead(target.name, now)
-    if (!suspicion) return
-    // Sent even if the member was just declared dead: in a large cluster, each watcher reaches its own
-    // verdict.
+    // In a large cluster, the verdict may not reach the other watchers at once, so each reaches its own.
+    const isSettled =
+      this.#dissemination.isSmallCluster && this.#swim.members.get(target.name)?.liveness === 'dead'
+    if (!suspicion || isSettled) return
     const watchers = this.#list.successorsOf(record.name)
     this.#dissemination.sendTo(suspicion, first ? [record.name, ...watchers] : watchers)
   }

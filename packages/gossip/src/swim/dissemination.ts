@@ -148,12 +148,12 @@ export class Dissemination {
   /** Spreads this node's verdict without waiting for gossip. Verdicts in quick succession share packets. */
   broadcastDeath(message: Dead): void {
     this.#deaths.set(message.node, message)
-    this.#deathThrottle.request()
+    this.#deathThrottle.request(true)
   }
 
   /** Spreads a received dead message in a large cluster, where its sender reaches only a few members. */
   forwardDeath(message: Dead): void {
-    if (!this.#isSmallCluster) this.broadcastDeath(message)
+    if (!this.isSmallCluster) this.broadcastDeath(message)
   }
 
   #sendDeaths(): void {
@@ -162,19 +162,22 @@ export class Dissemination {
       ({ node, incarnation }) => this.#members.get(node)?.incarnation === incarnation,
     )
     this.#deaths.clear()
-    const receivers = this.#urgentReceivers(deathFanout(this.#members.size))
+    const receivers = this.#urgentReceivers(deathFanout(this.#members.size)).filter(
+      ({ name, liveness }) => liveness !== 'dead' || current.some(({ node }) => node === name),
+    )
     const packets = packetsOf(current.map(encodeMessage), this.#options.transport.room())
     for (const parts of packets.slice(0, maxPacketsPerBatch)) this.#sendToEach(receivers, parts)
   }
 
-  get #isSmallCluster(): boolean {
+  /** Whether urgent messages go to all members directly. */
+  get isSmallCluster(): boolean {
     return this.#members.size <= (this.#options.settings.watch?.tellAllUpTo ?? defaultDirectSendLimit)
   }
 
   /** All peers in a small cluster, and otherwise `fanout` random live peers. */
   #urgentReceivers(fanout: number): readonly MemberRecord[] {
     const { name, random } = this.#options
-    if (!this.#isSmallCluster)
+    if (!this.isSmallCluster)
       return this.#members.sample(fanout, random, record => record.name !== name && isLive(record))
     return [...this.#members.all()].filter(
       record => record.name !== name && (record.liveness !== 'left' || this.#observers.has(record)),

@@ -60,7 +60,11 @@ export class ChangeBatcher {
     if (this.#member && this.#changed.size + this.#events.length > 0) this.#send(this.#member)
   }
 
-  readonly #schedule = coalesce(() => (this.#isUrgent ? this.flush() : this.#throttle.request()))
+  readonly #schedule = coalesce(() =>
+    this.#isUrgent
+      ? this.flush()
+      : this.#throttle.request(this.#events.some(([name]) => name === 'member:dead')),
+  )
 
   #send(member: LocalMember): void {
     this.#isUrgent = false

@@ -7,6 +7,7 @@ import {
   type MemberlistConfig,
   type ProfileName,
   parseMemberlistConfig,
+  profiles,
 } from '@carillon/gossip'
 import {
   CarillonError,
@@ -190,6 +191,7 @@ export class GossipMembership implements Membership, ClusterChannel, AsyncDispos
       }
     }
     const { warnings: _, ...configured } = this.#config ?? {}
+    const { watch } = profiles[this.#config ? 'lan' : profile]
     const gossip = await Gossip.create({
       name: node,
       network,
@@ -210,8 +212,14 @@ export class GossipMembership implements Membership, ClusterChannel, AsyncDispos
       ...(advertise ? { advertise } : {}),
       keyring: this.#keyring,
       ...configured,
-      // LZW would cost more CPU time than all other work on a packet.
-      settings: { deadNodeReclaimMs: reclaimMs, enableCompression: false, ...this.#config?.settings },
+      settings: {
+        deadNodeReclaimMs: reclaimMs,
+        // LZW would cost more CPU time than all other work on a packet.
+        enableCompression: false,
+        // The survivor of a pair is isolated, so its ARP and NDP probes are the second opinion.
+        ...(watch && { watch: { ...watch, aloneMs: 0 } }),
+        ...this.#config?.settings,
+      },
       ...definedFields({ label, stallTimeoutMs }),
     })
     this.#gossip = gossip
