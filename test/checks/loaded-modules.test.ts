@@ -18,6 +18,7 @@ function packagesLoadedBy(path: string): readonly string[] {
 }
 
 it.each([
+  'arp/dist/thread/serve.js',
   'gossip/dist/index.js',
   'gossip/dist/wire/index.js',
   'bgp/dist/wire/index.js',

@@ -1,6 +1,6 @@
 import { afterAll, beforeAll, expect, it } from 'vitest'
 import { type DhcpServer, dhcpPrograms } from '../lab/support/dhcp-servers.ts'
-import { LeasedVipLab, nodes, service } from '../lab/support/leased-vip-lab.ts'
+import { LeasedVipLab, nodes } from '../lab/support/leased-vip-lab.ts'
 import { describeLab } from '../lab/support/needs.ts'
 import type { SpeakerLab } from '../lab/support/speaker-lab.ts'
 import { eventually } from '../support/eventually.ts'
@@ -47,7 +47,7 @@ for (const program of dhcpPrograms)
         () => lab.carillon('node-a', 'status'),
         ({ stdout }) => stdout.includes(`no DHCP server renews the lease of ${address}`),
       )
-      expect(stdout).toContain(service)
+      expect(stdout).toMatch(new RegExp(`^${address} +node-[abc] `, 'm'))
       await eventually(
         'ARP replies to stop',
         async () => (await lab.arping(address)).length === 0 || undefined,

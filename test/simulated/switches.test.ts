@@ -68,7 +68,7 @@ describe('a limit on ARP frames', () => {
   })
 
   it.each([1, 20].flatMap(count => [true, false].map(gateway => ({ count, gateway }))))(
-    'of six a second for each of $count VIPs, and seven more, needs no budget (known gateway: $gateway)',
+    'of four a second for each of $count VIPs, and nine more, needs no budget (known gateway: $gateway)',
     async ({ count, gateway }) => {
       const { site, ports, begin, movesTo } = await formed({ vips: manyVips(count), gateway })
       const end = begin('unplug')
@@ -76,7 +76,7 @@ describe('a limit on ARP frames', () => {
       end()
       await movesTo('n1', 2000)
       await site.run(8000)
-      expect(Math.max(...ports.map(({ peak }) => peak))).toBeLessThanOrEqual(6 * count + 7)
+      expect(Math.max(...ports.map(({ peak }) => peak))).toBeLessThanOrEqual(4 * count + 9)
     },
   )
 })

@@ -1,7 +1,6 @@
 import type { AnnouncementStatus, VipStatus } from '@carillon/model'
-import { holdsVip } from '@carillon/model/unstable'
 import { CarillonError, type ErrorDetails } from '@carillon/runtime'
-import { sameList } from '@carillon/runtime/unstable'
+import { holdsVip, sameList } from '@carillon/runtime/unstable'
 import type { ConflictTracker } from './conflicts/conflict-tracker.ts'
 import type { InterfaceResponder } from './interface-responder.ts'
 import type { OwnedAddress } from './owned.ts'

@@ -809,7 +809,7 @@ describe('probing before use (askFirst)', () => {
     announcer.announce([advertise('10.0.0.1'), advertise('10.0.0.2')])
     expect(await listen(50)).toEqual([question, question, question])
     expect(await ask('10.0.0.2')).toEqual([])
-    expect(await listen(50)).toEqual([question, question])
+    expect(await listen(40)).toEqual([question, question])
     expect(await listen(10)).toEqual([gratuitous('10.0.0.2')[0], ...answer('10.0.0.2')])
   })
 

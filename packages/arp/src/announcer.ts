@@ -9,8 +9,8 @@ import type {
   ClosableAnnouncer,
   VipStatus,
 } from '@carillon/model'
-import { describeVip, holdsVip } from '@carillon/model/unstable'
 import { type Family, formatMac, type Link, type Links, type Logger } from '@carillon/runtime'
+import { describeVip, holdsVip } from '@carillon/runtime/unstable'
 import { EventEmitter } from 'eventemitter3'
 import { abilityOn, sameAbility, unable, unusableReasons } from './ability.ts'
 import { announcementStatus, sameStatus } from './announcement-status.ts'
@@ -43,6 +43,8 @@ import { VipMachines } from './vip/vip-machines.ts'
 
 /** Maximum time that a reply may be in flight or queued in a socket. */
 const lateReplyMs = 1000
+/** Consecutive calls of the main thread arrive within this time. */
+const sameCallMs = 10
 
 /**
  * The announcer for both ARP and NDP. Runs one `InterfaceResponder` per usable interface, assigns addresses
@@ -80,8 +82,8 @@ export class Layer2Announcer implements ClosableAnnouncer {
   #started = false
   #ability: AnnouncerCapability
   #preparing: Promise<void> | undefined
-  /** Whether `reannounce` was called since the last `prepare`, which then need not repeat it. */
-  #hasReannounced = false
+  /** `prepare` does not repeat a `reannounce` that accompanies it. */
+  #reannouncedAt = Number.NEGATIVE_INFINITY
   #disposed = false
   #isShuttingDown = false
 
@@ -285,12 +287,14 @@ export class Layer2Announcer implements ClosableAnnouncer {
     if (isNeeded === (this.#machines !== undefined) || this.#disposed) return
     const heldBack = this.#machines?.close() ?? []
     const held = [...this.#responders.values()].flatMap(({ entries }) => [...entries.values()])
+    // The link checks of an isolation measure kernels, which reply faster than a speaker does.
+    const { roundTripMs } = this.#addresses
     const context = {
       ...this.#responderContext,
       sender: this.#sender,
       runQueueDelayMs: this.#runQueueDelayMs,
       changed: this.#vipChanged,
-      roundTripMs: () => this.#addresses.roundTripMs,
+      roundTripMs,
       resolve: (query: AddressQuery) => this.resolve(query),
     }
     this.#machines = isNeeded ? new VipMachines(context, held) : undefined
@@ -341,16 +345,16 @@ export class Layer2Announcer implements ClosableAnnouncer {
    * meantime.
    */
   prepare(): Promise<void> {
-    this.#hasReannounced = false
+    const since = this.#context.clock.now() - sameCallMs
     this.#preparing ??= this.#neighbours.resolve().finally(() => {
       this.#preparing = undefined
-      if (!this.#hasReannounced) this.reannounce()
+      if (this.#reannouncedAt < since) this.reannounce()
     })
     return this.#preparing
   }
 
   reannounce(): void {
-    this.#hasReannounced = true
+    this.#reannouncedAt = this.#context.clock.now()
     for (const responder of this.#responders.values()) this.#sender.trigger(responder.entries.values())
   }
 

@@ -111,16 +111,15 @@ export class ArpResponder implements Responder {
     return undefined
   }
 
-  announce(owned: OwnedAddress, isBrief = false): void {
+  announce(owned: OwnedAddress, maxFrames = 3): void {
     const { bytes } = owned
-    for (const frame of this.#announcements) {
+    const gateway = maxFrames > 1 ? this.#context.gatewayFor?.(owned) : undefined
+    for (const frame of this.#announcements.slice(0, gateway ? maxFrames - 1 : maxFrames)) {
       frame.set(bytes, SENDER)
       frame.set(bytes, TARGET)
       this.#context.send(frame)
       owned.gratuitous++
-      if (isBrief) break
     }
-    const gateway = isBrief ? undefined : this.#context.gatewayFor?.(owned)
     if (gateway) {
       // A router that ignores gratuitous ARP still learns the sender of a request for its own address (RFC 826).
       const [request] = this.#announcements

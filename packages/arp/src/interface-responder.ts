@@ -17,6 +17,7 @@ export interface InterfaceAddress {
   readonly owned: OwnedAddress
   /** The time of the latest announcement. */
   announcedAt: number
+  probedAt?: number
 }
 
 /** Dependencies and callbacks of an `InterfaceResponder`. */
@@ -150,7 +151,8 @@ export class InterfaceResponder {
       const isCurrent = !this.#budget || (this.entries.get(owned) === entry && this.#context.isCurrent(entry))
       if (!this.ready || !isCurrent) return
       entry.announcedAt = this.#context.clock.now()
-      this.#responder?.announce(owned, isBrief)
+      const hasProbed = entry.probedAt !== undefined && entry.announcedAt - entry.probedAt < timeouts.burstMs
+      this.#responder?.announce(owned, isBrief ? 1 : hasProbed ? 2 : 3)
     })
   }
 
@@ -176,6 +178,8 @@ export class InterfaceResponder {
 
   /** Sends a conflict probe for the address. A reply is reported through `claimed`. */
   probe(owned: OwnedAddress, onTurn: () => boolean = () => this.entries.has(owned)): void {
+    const entry = this.entries.get(owned)
+    if (entry) entry.probedAt = this.#context.clock.now()
     this.request(this.#context.protocol.probe(this.#link, owned.bytes), onTurn)
   }
 

@@ -27,8 +27,8 @@ export interface ResponderContext {
 export interface Responder {
   /** Handles a received frame without retaining the buffer. Never throws. */
   receive(frame: Uint8Array): void
-  /** Sends a gratuitous announcement of the address. A brief announcement has a single frame. */
-  announce(owned: OwnedAddress, isBrief?: boolean): void
+  /** Sends a gratuitous announcement of the address. A complete one has up to three frames. */
+  announce(owned: OwnedAddress, maxFrames?: number): void
 }
 
 /** Whether the MAC address at `at` is a valid unicast address: neither multicast nor all zero. */

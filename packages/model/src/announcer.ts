@@ -1,4 +1,5 @@
 import type { CarillonError, Clock, Family, Logger, Metrics, Network } from '@carillon/runtime'
+import type { VipStatus } from '@carillon/runtime/unstable'
 import type { EventEmitter } from 'eventemitter3'
 import type { Config, LabelMap } from './config/config.ts'
 import type { SessionStatus } from './session-status.ts'
@@ -98,26 +99,7 @@ export interface AnnouncementStatus {
   readonly vip?: VipStatus
 }
 
-/** The state of a VIP for which this node is elected, and the cause of the last transition. docs/failover.md has the diagram. */
-export interface VipStatus {
-  readonly name: 'probing' | 'deferring' | 'unconfirmed' | 'active'
-  readonly cause: 'elected' | 'claimed' | 'linkChanged' | 'noReception' | 'unanswered' | 'verified'
-}
-
-const causeTexts: Readonly<Record<VipStatus['cause'], string>> = {
-  elected: 'this node was elected without contact to its peers',
-  claimed: 'another host answers or probes for it',
-  linkChanged: 'this node has lost its peers or its neighbours',
-  noReception: 'no other host answers for it, but the interface receives nothing',
-  unanswered: 'no other host answers for it, and the interface receives frames',
-  verified: 'no other host answers for it, and a neighbour replies to this node',
-}
-
-/** The state of a VIP and its cause, for logs and `carillon explain`. */
-export const describeVip = ({ name, cause }: VipStatus): string => `${name}: ${causeTexts[cause]}`
-
-/** Whether a node in this state does the work of the VIP's owner. */
-export const holdsVip = ({ name }: VipStatus): boolean => name === 'active' || name === 'unconfirmed'
+export type { VipStatus }
 
 /** Another device uses an address that this node announces. */
 export interface AddressConflict {

@@ -11,7 +11,7 @@ export { type LostAddresses, lostAddresses } from './allocation/lost-addresses.t
 export { nodeAddressProblems } from './allocation/node-address-problems.ts'
 export { prefixesInUse } from './allocation/prefixes-in-use.ts'
 export { notOurs } from './allocation/service-request.ts'
-export { answersLocally, describeVip, holdsVip, isForThisNode, isStandingBy, roleOf } from './announcer.ts'
+export { answersLocally, isForThisNode, isStandingBy, roleOf } from './announcer.ts'
 export { collectFromFiles, identityOf, keyOf, listOf } from './collect.ts'
 export { compareCommunities } from './config/advertisements/community.ts'
 export { localPrefConflict, sessionKey } from './config/conflict.ts'

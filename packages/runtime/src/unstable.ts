@@ -62,3 +62,4 @@ export { isCount, isRecord, parseRecord, type UnknownRecord } from './util/recor
 export { sameMap, sameSet } from './util/same-set.ts'
 export { truncate } from './util/truncate.ts'
 export { whyUnreadable } from './util/unreadable.ts'
+export { describeVip, holdsVip, type VipStatus } from './vip-status.ts'

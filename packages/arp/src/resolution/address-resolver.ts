@@ -36,7 +36,7 @@ const drainMs = 5
 /** Resolves the addresses of other nodes as a client would, bypassing the kernel's neighbour cache. */
 export class AddressResolver implements Disposable {
   /** The time until the first reply of recent queries. It rises at once, and falls slowly. */
-  roundTripMs = 0
+  roundTripMs: number | undefined
   readonly #options: AddressResolverOptions
   readonly #sockets = new Map<InterfaceResponder, Promise<ReplySocket | undefined>>()
   #closed = false
@@ -65,7 +65,7 @@ export class AddressResolver implements Disposable {
     const firstAnswer = new Promise<void>(resolve => {
       answered = () => {
         const ms = clock.now() - sentAt
-        if (ms <= query.waitMs) this.roundTripMs = Math.max(ms, 0.75 * this.roundTripMs)
+        if (ms <= query.waitMs) this.roundTripMs = Math.max(ms, 0.75 * (this.roundTripMs ?? 0))
         sentAt = Number.NaN
         resolve()
       }

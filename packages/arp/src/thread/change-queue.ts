@@ -32,12 +32,13 @@ export class ChangeQueue {
   open(): Promise<void> {
     this.#isOpen = true
     this.#next()
-    return this.settled()
+    return new Promise(resolve => this.whenEmpty(resolve))
   }
 
-  /** Resolves when the queue is empty. */
-  async settled(): Promise<void> {
-    if (this.#pending.size > 0) await new Promise<void>(resolve => this.#settled.push(resolve))
+  /** Calls `run` now, or after the pending changes. */
+  whenEmpty(run: () => void): void {
+    if (this.#pending.size > 0) this.#settled.push(run)
+    else run()
   }
 
   #next(): void {
@@ -52,7 +53,7 @@ export class ChangeQueue {
     }
     if (set.length + removed.length > 0) this.#apply({ set, removed })
     if (this.#pending.size === 0) {
-      for (const resolve of this.#settled.splice(0)) resolve()
+      for (const run of this.#settled.splice(0)) run()
       return
     }
     this.#scheduled = true

@@ -108,7 +108,7 @@ export function serve(port: ThreadPort, host: NetworkThreadHost): void {
       probesFirst = isNeeded
       if (isNeeded) updateProbing()
       // Apply pending withdrawals first, so that disabling the probes does not announce those addresses.
-      else void queue.settled().then(updateProbing)
+      else queue.whenEmpty(updateProbing)
     },
     prepareShutdown: () => {
       unwatchMembers()
@@ -116,7 +116,7 @@ export function serve(port: ThreadPort, host: NetworkThreadHost): void {
     },
     prepare: async () => announcer?.prepare(),
     // Pending withdrawals come first, so that those addresses are not announced.
-    reannounce: () => void queue.settled().then(() => announcer?.reannounce()),
+    reannounce: () => queue.whenEmpty(() => announcer?.reannounce()),
     resolve: async query => announcer?.resolve(query),
     close: async () => {
       unwatchMembers()

@@ -1,5 +1,5 @@
 import type { VipStatus } from '@carillon/model'
-import { holdsVip } from '@carillon/model/unstable'
+import { holdsVip } from '@carillon/runtime/unstable'
 import type { Reception } from './link-monitor.ts'
 import { timeouts } from './timeouts.ts'
 

@@ -1,7 +1,9 @@
 /** The timeouts of an isolated node's probing, in milliseconds. timeouts.test.ts checks their relations. */
 export const timeouts = {
   /** Reply timeout of each probe. Several probes are sent because a probe or its reply may be lost or late. */
-  probesMs: [10, 20, 30],
+  probesMs: [10, 10, 10],
+  /** Assumed until a round-trip time has been measured. */
+  unknownRoundTripMs: 30,
   /** A long round-trip time raises each timeout up to this. */
   maxProbeMs: 100,
   /**

@@ -1,6 +1,6 @@
 import assert from 'node:assert'
-import { holdsVip } from '@carillon/model/unstable'
 import { formatAddress, formatMac } from '@carillon/runtime'
+import { holdsVip } from '@carillon/runtime/unstable'
 import type { BurstSender } from '../burst-sender.ts'
 import type { InterfaceAddress, InterfaceResponder } from '../interface-responder.ts'
 import { LinkMonitor, type LinkMonitorContext } from './link-monitor.ts'
@@ -33,7 +33,7 @@ interface VipMachinesContext extends LinkMonitorContext {
   /** Returns `RunQueueDelay.ms`. */
   readonly runQueueDelayMs: () => number
   /** The measured round-trip time of ARP or NDP. */
-  readonly roundTripMs: () => number
+  readonly roundTripMs: number | undefined
   /** The name or the cause of a state has changed. */
   readonly changed: (entry: InterfaceAddress, state: VipState) => void
 }
@@ -105,8 +105,8 @@ export class VipMachines {
 
   /** The timeout starts when the frame budget lets the probe pass. A series lasts at least two round trips. */
   #probe(entry: InterfaceAddress, machine: Machine, timeoutMs: number): void {
-    const { clock, roundTripMs } = this.#context
-    const minMs = Math.min(timeouts.maxProbeMs, (2 * roundTripMs()) / timeouts.probesMs.length)
+    const { clock, roundTripMs = timeouts.unknownRoundTripMs } = this.#context
+    const minMs = Math.min(timeouts.maxProbeMs, (2 * roundTripMs) / timeouts.probesMs.length)
     let isWanted = true
     machine.cancel = () => {
       isWanted = false

@@ -155,8 +155,8 @@ export class Speaker implements AsyncDisposable {
     const reclaim = (addresses: ReadonlySet<string> | undefined): void => {
       if (this.#isShuttingDown) return
       this.#overlaps.reclaimedAt = clock.now()
-      void prepare()
       announcers.reannounce()
+      void prepare()
       this.events.emit('addresses:contested', addresses)
       this.events.emit('addresses:affirmed', addresses)
     }

@@ -65,7 +65,9 @@ export class SourceRangeBackend implements DeliveryBackend {
     const snapshot = this.#options.snapshot()
     const addresses = hasSourceRanges(snapshot) ? servedAddresses(plan) : []
     this.#limited = new Set(limitsOf(snapshot, addresses).map(limit => limit.address))
-    await Promise.all([this.#table.replace(limitingRules(snapshot, addresses)), this.#inner.planned?.(plan)])
+    const loaded = this.#table.replace(limitingRules(snapshot, addresses))
+    // Without limits, nft only removes leftovers, and the first announcement need not wait for that.
+    await Promise.all([this.#limited.size > 0 && loaded, this.#inner.planned?.(plan)])
   }
 
   isSetUp(address: string): boolean {

@@ -125,6 +125,7 @@ export class AnnouncerSet implements AsyncDisposable {
 
   apply(plan: Plan, settings: AnnouncerSettings, { isPaused, probesFirst, standsBy }: ApplyOptions): void {
     const { failoverLog, changed } = this.#context
+    const stopsProbing = this.#probesFirst && !probesFirst
     this.#probesFirst = probesFirst
     let isChanged = this.vips.update(this.#keyed.of(plan.advertisementsFor(this.#options.node, 'one')), {
       isPaused,
@@ -142,6 +143,15 @@ export class AnnouncerSet implements AsyncDisposable {
       const planned = isMuted ? noAdvertisements : this.#plannedFor(runner, plan)
       const own = this.#routers.includes(runner) ? routes : planned
       const advertisements = isStandingBy(role) && !standsBy ? own.map(withoutStandby) : own
+      if (stopsProbing && this.vips.probers.includes(runner)) {
+        // New addresses need no probes, so they follow the switch.
+        const known = new Set(before.map(({ address }) => address))
+        runner.apply(
+          advertisements.filter(({ address }) => known.has(address)),
+          settings,
+        )
+        runner.setProbesFirst(false)
+      }
       runner.apply(advertisements, settings)
       if (runner.desired === before) continue
       isChanged = true

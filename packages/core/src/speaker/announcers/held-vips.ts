@@ -1,7 +1,7 @@
 import type { Advertisement, VipStatus } from '@carillon/model'
-import { answersLocally, holdsVip } from '@carillon/model/unstable'
+import { answersLocally } from '@carillon/model/unstable'
 import { familyOf } from '@carillon/runtime'
-import { sameSet } from '@carillon/runtime/unstable'
+import { holdsVip, sameSet } from '@carillon/runtime/unstable'
 import type { AnnouncePolicy } from '../rejoin/policy.ts'
 import type { AnnouncerRunner } from './announcer-runner.ts'
 
