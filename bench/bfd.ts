@@ -4,21 +4,22 @@ import { execPath, stderr } from 'node:process'
 import { setTimeout as pause } from 'node:timers/promises'
 import { CarillonBfd, eventually, SwitchPorts } from './support/bfd-lab.ts'
 import { Bfdd, frrInstalled } from './support/bfdd.ts'
+import { bfdDowntimes } from './support/bgp/bfd-downtime.ts'
 import { bfdDown, PacketWatch } from './support/packet-watch.ts'
 import type { BenchResult } from './support/result.ts'
 import { exited, Segment, type SegmentNode } from './support/segment.ts'
 import { choice, count } from './support/settings.ts'
 import { StallMonitor } from './support/stall-monitor.ts'
-import { largest, median } from './support/statistics.ts'
+import { largest, median, summary } from './support/statistics.ts'
 import { wallClock } from './support/wall-clock.ts'
 
 /** Debian packages that Carillon is compared with. */
-export const peers = ['frr']
+export const peers = ['frr', 'bird2']
 
 const multiplier = 3
 
 /**
- * Measures BFD detection time and false positives.
+ * Measures a client's downtime with BFD, the detection time, and false positives.
  *
  * Detection: a router (FRR, if installed) has one session with FRR and one with Carillon, and its switch port
  * is disabled. Both are timed from that moment to their first packet with the state Down.
@@ -32,6 +33,15 @@ const multiplier = 3
 export async function run(): Promise<BenchResult[]> {
   const results: BenchResult[] = []
   for (const intervalMs of choice('CARILLON_BENCH_INTERVALS', ['50', '10']).map(Number)) {
+    for (const product of ['Carillon', 'BIRD'] as const) {
+      const downtimes = await bfdDowntimes(product, intervalMs, count('CARILLON_BENCH_RUNS', 5))
+      results.push({
+        name: `link cut, ${title(intervalMs)}: downtime`,
+        product,
+        ...summary(downtimes),
+        unit: 'ms',
+      })
+    }
     results.push(...(await detection(intervalMs)))
     results.push(await falseDowns(intervalMs))
   }
@@ -96,14 +106,14 @@ async function detection(intervalMs: number): Promise<BenchResult[]> {
   const most = frr ? `, FRR's ${Math.round(largest(found.them))}` : ''
   return [
     {
-      name: `router cut off, ${title(intervalMs)}: said to be down`,
+      name: `router cut off, ${title(intervalMs)}: until the Down packet`,
       value: median(found.us),
       unit: 'ms',
       ...frrPeer(found.them),
       note: `max ${Math.round(largest(found.us))}${most}, of ${found.us.length}`,
     },
     {
-      name: `router cut off, ${title(intervalMs)}: the program knows`,
+      name: `router cut off, ${title(intervalMs)}: until the event`,
       value: median(found.notified),
       unit: 'ms',
       note: `max ${Math.round(largest(found.notified))}; the event in the main thread`,
@@ -160,7 +170,7 @@ async function falseDowns(intervalMs: number): Promise<BenchResult> {
     await pause(seconds * 1000)
     const after = await downs()
     await clock.stop()
-    const stalls = `the machine as a whole stood still ${clock.stallsMs.length} times, for ${Math.round(Math.max(0, ...clock.stallsMs))} ms at most`
+    const stalls = `the machine was paused ${clock.stallsMs.length} times, for ${Math.round(Math.max(0, ...clock.stallsMs))} ms at most`
     const watched = Math.round((wallClock() - from) / 1000)
     for (const process of busy) process.kill('SIGKILL')
     await pause(500)

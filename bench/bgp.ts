@@ -5,7 +5,6 @@ import { setTimeout as pause } from 'node:timers/promises'
 import { birdReceiver, birdSender } from './support/bgp/bird.ts'
 import { type Cost, costOf } from './support/bgp/cost.ts'
 import { endpoints, until } from './support/bgp/end.ts'
-import { exabgpSender } from './support/bgp/exabgp.ts'
 import { frrReceiver, frrSender } from './support/bgp/frr.ts'
 import { gobgpSender } from './support/bgp/gobgp.ts'
 import { ours } from './support/bgp/ours.ts'
@@ -19,9 +18,9 @@ import { median, summary } from './support/statistics.ts'
 import { wallClock } from './support/wall-clock.ts'
 
 /** Debian packages that Carillon is compared with. */
-export const peers = ['bird2', 'frr', 'gobgpd', 'exabgp']
+export const peers = ['bird2', 'frr', 'gobgpd']
 
-const senders = [ours, birdSender, gobgpSender, frrSender, exabgpSender]
+const senders = [ours, birdSender, gobgpSender, frrSender]
 const receivers = [birdReceiver, frrReceiver]
 const sizes = ['1000', '10000', '100000'] as const
 
@@ -45,7 +44,7 @@ const plan = {
 /** Maximum number of runs with 100,000 routes for the slow senders: all except Carillon and BIRD. */
 const SLOW_RUNS = 1
 /** Number of single-route changes per run. */
-const CHANGES = 20
+const CHANGES = 10
 const SESSION_SECONDS = 30
 /** Timeout for all routes to arrive. A slower sender gets no result. */
 const ROUTES_SECONDS = 60
@@ -61,13 +60,15 @@ interface Change {
 interface RunResult extends Cost {
   /** Time from the announce command until the receiver has every route. */
   readonly seconds: number
+  /** The same for their withdrawal. */
+  readonly withdrawalMs: number
   /** Latencies of adding or withdrawing one route. Measured only with the largest table. */
   readonly changes: readonly Change[]
 }
 
 /**
  * Measures how long BIRD and FRR take to receive a large table, the sender's CPU and memory usage, and the
- * latency of one change in the largest table. Carillon is compared with BIRD, GoBGP, FRR and ExaBGP as
+ * latency of one change in the largest table. Carillon is compared with BIRD, GoBGP and FRR as
  * senders.
  *
  * Settings: `CARILLON_BENCH_RUNS` (5), and the comma-separated lists `CARILLON_BENCH_ROUTES` (10000), `_SENDERS`
@@ -137,8 +138,16 @@ async function measure(sender: SenderKind, receiver: ReceiverKind, size: number)
   const ended = await until(`${size} routes`, ROUTES_SECONDS, holds(size))
   const { megabytes, cpuSeconds } = costOf(pids)
   const changes = size === Math.max(...plan.sizes()) ? await change(from, to, segment, size) : []
+  const withdrawnAt = await from.withdraw(size)
+  const withdrawalMs = (await until('no routes', ROUTES_SECONDS, holds(0))) - withdrawnAt
   await from.close()
-  return { seconds: (ended - began) / 1000, megabytes, cpuSeconds: cpuSeconds - before.cpuSeconds, changes }
+  return {
+    withdrawalMs,
+    seconds: (ended - began) / 1000,
+    megabytes,
+    cpuSeconds: cpuSeconds - before.cpuSeconds,
+    changes,
+  }
 }
 
 /** Alternately announces and withdraws one route in a full table. */
@@ -185,6 +194,7 @@ function rows(
     const changes = runs.flatMap(result => result.changes)
     const series: readonly (readonly [what: string, unit: string, values: readonly number[]])[] = [
       ['until received', 'ms', runs.map(({ seconds }) => 1000 * seconds)],
+      ['until withdrawn', 'ms', runs.map(({ withdrawalMs }) => withdrawalMs)],
       ['sender memory', 'MB', runs.map(({ megabytes }) => megabytes)],
       ['sender CPU time', 's', runs.map(({ cpuSeconds }) => cpuSeconds)],
       ['one change, until on the wire', 'ms', changes.map(({ wire }) => wire)],

@@ -12,6 +12,7 @@ type Scenario = keyof typeof scenarios
 
 /** The scenarios for each number of hosts. */
 const plan: Readonly<Record<string, readonly Scenario[]>> = {
+  2: ['loss'],
   3: ['owner'],
   20: ['owner', 'loss', 'idle'],
   40: ['rack'],
@@ -23,7 +24,8 @@ const plan: Readonly<Record<string, readonly Scenario[]>> = {
  * pings each VIP every 10 ms.
  *
  * Settings: the comma-separated filters `CARILLON_BENCH_NODES`, `_SPEAKERS` and `_PARTS`;
- * `CARILLON_BENCH_RUNS` for the part `owner` (10), and `CARILLON_BENCH_MINUTES` for the part `loss` (2).
+ * `CARILLON_BENCH_RUNS` for the part `owner` (10), and `CARILLON_BENCH_MINUTES` for the part `loss` (2). `CARILLON_BASELINE` names
+ * the `bin/carillon.js` of another build to compare with.
  */
 export async function run(): Promise<BenchResult[]> {
   const parts = choice('CARILLON_BENCH_PARTS', Object.keys(scenarios))
@@ -32,18 +34,13 @@ export async function run(): Promise<BenchResult[]> {
     'CARILLON_BENCH_SPEAKERS',
     fleetProducts.map(({ name }) => name),
   )
-  const [product, peer] = fleetProducts.filter(({ name }) => wanted.includes(name) && !missing.includes(name))
+  const products = fleetProducts.filter(({ name }) => wanted.includes(name) && !missing.includes(name))
   const results: BenchResult[] = []
   for (const size of choice('CARILLON_BENCH_NODES', Object.keys(plan))) {
     const names = plan[size]?.filter(name => parts.includes(name)) ?? []
-    const ours = product ? await measure(product, Number(size), names) : []
-    const theirs = peer ? await measure(peer, Number(size), names) : []
-    for (const result of ours) {
-      const other = theirs.find(({ name }) => name === result.name)
-      const comparison = peer && other && { peer: { name: peer.name, value: other.value } }
-      const note = [result.note, other?.note].filter(Boolean).join('; ')
-      results.push({ ...result, name: `${size} hosts, ${result.name}`, ...comparison, ...(note && { note }) })
-    }
+    for (const product of names.length > 0 ? products : [])
+      for (const result of await measure(product, Number(size), names))
+        results.push({ ...result, name: `${size} hosts, ${result.name}`, product: product.name })
   }
   return results
 }

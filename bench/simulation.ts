@@ -33,7 +33,9 @@ export async function run(): Promise<BenchResult[]> {
     ] as const) {
       const before = simulation.usage()
       cause()
-      const ms = await simulation.converge(limitMs)
+      const knownMs = await simulation.untilStandbysKnow(limitMs)
+      if (event === 'rack lost') add(`${event}: until the standbys know`, knownMs, 'ms')
+      const ms = knownMs + (await simulation.converge(limitMs))
       await simulation.run(eventMs - ms)
       const after = simulation.usage()
       add(`${event}: until converged`, ms / 1000, 's')

@@ -1,4 +1,4 @@
-import { execPath } from 'node:process'
+import { env, execPath } from 'node:process'
 import type { SegmentNode } from './segment.ts'
 import { bin } from './speakers.ts'
 
@@ -23,12 +23,12 @@ export interface FleetProduct {
   read(line: string, view: View): void
 }
 
-const carillon: FleetProduct = {
-  name: 'carillon',
+const carillon = (product: string, program: string): FleetProduct => ({
+  name: product,
   announces: true,
   command: ({ name }, seeds) => [
     execPath,
-    bin,
+    program,
     'run',
     `--node=${name}`,
     '--log-format=json',
@@ -41,7 +41,7 @@ const carillon: FleetProduct = {
     view.alive = alive ?? view.alive
     for (const name of gone) view.failed.add(name)
   },
-}
+})
 
 const serf: FleetProduct = {
   name: 'serf',
@@ -62,4 +62,10 @@ const serf: FleetProduct = {
   },
 }
 
-export const fleetProducts: readonly FleetProduct[] = [carillon, serf]
+const baseline = env.CARILLON_BASELINE
+
+export const fleetProducts: readonly FleetProduct[] = [
+  carillon('Carillon', bin),
+  ...(baseline ? [carillon('baseline', baseline)] : []),
+  serf,
+]

@@ -134,6 +134,16 @@ export class Simulation implements AsyncDisposable {
     this.#connected = this.#members.length
   }
 
+  /** Runs until the standby of each lost member, an arbitrary survivor, knows of the failure. Returns the time. */
+  async untilStandbysKnow(limitMs: number): Promise<number> {
+    const isKnown = (lost: number): boolean =>
+      !this.#members[lost - this.#connected]?.gossip.alive().has(`node-${lost}`)
+    let ms = 0
+    for (let lost = this.#connected; lost < this.#members.length; lost++)
+      for (; !isKnown(lost) && ms < limitMs; ms += 10) await this.run(10)
+    return ms
+  }
+
   #hasConverged(): boolean {
     return this.#members
       .slice(0, this.#connected)

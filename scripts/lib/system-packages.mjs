@@ -130,9 +130,9 @@ export const programs = [
     for: ['lab', 'bench'],
     why: 'is the library of the memberlist peer',
   },
-  { command: '/usr/lib/frr/bgpd', debian: 'frr', for: ['lab'], why: 'is a BGP peer in lab tests' },
-  { command: 'bird', debian: 'bird2', for: ['lab'], why: 'is a BGP peer in lab tests' },
-  { command: 'gobgpd', debian: 'gobgpd', for: ['lab'], why: 'is a BGP peer in lab tests' },
+  { command: '/usr/lib/frr/bgpd', debian: 'frr', for: ['lab', 'bench'], why: 'is a BGP peer in lab tests' },
+  { command: 'bird', debian: 'bird2', for: ['lab', 'bench'], why: 'is a BGP peer in lab tests' },
+  { command: 'gobgpd', debian: 'gobgpd', for: ['lab', 'bench'], why: 'is a BGP peer in lab tests' },
   { command: 'exabgp', debian: 'exabgp', for: ['lab'], why: 'is a BGP peer in lab tests' },
   {
     command: 'dockerd',

@@ -55,6 +55,10 @@ protocol bgp peer {
     return this.#configure(this.#routes)
   }
 
+  withdraw(): Promise<number> {
+    return this.#configure([])
+  }
+
   change(announce: boolean): Promise<number> {
     return this.#configure(announce ? [...this.#routes, extraRoute] : this.#routes)
   }

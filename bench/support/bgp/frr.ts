@@ -64,6 +64,10 @@ class Frr implements Sender, Receiver {
     return this.#configure(...addresses(count).map(address => `network ${address}/32`))
   }
 
+  withdraw(count: number): Promise<number> {
+    return this.#configure(...addresses(count).map(address => `no network ${address}/32`))
+  }
+
   change(announce: boolean): Promise<number> {
     return this.#configure(`${announce ? '' : 'no '}network ${extraRoute}/32`)
   }

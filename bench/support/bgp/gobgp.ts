@@ -82,6 +82,12 @@ connect-retry = 1
     return from
   }
 
+  async withdraw(): Promise<number> {
+    const from = performance.now()
+    await this.#cli('global', 'rib', 'del', 'all')
+    return from
+  }
+
   async change(announce: boolean): Promise<number> {
     const from = performance.now()
     await this.#cli('global', 'rib', announce ? 'add' : 'del', `${extraRoute}/32`)

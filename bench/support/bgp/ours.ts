@@ -38,6 +38,10 @@ class CarillonSender implements Sender {
     return this.#send(`announce ${count}`)
   }
 
+  withdraw(): Promise<number> {
+    return this.announce(0)
+  }
+
   change(announce: boolean): Promise<number> {
     return this.#send(announce ? 'add' : 'remove')
   }

@@ -6,6 +6,8 @@ export interface Sender {
   start(): Promise<void>
   /** Starts announcing `count` routes, and may resolve before it is done. Returns the start time (`performance.now()`). */
   announce(count: number): Promise<number>
+  /** Starts withdrawing the routes of `announce`. Returns the start time. */
+  withdraw(count: number): Promise<number>
   /** Announces or withdraws one extra route. Returns the start time. */
   change(announce: boolean): Promise<number>
   /** PIDs whose memory and CPU time count towards this sender. */
