@@ -108,10 +108,10 @@ importers:
   packages/arp:
     dependencies:
       '@carillon/model':
-        specifier: ^0.1.0
+        specifier: ^0.2.0
         version: link:../model
       '@carillon/runtime':
-        specifier: ^0.1.0
+        specifier: ^0.2.0
         version: link:../runtime
       eventemitter3:
         specifier: 5.0.4
@@ -120,10 +120,10 @@ importers:
   packages/bgp:
     dependencies:
       '@carillon/model':
-        specifier: ^0.1.0
+        specifier: ^0.2.0
         version: link:../model
       '@carillon/runtime':
-        specifier: ^0.1.0
+        specifier: ^0.2.0
         version: link:../runtime
       eventemitter3:
         specifier: 5.0.4
@@ -132,43 +132,43 @@ importers:
   packages/cli:
     dependencies:
       '@carillon/arp':
-        specifier: ^0.1.0
+        specifier: ^0.2.0
         version: link:../arp
       '@carillon/bgp':
-        specifier: ^0.1.0
+        specifier: ^0.2.0
         version: link:../bgp
       '@carillon/core':
-        specifier: ^0.1.0
+        specifier: ^0.2.0
         version: link:../core
       '@carillon/gossip':
-        specifier: ^0.1.0
+        specifier: ^0.2.0
         version: link:../gossip
       '@carillon/host':
-        specifier: ^0.1.0
+        specifier: ^0.2.0
         version: link:../host
       '@carillon/kubernetes':
-        specifier: ^0.1.0
+        specifier: ^0.2.0
         version: link:../kubernetes
       '@carillon/model':
-        specifier: ^0.1.0
+        specifier: ^0.2.0
         version: link:../model
       '@carillon/openelb':
-        specifier: ^0.1.0
+        specifier: ^0.2.0
         version: link:../openelb
       '@carillon/runtime':
-        specifier: ^0.1.0
+        specifier: ^0.2.0
         version: link:../runtime
       '@carillon/sockets':
-        specifier: ^0.1.0
+        specifier: ^0.2.0
         version: link:../sockets
       '@carillon/speaker':
-        specifier: ^0.1.0
+        specifier: ^0.2.0
         version: link:../speaker
       '@carillon/vrrp':
-        specifier: ^0.1.0
+        specifier: ^0.2.0
         version: link:../vrrp
       '@carillon/web':
-        specifier: ^0.1.0
+        specifier: ^0.2.0
         version: link:../web
       commander:
         specifier: 14.0.3
@@ -199,10 +199,10 @@ importers:
   packages/core:
     dependencies:
       '@carillon/model':
-        specifier: ^0.1.0
+        specifier: ^0.2.0
         version: link:../model
       '@carillon/runtime':
-        specifier: ^0.1.0
+        specifier: ^0.2.0
         version: link:../runtime
       chokidar:
         specifier: 5.0.0
@@ -217,7 +217,7 @@ importers:
   packages/dhcp:
     dependencies:
       '@carillon/runtime':
-        specifier: ^0.1.0
+        specifier: ^0.2.0
         version: link:../runtime
       eventemitter3:
         specifier: 5.0.4
@@ -226,7 +226,7 @@ importers:
   packages/gossip:
     dependencies:
       '@carillon/runtime':
-        specifier: ^0.1.0
+        specifier: ^0.2.0
         version: link:../runtime
       eventemitter3:
         specifier: 5.0.4
@@ -235,16 +235,16 @@ importers:
   packages/group:
     dependencies:
       '@carillon/gossip':
-        specifier: ^0.1.0
+        specifier: ^0.2.0
         version: link:../gossip
       '@carillon/kubernetes':
-        specifier: ^0.1.0
+        specifier: ^0.2.0
         version: link:../kubernetes
       '@carillon/runtime':
-        specifier: ^0.1.0
+        specifier: ^0.2.0
         version: link:../runtime
       '@carillon/sockets':
-        specifier: ^0.1.0
+        specifier: ^0.2.0
         version: link:../sockets
       eventemitter3:
         specifier: 5.0.4
@@ -253,19 +253,19 @@ importers:
   packages/host:
     dependencies:
       '@carillon/core':
-        specifier: ^0.1.0
+        specifier: ^0.2.0
         version: link:../core
       '@carillon/dhcp':
-        specifier: ^0.1.0
+        specifier: ^0.2.0
         version: link:../dhcp
       '@carillon/model':
-        specifier: ^0.1.0
+        specifier: ^0.2.0
         version: link:../model
       '@carillon/runtime':
-        specifier: ^0.1.0
+        specifier: ^0.2.0
         version: link:../runtime
       '@carillon/sockets':
-        specifier: ^0.1.0
+        specifier: ^0.2.0
         version: link:../sockets
       eventemitter3:
         specifier: 5.0.4
@@ -277,16 +277,16 @@ importers:
   packages/kubernetes:
     dependencies:
       '@carillon/core':
-        specifier: ^0.1.0
+        specifier: ^0.2.0
         version: link:../core
       '@carillon/dhcp':
-        specifier: ^0.1.0
+        specifier: ^0.2.0
         version: link:../dhcp
       '@carillon/model':
-        specifier: ^0.1.0
+        specifier: ^0.2.0
         version: link:../model
       '@carillon/runtime':
-        specifier: ^0.1.0
+        specifier: ^0.2.0
         version: link:../runtime
       eventemitter3:
         specifier: 5.0.4
@@ -294,27 +294,27 @@ importers:
       js-yaml:
         specifier: 5.6.0
         version: 5.6.0
-    optionalDependencies:
+    devDependencies:
       '@carillon/test-apiserver':
-        specifier: ^0.1.0
+        specifier: ^0.2.0
         version: link:../test-apiserver
 
   packages/library:
     dependencies:
       '@carillon/group':
-        specifier: ^0.1.0
+        specifier: ^0.2.0
         version: link:../group
       '@carillon/runtime':
-        specifier: ^0.1.0
+        specifier: ^0.2.0
         version: link:../runtime
       '@carillon/speaker':
-        specifier: ^0.1.0
+        specifier: ^0.2.0
         version: link:../speaker
 
   packages/model:
     dependencies:
       '@carillon/runtime':
-        specifier: ^0.1.0
+        specifier: ^0.2.0
         version: link:../runtime
       eventemitter3:
         specifier: 5.0.4
@@ -327,10 +327,10 @@ importers:
   packages/openelb:
     dependencies:
       '@carillon/model':
-        specifier: ^0.1.0
+        specifier: ^0.2.0
         version: link:../model
       '@carillon/runtime':
-        specifier: ^0.1.0
+        specifier: ^0.2.0
         version: link:../runtime
 
   packages/runtime:
@@ -342,7 +342,7 @@ importers:
   packages/sockets:
     dependencies:
       '@carillon/runtime':
-        specifier: ^0.1.0
+        specifier: ^0.2.0
         version: link:../runtime
     devDependencies:
       node-api-headers:
@@ -352,28 +352,28 @@ importers:
   packages/speaker:
     dependencies:
       '@carillon/arp':
-        specifier: ^0.1.0
+        specifier: ^0.2.0
         version: link:../arp
       '@carillon/bgp':
-        specifier: ^0.1.0
+        specifier: ^0.2.0
         version: link:../bgp
       '@carillon/core':
-        specifier: ^0.1.0
+        specifier: ^0.2.0
         version: link:../core
       '@carillon/gossip':
-        specifier: ^0.1.0
+        specifier: ^0.2.0
         version: link:../gossip
       '@carillon/host':
-        specifier: ^0.1.0
+        specifier: ^0.2.0
         version: link:../host
       '@carillon/model':
-        specifier: ^0.1.0
+        specifier: ^0.2.0
         version: link:../model
       '@carillon/runtime':
-        specifier: ^0.1.0
+        specifier: ^0.2.0
         version: link:../runtime
       '@carillon/sockets':
-        specifier: ^0.1.0
+        specifier: ^0.2.0
         version: link:../sockets
       eventemitter3:
         specifier: 5.0.4
@@ -382,10 +382,10 @@ importers:
   packages/test-apiserver:
     dependencies:
       '@carillon/model':
-        specifier: ^0.1.0
+        specifier: ^0.2.0
         version: link:../model
       '@carillon/runtime':
-        specifier: ^0.1.0
+        specifier: ^0.2.0
         version: link:../runtime
       js-yaml:
         specifier: 5.6.0
@@ -394,10 +394,10 @@ importers:
   packages/vrrp:
     dependencies:
       '@carillon/model':
-        specifier: ^0.1.0
+        specifier: ^0.2.0
         version: link:../model
       '@carillon/runtime':
-        specifier: ^0.1.0
+        specifier: ^0.2.0
         version: link:../runtime
       eventemitter3:
         specifier: 5.0.4
@@ -406,13 +406,13 @@ importers:
   packages/web:
     dependencies:
       '@carillon/core':
-        specifier: ^0.1.0
+        specifier: ^0.2.0
         version: link:../core
       '@carillon/model':
-        specifier: ^0.1.0
+        specifier: ^0.2.0
         version: link:../model
       '@carillon/runtime':
-        specifier: ^0.1.0
+        specifier: ^0.2.0
         version: link:../runtime
     devDependencies:
       esbuild:

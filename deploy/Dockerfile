@@ -1,5 +1,5 @@
 # The controller and speaker image. Build it from the repository root, with docker, podman or buildah:
-#   docker build --file deploy/Dockerfile --tag carillon:0.1.0 .
+#   docker build --file deploy/Dockerfile --tag carillon:0.2.0 .
 # `npm run image` builds the image and smoke-tests it with the security settings of the manifests.
 
 # Debian 12, for its version of nft: rules written by nft 1.1 (Debian 13) crash nft 1.0 on the same node, including kube-proxy's.
@@ -10,6 +10,7 @@ COPY . .
 RUN npm install --global "$(node --print 'require("./package.json").packageManager')"
 RUN pnpm install --frozen-lockfile --ignore-scripts
 RUN node node_modules/typescript-native/bin/tsc --build packages/cli && node packages/web/scripts/build-page.mjs
+ARG CARILLON_COMMIT
 RUN node packages/cli/scripts/bundle.mjs && node packages/cli/scripts/code-cache.mjs
 # Reinstall with production dependencies only, at the versions in the lock file.
 RUN node scripts/production-tree.mjs . pnpm

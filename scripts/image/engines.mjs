@@ -3,6 +3,7 @@ import { join } from 'node:path'
 import { at } from '../lib/project.mjs'
 import { run } from '../lib/run.mjs'
 import { must } from './must.mjs'
+import { buildArgument } from './name.mjs'
 
 const capture = { capture: true }
 
@@ -23,6 +24,7 @@ export async function workingEngine(names = engines) {
  */
 export async function buildWith(engine, { names, platform, extra }) {
   const args = names.flatMap(name => ['--tag', name])
+  args.push('--build-arg', await buildArgument())
   if (platform !== undefined) args.push('--platform', platform)
   await must(engine, ['build', '--file', at('deploy/Dockerfile'), ...args, ...extra, at('.')])
 }

@@ -28,6 +28,9 @@ export async function tags() {
   return [[version, commit.trim(), ...(changes === '' ? [] : [digest])].join('-'), version]
 }
 
+/** Returns the build argument of deploy/Dockerfile, as an assignment. */
+export const buildArgument = async () => `CARILLON_COMMIT=${(await git('rev-parse', 'HEAD'))?.trim() ?? ''}`
+
 /**
  * Returns git's output, or undefined if git fails, as it does outside a checkout. `safe.directory` allows a
  * checkout that another user owns.

@@ -7,6 +7,7 @@ import { Stop } from '../lib/run.mjs'
 import { unpackDebian } from './debian.mjs'
 import { isCopied, stages } from './dockerfile.mjs'
 import { must } from './must.mjs'
+import { buildArgument } from './name.mjs'
 
 /** @import { Instruction, Stage } from './dockerfile.mjs' */
 
@@ -42,7 +43,10 @@ export async function followDockerfile({ folder, architectures: wanted = [ownArc
   const work = join(folder, 'build')
   const program = join(folder, 'program')
   for (const path of [work, program]) mkdirSync(path)
-  writeFileSync(join(work, 'script'), [prepare, ...build.instructions.map(buildStep), finish].join('\n'))
+  writeFileSync(
+    join(work, 'script'),
+    [prepare, await buildArgument(), ...build.instructions.map(buildStep), finish].join('\n'),
+  )
   cpSync(at(), join(work, 'context'), {
     recursive: true,
     filter: path => path === at() || isCopied(relative(at(), path)),
@@ -118,6 +122,7 @@ const quoted = text => `'${text.replaceAll("'", `'\\''`)}'`
 /** @param {Instruction} instruction */
 function buildStep({ word, rest }) {
   if (word === 'WORKDIR') return `folder=${rest}; mkdir -p "merged$folder"`
+  if (word === 'ARG') return `export ${rest}`
   if (word === 'COPY') return 'cp -a "$work/context/." "merged$folder"'
   if (word === 'RUN') return `chroot merged sh -ec ${quoted(`cd "$1"; ${rest}`)} sh "$folder"`
   throw new Stop(`The first stage of deploy/Dockerfile has ${word}, which needs docker, podman or buildah.`)

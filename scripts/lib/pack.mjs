@@ -25,7 +25,7 @@ import { run, Stop } from './run.mjs'
  * @property {string} version
  * @property {string} license
  * @property {Record<string, string>} [dependencies]
- * @property {Record<string, string>} [optionalDependencies]
+ * @property {Record<string, string>} [peerDependencies]
  * @property {Record<string, string>} [bin]
  * @property {Record<string, { types: string, default: string }>} exports
  */
@@ -42,8 +42,8 @@ export const published = () =>
     .filter(json => !json.private)
 
 /**
- * Returns a package's name, followed by the workspace packages that it depends on, directly or not. Optional
- * dependencies are included, because npm would look them up in a registry.
+ * Returns a package's name, followed by the workspace packages that it depends on, directly or not. Only the
+ * package's own optional peers are included.
  *
  * @param {string} name
  */
@@ -51,8 +51,8 @@ export function withSiblings(name) {
   const all = new Map(published().map(pkg => [pkg.name, pkg]))
   const names = new Set([name])
   for (const next of names) {
-    const { dependencies, optionalDependencies } = all.get(next) ?? {}
-    for (const needed of Object.keys({ ...dependencies, ...optionalDependencies }))
+    const { dependencies, peerDependencies } = all.get(next) ?? {}
+    for (const needed of Object.keys({ ...dependencies, ...(next === name && peerDependencies) }))
       if (all.has(needed)) names.add(needed)
   }
   return [...names]

@@ -20,7 +20,7 @@ beforeEach(() => {
     ['arp', ['runtime']],
     ['sockets', ['runtime']],
   ] as const) {
-    const dependencies = Object.fromEntries(siblings.map(sibling => [`@carillon/${sibling}`, '^0.1.0']))
+    const dependencies = Object.fromEntries(siblings.map(sibling => [`@carillon/${sibling}`, '^0.2.0']))
     write(`packages/${name}/package.json`, JSON.stringify({ dependencies }))
     write(
       `packages/${name}/tsconfig.json`,

@@ -64,13 +64,14 @@ it('a copy with another path, umask and time zone builds identical tarballs and 
   mkdirSync(join(clone, 'node_modules'))
   const installed = filesOf(join(repository, 'node_modules')).filter(path => basename(path) !== '.cache')
   execFileSync('cp', ['--archive', '--link', ...installed, join(clone, 'node_modules')])
+  const commit = readFileSync(join(repository, 'packages/cli/dist/commit'), 'utf8')
   const epoch = '1700000000'
   execFileSync(
     'sh',
     ['-c', 'umask 077; exec "$@"', 'sh', execPath, '--input-type=module', '--eval', script],
     {
       cwd: clone,
-      env: { ...env, TZ: 'Pacific/Auckland', LANG: 'C', SOURCE_DATE_EPOCH: epoch },
+      env: { ...env, TZ: 'Pacific/Auckland', LANG: 'C', SOURCE_DATE_EPOCH: epoch, CARILLON_COMMIT: commit },
     },
   )
   expect(sums(filesOf(join(clone, 'npm')))).toEqual(sums(packages.map(({ tarball }) => tarball)))

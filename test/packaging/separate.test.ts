@@ -53,6 +53,12 @@ afterAll(() => {
   rmSync(folder, { recursive: true, force: true })
 })
 
+it('a program that uses only groups installs no test API server', () => {
+  const installed = readdirSync(join(projectOf('@carillon/group'), 'node_modules/@carillon'))
+  expect(installed).toContain('group')
+  expect(installed).not.toContain('test-apiserver')
+})
+
 /** Two members on the ports in the arguments. Valid as JavaScript and as TypeScript. */
 const groupProgram = `
 import { join } from '@carillon/group'

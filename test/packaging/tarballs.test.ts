@@ -38,7 +38,9 @@ describe.each(packages)('the tarball of $name', published => {
         !/^src\/.*\.ts$/.test(file) &&
         !(
           published.short === 'cli' &&
-          /^(bin\/(kubectl-)?carillon\.js|dist\/bundle\/(program|(start-)?thread)\.cjs)$/.test(file)
+          /^(bin\/(kubectl-)?carillon\.js|dist\/commit|dist\/bundle\/(program|(start-)?thread)\.cjs)$/.test(
+            file,
+          )
         ) &&
         !(published.short === 'web' && file.startsWith('dist/bundle/')) &&
         !(published.short === 'sockets' && /^(native\/.*\.(cc|h)|scripts\/build-native\.mjs)$/.test(file)) &&
@@ -46,7 +48,7 @@ describe.each(packages)('the tarball of $name', published => {
         !(published.short === 'sockets' && /^prebuilds\/linux-[a-z0-9]+\/sockets\.glibc\.node$/.test(file)),
     )
     expect(odd).toEqual([])
-    expect(files.filter(file => /\.test\.|fixtures|(^|\/)support\//.test(file))).toEqual([])
+    expect(files.filter(file => /\.test\.|fixtures|support\//.test(file))).toEqual([])
     const sources = new Set(files.filter(file => file.startsWith('src/')))
     const maps = files.filter(file => file.endsWith('.js.map'))
     const missing = maps.filter(

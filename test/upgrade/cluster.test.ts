@@ -22,7 +22,7 @@ const programs = [
 ]
 const system = ['--namespace', 'metallb-system']
 const exclusionLabel = 'node.kubernetes.io/exclude-from-external-load-balancers'
-const currentImage = 'carillon:0.1.0'
+const currentImage = 'carillon:0.2.0'
 const [nodeAs, routerAs] = [64_512, 64_513]
 /** FRR has graceful restart, and honours GRACEFUL_SHUTDOWN. BIRD has neither. */
 const routerAddresses = { frr: '10.89.0.21', bird: '10.89.0.22' } as const

@@ -1,4 +1,4 @@
-import type { AnnouncerFactory, ClosableAnnouncer } from '@carillon/model'
+import type { AnnouncerContext, BuiltInFactory } from '@carillon/model'
 import { Layer2Announcer } from './announcer.ts'
 import { checkOptionNames, type Layer2Options, parseOptions } from './options.ts'
 import { arpProtocol } from './protocols.ts'
@@ -19,10 +19,10 @@ import { RemoteAnnouncer } from './thread/remote-announcer.ts'
  * announcer.announce([{ address: '192.168.1.240', services: ['default/web'], options: { interfaces: 'all' } }])
  * ```
  */
-export function arp(options: Layer2Options = {}): AnnouncerFactory<ClosableAnnouncer> {
+export function arp(options: Layer2Options = {}): BuiltInFactory {
   const warn = checkOptionNames('arp', options)
   const settings = parseOptions(options)
-  return context => {
+  return (context: AnnouncerContext) => {
     warn(context.log)
     return (
       RemoteAnnouncer.create(arpProtocol, options, context) ??

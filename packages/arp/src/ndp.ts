@@ -1,4 +1,4 @@
-import type { AnnouncerFactory, ClosableAnnouncer } from '@carillon/model'
+import type { AnnouncerContext, BuiltInFactory } from '@carillon/model'
 import { Layer2Announcer } from './announcer.ts'
 import { checkOptionNames, type Layer2Options, parseOptions } from './options.ts'
 import { ndpProtocol } from './protocols.ts'
@@ -22,11 +22,11 @@ const MAX_NEIGHBOR_ADVERTISEMENT = 3
  * announcer.announce([{ address: '2001:db8::240', services: ['default/web'], options: { interfaces: 'all' } }])
  * ```
  */
-export function ndp(given: Layer2Options = {}): AnnouncerFactory<ClosableAnnouncer> {
+export function ndp(given: Layer2Options = {}): BuiltInFactory {
   const options = { rounds: MAX_NEIGHBOR_ADVERTISEMENT, ...given }
   const warn = checkOptionNames('ndp', given)
   const settings = parseOptions(options)
-  return context => {
+  return (context: AnnouncerContext) => {
     warn(context.log)
     return (
       RemoteAnnouncer.create(ndpProtocol, options, context) ??

@@ -1,6 +1,7 @@
 // Bundles the compiled program into dist/bundle/program.cjs, which bin/carillon.js runs, and the code of the
 // network thread into thread.cjs. Each bundle is wrapped in a function, like a CommonJS module, and
 // src/bundle.ts calls it. Library users still import the unbundled modules.
+import { spawnSync } from 'node:child_process'
 import { existsSync, mkdirSync, readFileSync, rmSync, utimesSync, writeFileSync } from 'node:fs'
 import { join, relative, sep } from 'node:path'
 import { fileURLToPath } from 'node:url'
@@ -154,3 +155,8 @@ if (bundles.every(({ file, text }) => existsSync(file) && readFileSync(file, 'la
   mkdirSync(folder, { recursive: true })
   for (const { file, text } of bundles) writeFileSync(file, text)
 }
+
+// For `--version`. The build of the image has no checkout, and passes the commit instead.
+const head = ['--git-dir', at('../../.git'), 'rev-parse', 'HEAD']
+const commit = process.env.CARILLON_COMMIT || spawnSync('git', head, { encoding: 'utf8' }).stdout
+writeFileSync(at('dist/commit'), /^[0-9a-f]{7}/.exec(commit)?.[0] ?? '')

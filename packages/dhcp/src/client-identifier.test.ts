@@ -1,7 +1,7 @@
 import { expect, it } from 'vitest'
 import { clientMac } from './client-mac.ts'
 import { dhcp4 } from './dhcp4.ts'
-import { Lab, minute, pool } from './testing/lab.ts'
+import { Lab, minute, pool } from './test-support/lab.ts'
 
 const cluster = 'carillon/6f1c2d3e-0000-4000-8000-0123456789ab/'
 const longest = `${cluster}${'n'.repeat(40)}/${'s'.repeat(40)}`

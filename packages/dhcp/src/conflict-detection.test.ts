@@ -1,7 +1,7 @@
 import { formatMac } from '@carillon/runtime'
 import { describe, expect, it } from 'vitest'
 import type { Lease } from './lease.ts'
-import { ipv6, Lab, leaseTime, minute, pool } from './testing/lab.ts'
+import { ipv6, Lab, leaseTime, minute, pool } from './test-support/lab.ts'
 
 /** Every address that a lease has from now on. */
 function history(lease: Lease): Set<string | undefined> {

@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest'
+import { Lab, minute } from './test-support/lab.ts'
 import type { MemoryDhcpServer } from './testing/index.ts'
-import { Lab, minute } from './testing/lab.ts'
 
 const [low, high] = ['10.0.0.50', '10.0.0.150']
 

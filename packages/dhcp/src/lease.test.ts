@@ -1,7 +1,7 @@
 import fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
 import { Lease, type LeaseOptions } from './lease.ts'
-import { ipv6, Lab, leaseTime, minute, pool } from './testing/lab.ts'
+import { ipv6, Lab, leaseTime, minute, pool } from './test-support/lab.ts'
 
 it.each([
   ['IPv4', {}],

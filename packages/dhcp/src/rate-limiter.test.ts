@@ -1,7 +1,7 @@
 import { FakeClock } from '@carillon/runtime/testing'
 import { expect, it } from 'vitest'
 import { RateLimiter } from './rate-limiter.ts'
-import { Lab, minute } from './testing/lab.ts'
+import { Lab, minute } from './test-support/lab.ts'
 
 /** The highest number of events in any second. */
 const peak = (times: readonly number[]): number =>

@@ -1,7 +1,7 @@
 import type { Frames, Network } from '@carillon/runtime'
 import { expect, it } from 'vitest'
 import { dhcp4 } from './dhcp4.ts'
-import { ipv6, Lab, minute, pool } from './testing/lab.ts'
+import { ipv6, Lab, minute, pool } from './test-support/lab.ts'
 
 /** The network of a server whose outgoing frames are rewritten. */
 function rewriting(network: Network, rewrite: (frame: Uint8Array) => Uint8Array): Network {

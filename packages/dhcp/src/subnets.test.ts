@@ -1,6 +1,6 @@
 import type { LinkAddress } from '@carillon/runtime'
 import { describe, expect, it } from 'vitest'
-import { ipv6, Lab, minute } from './testing/lab.ts'
+import { ipv6, Lab, minute } from './test-support/lab.ts'
 
 const addressesOf = (...texts: readonly string[]): readonly LinkAddress[] =>
   ['fe80::a', ...texts].map(address => ({

@@ -259,3 +259,14 @@ export interface ClosableAnnouncer extends Announcer {
 
 /** `arp({ interfaces: ['eth0'] })` configures; the returned function receives the context. */
 export type AnnouncerFactory<A extends Announcer = Announcer> = (context: AnnouncerContext) => A
+
+/**
+ * The factory of a built-in announcer. A call returns `A`, but any `AnnouncerFactory` is assignable to this type, so that
+ * `[arp()].push(custom)` compiles: TypeScript erases type parameters when it compares overloads.
+ */
+export interface BuiltInFactory<A extends Announcer = ClosableAnnouncer> {
+  <Result extends A = A>(context: AnnouncerContext): NoInfer<Result>
+  (context: AnnouncerContext): Announcer
+  /** `ReturnType` and type inference use the last overload. */
+  <Result extends A = A>(context: AnnouncerContext): Result
+}

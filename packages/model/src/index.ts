@@ -19,6 +19,7 @@ export type {
   AnnouncerFactory,
   AnnouncerRole,
   AnnouncerSettings,
+  BuiltInFactory,
   ClosableAnnouncer,
   PeerRoute,
   Shutdown,

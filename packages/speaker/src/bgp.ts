@@ -1,5 +1,5 @@
 import { type BgpOptions, bgp as bgpAnnouncer } from '@carillon/bgp'
-import type { AnnouncerFactory, BFDProfileSpec, ClosableAnnouncer } from '@carillon/model'
+import type { AnnouncerFactory, BFDProfileSpec, BuiltInFactory, ClosableAnnouncer } from '@carillon/model'
 import { CarillonError, canonicalAddress, systemClock } from '@carillon/runtime'
 import { checkKnownOptions, definedFields } from '@carillon/runtime/unstable'
 import { addressNames } from './addresses/address-resources.ts'
@@ -99,7 +99,7 @@ function readPeers(asn: number | undefined, peers: readonly BgpPeerOptions[]): r
  * const announcer = bgp({ asn: 65001, peers: [{ address: '10.0.0.254', asn: 65000, bfd: true }] })
  * ```
  */
-export function bgp(options: BgpAnnouncerOptions = {}): AnnouncerFactory<ClosableAnnouncer> {
+export function bgp(options: BgpAnnouncerOptions = {}): BuiltInFactory {
   checkKnownOptions('bgp', options, ['asn', 'peers', 'listen', 'routerId', 'importRoutes'], {
     myASN: 'asn',
     neighbors: 'peers',

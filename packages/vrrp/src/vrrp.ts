@@ -1,4 +1,4 @@
-import type { AnnouncerFactory, ClosableAnnouncer } from '@carillon/model'
+import type { AnnouncerContext, AnnouncerFactory, BuiltInFactory } from '@carillon/model'
 import { checkMisspelledOptions } from '@carillon/runtime/unstable'
 import { VrrpAnnouncer } from './announcer.ts'
 import { parseOptions, type VrrpOptions } from './options.ts'
@@ -16,10 +16,10 @@ const aliases = { vrid: 'virtualRouterIds', advertInt: 'intervalMs' }
  * or `ndp()` from `carillon/arp`, and receives the addresses for which this node is the active router. Throws
  * `BAD_OPTIONS`.
  */
-export function vrrp(answering: AnnouncerFactory, options: VrrpOptions): AnnouncerFactory<ClosableAnnouncer> {
+export function vrrp(answering: AnnouncerFactory, options: VrrpOptions): BuiltInFactory {
   const warn = checkMisspelledOptions('vrrp', options, optionNames, aliases)
   const settings = parseOptions(options)
-  return context => {
+  return (context: AnnouncerContext) => {
     warn(context.log)
     return new VrrpAnnouncer(answering(context), settings, context)
   }

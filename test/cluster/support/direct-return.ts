@@ -25,7 +25,7 @@ export const streamServers: object = {
         containers: [
           {
             name: 'stream',
-            image: 'carillon:0.1.0',
+            image: 'carillon:0.2.0',
             command: ['node', '--input-type=module', '-e', server, 'stream', '$(NODE)', '8443'],
             env: [{ name: 'NODE', valueFrom: { fieldRef: { fieldPath: 'spec.nodeName' } } }],
             resources: { requests: { cpu: '100m' } },

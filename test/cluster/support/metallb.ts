@@ -51,7 +51,7 @@ const fromField = (variable: string, fieldPath: string): object => ({
 
 /** MetalLB's speakers as Pods, so that they get the same CPU share as Carillon's. The binary is mounted from the host. */
 function speakerObjects(kubeconfig: string, timers: MemberlistTimers): readonly object[] {
-  const image = 'carillon:0.1.0'
+  const image = 'carillon:0.2.0'
   const settings = `${name}-${timers}`
   const data = {
     secretkey: 'A'.repeat(22),

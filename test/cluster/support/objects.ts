@@ -28,7 +28,7 @@ export const webServers = {
         containers: [
           {
             name: 'web',
-            image: 'carillon:0.1.0',
+            image: 'carillon:0.2.0',
             command: ['node', '-e', server],
             env: [{ name: 'NODE', valueFrom: { fieldRef: { fieldPath: 'spec.nodeName' } } }],
             // Without a CPU request, the Pod has the lowest CPU weight on the node.

@@ -65,6 +65,8 @@ export const exceptions: Readonly<Record<string, Exception>> = {
     after: ['staleCache', 'neverConverges'],
     applies: situation =>
       situation.recent.some(fault => healsUnnoticed(situation, fault)) ||
+      (situation.has('loss') &&
+        situation.from('lan').isolated.some(node => situation.from('lan').reachable.includes(node))) ||
       (situation.has('stop') &&
         situation.running.length === 1 &&
         situation.from('lan').eligible.length === 0),

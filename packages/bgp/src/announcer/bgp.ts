@@ -1,4 +1,4 @@
-import type { AnnouncerFactory, ClosableAnnouncer } from '@carillon/model'
+import type { AnnouncerContext, BuiltInFactory, ClosableAnnouncer } from '@carillon/model'
 import { checkMisspelledOptions } from '@carillon/runtime/unstable'
 import { type BgpAnnouncer, BgpPeersAnnouncer } from './announcer.ts'
 import { type BgpOptions, checkOptions } from './options.ts'
@@ -26,10 +26,10 @@ const optionNames = Object.keys({
  * await speaker.start()
  * ```
  */
-export function bgp(options: BgpOptions = {}): AnnouncerFactory<BgpAnnouncer & ClosableAnnouncer> {
+export function bgp(options: BgpOptions = {}): BuiltInFactory<BgpAnnouncer & ClosableAnnouncer> {
   const warn = checkMisspelledOptions('bgp', options, optionNames, { port: 'listen' })
   checkOptions(options)
-  return context => {
+  return (context: AnnouncerContext) => {
     warn(context.log)
     return new BgpPeersAnnouncer(options, context)
   }

@@ -4,8 +4,8 @@ import type {
   AnnouncementStatus,
   AnnouncerContext,
   AnnouncerEvents,
-  AnnouncerFactory,
   AnnouncerRole,
+  BuiltInFactory,
   ClosableAnnouncer,
 } from '@carillon/model'
 import { roleOf } from '@carillon/model/unstable'
@@ -326,9 +326,7 @@ function failed(address: string, error: CarillonError): AnnouncementStatus {
  * })
  * ```
  */
-export function defineAnnouncer<Data = unknown>(
-  definition: AnnouncerDefinition<Data>,
-): AnnouncerFactory<ClosableAnnouncer> {
+export function defineAnnouncer<Data = unknown>(definition: AnnouncerDefinition<Data>): BuiltInFactory {
   checkDefinition(definition)
-  return context => new DefinedAnnouncer(definition, context)
+  return (context: AnnouncerContext) => new DefinedAnnouncer(definition, context)
 }

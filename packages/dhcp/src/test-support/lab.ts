@@ -9,8 +9,8 @@ import {
 import { dhcp4 } from '../dhcp4.ts'
 import { dhcp6 } from '../dhcp6.ts'
 import { Lease, type LeaseOptions } from '../lease.ts'
+import { type DhcpServerOptions, MemoryDhcpServer } from '../testing/memory-dhcp-server.ts'
 import type { DhcpMessage } from '../wire/message.ts'
-import { type DhcpServerOptions, MemoryDhcpServer } from './memory-dhcp-server.ts'
 
 /** A DHCP message on the segment. */
 export interface Captured extends DhcpMessage {
