@@ -26,6 +26,7 @@ async function formed(settings: Partial<Scenario>, policedAt?: number) {
     cached() === node && scenario.vips.every(vip => site.holders(vip).join() === node)
   return {
     site,
+    client,
     ports,
     cached,
     begin: (kind: Fault['kind'], fields: Partial<Fault> = {}) =>
@@ -168,4 +169,39 @@ it('an isolated standby waits for replies that take 90 ms', async () => {
   await site.run(10_000)
   begin('blockGossip', { node: 2 })
   await staysOn('n1', 5000)
+})
+
+it('a host without peers announces again when its port has left the blocking state', async () => {
+  const { site, client, begin, movesTo } = await formed({ nodes: 1, vips: manyVips(1) })
+  const end = begin('blockedPort')
+  await site.run(30_000)
+  client.cache.clear()
+  end()
+  await movesTo('n1', 3000)
+})
+
+it('a node whose port has dropped all frames waits for its hold-down', async () => {
+  const { site, begin, movesTo, staysOn } = await formed({
+    nodes: 3,
+    witness: true,
+    vips: manyVips(1),
+    holdDownMs: 5000,
+  })
+  const end = begin('isolate')
+  await site.run(3000)
+  end()
+  await site.run(1000)
+  await staysOn('n2', 3500)
+  await movesTo('n1', 3000)
+})
+
+it('only one of two isolated standbys takes over, although they probe at the same time', async () => {
+  const { site, begin } = await formed({ nodes: 3, vips: manyVips(20) })
+  for (const node of [2, 3]) begin('blockGossip', { node })
+  await site.run(5000)
+  site.network.impair({ delayMs: 10 }, () => true)
+  begin('crash')
+  const holders = () => manyVips(20).map(vip => site.holders(vip).length)
+  await site.run(4000, () => expect(Math.max(...holders())).toBeLessThan(2))
+  expect(Math.min(...holders())).toBe(1)
 })

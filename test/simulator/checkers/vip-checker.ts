@@ -15,6 +15,8 @@ const healthMs = 10_000
 /** An owner is established after this time, and must not lose the client for `interruptionMs`. */
 const establishedMs = 2000
 const interruptionMs = 1000
+/** The guarantees are for the default profile. With the slow profiles, both sides of a healed partition serve until they rejoin. */
+const slowOverlapMs = 5000
 
 const names = (nodes: readonly ClusterNode[]): string => nodes.map(({ name }) => name).join() || 'no node'
 
@@ -176,8 +178,12 @@ export class VipChecker {
     const hasLost = incumbent !== undefined && incumbent !== server
     const isFirst =
       incumbent !== undefined && incumbent === this.#firstOwner && !this.#affectedAt.has(incumbent)
-    this.#lasting('bystander', hasLost && isFirst && !scenario.spread, interruptionMs)
-    this.#lasting('preempted', hasLost && !isFirst && scenario.sticky, interruptionMs)
+    const limitMs =
+      incumbent?.holds(this.address) && this.#deadlines.boundMs > slowOverlapMs
+        ? slowOverlapMs
+        : interruptionMs
+    this.#lasting('bystander', hasLost && isFirst && !scenario.spread, limitMs)
+    this.#lasting('preempted', hasLost && !isFirst && scenario.sticky, limitMs)
     const calmMs = server ? now - (this.#affectedAt.get(server) ?? Number.NEGATIVE_INFINITY) : 0
     // If two nodes serve, one of them must lose.
     if (

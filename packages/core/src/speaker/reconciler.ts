@@ -36,7 +36,7 @@ import { KnownMembers } from './known-members.ts'
 import type { LinkStates } from './links/link-states.ts'
 import type { SpeakerOptions } from './options.ts'
 import type { Peers } from './peers.ts'
-import type { Rejoin } from './rejoin/rejoin.ts'
+import { isUnconfirmedPeer, type Rejoin } from './rejoin/rejoin.ts'
 
 /** Dependencies of `Reconciler` besides the speaker's options. */
 interface ReconcilerContext {
@@ -127,8 +127,10 @@ export class Reconciler implements Disposable {
     })
     const agreement = { node, clock, log, membership, peers, report }
     this.#spreadFlag = spread ? new SharedFlag(spreadFlag, agreement) : undefined
+    const isUnconfirmed = (name: string): boolean =>
+      peers.others().some(peer => peer.name === name && isUnconfirmedPeer(peers.metadataOf(peer)))
     const stickyOwners =
-      sticky && new StickyOwners({ node, clock, membership, channel: sticky, rejoin, changed })
+      sticky && new StickyOwners({ node, clock, membership, channel: sticky, rejoin, isUnconfirmed, changed })
     this.#stickyOwners = stickyOwners
     this.#stickyFlag =
       stickyOwners &&

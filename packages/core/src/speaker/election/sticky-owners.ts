@@ -21,6 +21,7 @@ interface StickyOwnersContext {
   readonly membership: Membership | undefined
   readonly channel: ClusterChannel | Blackboard
   readonly rejoin: Pick<Rejoin, 'policy' | 'contestedAt'>
+  readonly isUnconfirmed?: (peer: string) => boolean
   /** Called when a peer's claim changes the owner of an address. */
   readonly changed: () => void
 }
@@ -85,28 +86,61 @@ export class StickyOwners {
   }
 
   #receive(claims: readonly OwnershipClaim[]): void {
-    const { node: self, changed } = this.#context
+    const { node: self } = this.#context
     for (const { node } of claims) this.#claimants.add(node)
     if (!this.#isEnabled || claims.length === 0) return
     const before = this.byAddress
-    const replies = this.#claims.merge(claims, self, this.#alive)
+    const replies = this.#claims.merge(
+      claims.filter(claim => !this.#isPremature(claim)),
+      self,
+      this.#alive,
+    )
     // A longer list is a peer's push/pull state. That peer receives this node's claims in the same exchange.
     const news = replies.filter(({ node }) => claims.length <= maxClaims || node !== self)
     const claimants = news.map(({ node }) => node)
     this.#publish(news, claimants)
-    if (this.#claims.challengers.size > 0) this.#settling.within(this.#claims.isDefending ? 0 : settleMs)
+    if (this.#claims.challengers.size > 0) this.#settling.within(this.#challengeDelayMs)
+    this.#reportMoves(before)
+  }
+
+  /**
+   * Both ends of a move must know the winning claim. The new owner may have restarted since it made that claim, and its path to the
+   * previous owner may be broken.
+   */
+  #reportMoves(before: ReadonlyMap<string, string>): void {
     if (this.byAddress === before) return
-    // The path from the claimant to the previous owner may be broken.
-    for (const claim of this.#alive.size <= maxSmallCluster ? claims : []) {
+    const { node: self, changed } = this.#context
+    const byReceiver = new Map<string, OwnershipClaim[]>()
+    for (const claim of this.#claims.all()) {
       const previous = before.get(claim.address) ?? claim.node
-      if (previous !== claim.node && this.byAddress.get(claim.address) === claim.node)
-        this.#send([previous], [claim])
+      if (previous === claim.node || (previous !== self && this.#alive.size > maxSmallCluster)) continue
+      const receiver = previous === self ? claim.node : previous
+      if (!byReceiver.get(receiver)?.push(claim)) byReceiver.set(receiver, [claim])
     }
+    for (const [receiver, claims] of byReceiver) this.#send([receiver], claims)
     changed()
   }
 
+  /**
+   * An unconfirmed peer has the lowest priority, so its claim against another live peer would elect a third node. It publishes the
+   * claims that still apply once it is confirmed.
+   */
+  #isPremature({ address, node }: OwnershipClaim): boolean {
+    const { node: self, isUnconfirmed } = this.#context
+    const owner = this.byAddress.get(address) ?? node
+    return ![node, self].includes(owner) && this.#alive.has(owner) && isUnconfirmed?.(node) === true
+  }
+
+  /** After an outage, both sides decide before a rejoining node announces. */
+  get #challengeDelayMs(): number {
+    if (this.#claims.isDefending) return 0
+    return this.#wasIsolated || this.#context.clock.now() - this.#outageAt < settleMs
+      ? settleMs / 3
+      : settleMs
+  }
+
   #settle(): void {
-    const { node, clock, rejoin, changed } = this.#context
+    const { node, clock, rejoin } = this.#context
     const now = clock.now()
     if (this.#lost.size > this.#alive.size || this.#wasIsolated) this.#noteOutage()
     const evidenceFor = (address: string): Evidence =>
@@ -114,7 +148,7 @@ export class StickyOwners {
     const { stickyOwners: before, challengers } = this.#claims
     const defences = this.#claims.settle(node, this.#alive, evidenceFor, now - rejoin.contestedAt < defenceMs)
     this.#publish(defences, challengers)
-    if (this.byAddress !== before) changed()
+    this.#reportMoves(before)
   }
 
   /** Sends this node's claims to members that have joined, which may have claimed the same addresses during a partition. */

@@ -27,7 +27,9 @@ interface RejoinContext extends NodeSettings {
   readonly isServing: () => boolean
 }
 
-const isUnconfirmed = (peer: NodeMetadata | undefined): boolean => peer?.last === true && !peer.held
+/** See `AnnouncePolicy.isUnconfirmed`. */
+export const isUnconfirmedPeer = (peer: NodeMetadata | undefined): boolean =>
+  peer?.last === true && !peer.held
 
 /** Runs the state machine of this node: translates membership events into its inputs, and executes its outputs. */
 export class Rejoin implements Disposable {
@@ -101,7 +103,7 @@ export class Rejoin implements Disposable {
       membership: membership?.standing() ?? 'confirmed',
       isSeeking: membership?.isSeeking === true,
       hasEstablishedPeers: metadata.some(peer => !peer?.held && !peer?.last),
-      hasUnconfirmedPeers: metadata.some(isUnconfirmed),
+      hasUnconfirmedPeers: metadata.some(isUnconfirmedPeer),
       hasPeersInHoldDown: metadata.some(peer => peer?.held),
       isPair: metadata.length === 1,
       hasMetalLbPeers: metadata.length > 0 && peers.isCompatibilityMode,
