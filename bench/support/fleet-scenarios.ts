@@ -90,11 +90,21 @@ async function idleUsage(fleet: Fleet): Promise<Usage & { readonly seconds: numb
   throw new Error(`the fleet of ${fleet.product.name} does not become idle`)
 }
 
-/** Takes the links of a quarter of the hosts down, and up again. */
+/** Takes the links of a quarter of the hosts down, and up again. Up to 40 speakers do so three times. */
 async function rack(fleet: Fleet): Promise<readonly BenchResult[]> {
+  const baseline = await idleUsage(fleet)
+  const first = await rackRound(fleet, baseline)
+  if (fleet.nodes.length > 40 || !fleet.product.announces) return first
+  const rounds = [first, await rackRound(fleet, baseline), await rackRound(fleet, baseline)]
+  return first.map((figure, i) => ({ ...figure, ...summary(rounds.flatMap(round => round[i]?.value ?? [])) }))
+}
+
+async function rackRound(
+  fleet: Fleet,
+  baseline: Usage & { readonly seconds: number },
+): Promise<readonly BenchResult[]> {
   const survivors = fleet.nodes.slice(0, Math.ceil(0.75 * fleet.nodes.length))
   const lost = fleet.nodes.slice(survivors.length)
-  const baseline = await idleUsage(fleet)
   const results: BenchResult[] = []
   for (const [event, state, connected] of [
     ['rack lost', 'down', survivors],
