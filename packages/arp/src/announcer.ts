@@ -39,6 +39,7 @@ import { SharedSegments } from './shared-segments.ts'
 import { outranks } from './stacked-links.ts'
 import { isOnSubnet, Subnets } from './subnets.ts'
 import { UnusableInterfaces } from './unusable-interfaces.ts'
+import { timeouts } from './vip/timeouts.ts'
 import { VipMachines } from './vip/vip-machines.ts'
 
 /** Maximum time that a reply may be in flight or queued in a socket. */
@@ -287,14 +288,14 @@ export class Layer2Announcer implements ClosableAnnouncer {
     if (isNeeded === (this.#machines !== undefined) || this.#disposed) return
     const heldBack = this.#machines?.close() ?? []
     const held = [...this.#responders.values()].flatMap(({ entries }) => [...entries.values()])
-    // The link checks of an isolation measure kernels, which reply faster than a speaker does.
-    const { roundTripMs } = this.#addresses
+    // The link checks of an isolation measure kernels, which reply faster than a speaker does, so they can only raise this.
+    const { roundTripMs = timeouts.unknownRoundTripMs } = this.#addresses
     const context = {
       ...this.#responderContext,
       sender: this.#sender,
       runQueueDelayMs: this.#runQueueDelayMs,
       changed: this.#vipChanged,
-      roundTripMs,
+      roundTripMs: () => Math.max(roundTripMs, this.#addresses.roundTripMs ?? 0),
       resolve: (query: AddressQuery) => this.resolve(query),
     }
     this.#machines = isNeeded ? new VipMachines(context, held) : undefined

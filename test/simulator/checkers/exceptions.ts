@@ -90,7 +90,9 @@ export const exceptions: Readonly<Record<string, Exception>> = {
   lostProbes: {
     during: ['flappingUnderLoss'],
     after: moves,
-    applies: ({ isNoisy, faults }) => isNoisy && faults.length > 1,
+    applies: (situation, { scenario }) =>
+      (situation.isNoisy && situation.faults.length > 1) ||
+      (situation.has('delay') && scenario.nodes === 2 && !scenario.gateway),
   },
   lastWriterDown: {
     during: ['lastHook', 'lastEvent', 'lastClaim'],
@@ -98,9 +100,14 @@ export const exceptions: Readonly<Record<string, Exception>> = {
   },
   lastMember: {
     after: ['notSilent'],
-    applies: situation =>
+    applies: (situation, cluster) =>
       situation.has('stop') &&
-      !situation.running.some(a => situation.running.some(b => a !== b && situation.gossips(a, b))),
+      (!situation.running.some(a => situation.running.some(b => a !== b && situation.gossips(a, b))) ||
+        situation.faults.some(
+          ({ kind, node }) =>
+            kind === 'stop' &&
+            situation.from('lan').isolated.some(last => situation.gossips(last, cluster.node(nameOf(node)))),
+        )),
   },
   // The assumptions of the guarantees.
   blockedThread: {

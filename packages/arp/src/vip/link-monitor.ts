@@ -62,6 +62,11 @@ export class LinkMonitor {
     this.#run().catch(() => {})
   }
 
+  /** Whether a neighbour besides the lost peer should have replied. This node's own link may then be congested. */
+  get isReplyOverdue(): boolean {
+    return this.reception !== 'connected' && new Set(this.#neighbours.values()).size > 1
+  }
+
   /** Records a frame from another host, which may be a client's request for a VIP. */
   onFrame(client?: Target): void {
     this.#client = client ?? this.#client

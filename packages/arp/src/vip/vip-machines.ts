@@ -33,7 +33,7 @@ interface VipMachinesContext extends LinkMonitorContext {
   /** Returns `RunQueueDelay.ms`. */
   readonly runQueueDelayMs: () => number
   /** The measured round-trip time of ARP or NDP. */
-  readonly roundTripMs: number | undefined
+  readonly roundTripMs: () => number
   /** The name or the cause of a state has changed. */
   readonly changed: (entry: InterfaceAddress, state: VipState) => void
 }
@@ -105,8 +105,12 @@ export class VipMachines {
 
   /** The timeout starts when the frame budget lets the probe pass. A series lasts at least two round trips. */
   #probe(entry: InterfaceAddress, machine: Machine, timeoutMs: number): void {
-    const { clock, roundTripMs = timeouts.unknownRoundTripMs } = this.#context
-    const minMs = Math.min(timeouts.maxProbeMs, (2 * roundTripMs) / timeouts.probesMs.length)
+    const { clock, roundTripMs } = this.#context
+    const { probes, name } = machine.state
+    const isSlow = name === 'probing' && probes > 1 && this.#linkOf(entry.responder).isReplyOverdue
+    const minMs = isSlow
+      ? timeouts.maxProbeMs
+      : Math.min(timeouts.maxProbeMs, (2 * roundTripMs()) / timeouts.probesMs.length)
     let isWanted = true
     machine.cancel = () => {
       isWanted = false

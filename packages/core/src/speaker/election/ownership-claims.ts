@@ -153,6 +153,10 @@ export class OwnershipClaims {
       } else if (known.node === self && node !== self) {
         const isTakeover = this.#released.has(known) && claim.since > known.since
         replies.push(isTakeover ? this.#set({ ...claim, term: known.term + 1 }) : known)
+      } else if (known.node !== self && node === self) {
+        // The sender leaves the address to `self`, and would ignore the claim of a node that is down.
+        if (alive.has(known.node)) replies.push(known)
+        else if (claim.since > known.since) this.#set(claim)
       }
     }
     return replies

@@ -21,7 +21,7 @@ it('nodes that both claimed an address during a partition agree on one owner aft
         return true
       },
     }
-    const rejoin = { policy: { isConverged: true } as AnnouncePolicy, contestedAt: 2000 }
+    const rejoin = { policy: { isConverged: true } as AnnouncePolicy, contestedAt: 2000, contested() {} }
     const owners = new StickyOwners({ node, clock, membership, channel, rejoin, changed: () => {} })
     const claim = (): void =>
       owners.update(plan(inputs({ alive: [node] })), { withholds: () => false, activeBy: () => [] })

@@ -20,7 +20,7 @@ interface StickyOwnersContext {
   readonly clock: Clock
   readonly membership: Membership | undefined
   readonly channel: ClusterChannel | Blackboard
-  readonly rejoin: Pick<Rejoin, 'policy' | 'contestedAt'>
+  readonly rejoin: Pick<Rejoin, 'policy' | 'contestedAt' | 'contested'>
   readonly isUnconfirmed?: (peer: string) => boolean
   /** Called when a peer's claim changes the owner of an address. */
   readonly changed: () => void
@@ -148,6 +148,8 @@ export class StickyOwners {
     const { stickyOwners: before, challengers } = this.#claims
     const defences = this.#claims.settle(node, this.#alive, evidenceFor, now - rejoin.contestedAt < defenceMs)
     this.#publish(defences, challengers)
+    // A challenger announces until it concedes.
+    if (defences.length > 0) rejoin.contested()
     this.#reportMoves(before)
   }
 
