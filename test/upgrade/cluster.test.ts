@@ -139,6 +139,13 @@ describeLab('an upgrade of a cluster from the previous release', programs, () =>
     )
     await cluster.kubectl('rollout', 'status', 'deployment/web', '--timeout=55s')
     for (const node of cluster.nodes) await expectRoute(node, true)
+    // A speaker can announce a route before its node's kube-proxy has the Service.
+    for (const node of cluster.nodes)
+      await eventually(
+        `the Service in kube-proxy on ${node}`,
+        () => cluster.net.exec(node, 'sh', ['-c', 'iptables-save -t nat; nft list table ip kube-proxy']),
+        ({ stdout }) => stdout.includes(vips.routed),
+      )
   })
   afterAll(async () => {
     await daemons?.[Symbol.asyncDispose]()

@@ -172,7 +172,12 @@ export class Layer2Announcer implements ClosableAnnouncer {
       maySend: (entry, request) =>
         !isSilent(entry.owned.text) && (this.#machines?.allow(entry, request) ?? true),
       probed: (entry, frame, at) => {
-        ignoredReplies.onProbe(entry, frame, at)
+        if (
+          ignoredReplies.onProbe(entry, frame, at) &&
+          settings.defend &&
+          this.#responderContext.isCurrent(entry)
+        )
+          entry.responder.announce(entry.owned)
         this.#machines?.onProbe(entry, frame.subarray(at, at + 6))
       },
       changed: responder => {

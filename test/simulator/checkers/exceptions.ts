@@ -40,7 +40,7 @@ const verifyMs = 400
 /** The clients' side of a partition is not the larger one, and has no single node that alone can verify its link. */
 function isAmbiguous(situation: Situation, fault: Fault, nodes: number): boolean {
   const { reachable, isolated } = situation.from('lan')
-  const side = situation.alive.filter(node => reachable.includes(node))
+  const side = situation.alive.filter(node => reachable.includes(node) && node.phase === 'ready')
   // A node without gossip does not count towards the size of its side.
   const near = side.filter(node => !isolated.includes(node)).length || side.length
   return (
@@ -54,6 +54,11 @@ function losesMajority(situation: Situation, fault: Fault, nodes: number): boole
   const near = situation.alive.filter(node => !isCutOff(node, fault)).length
   return fault.kind === 'partition' && near > 1 && near < nodes - 2 && 2 * near <= nodes
 }
+
+/** A node that receives nothing could not send its probes either, but can send its announcement. */
+const startsToSend = ({ faults }: Situation, { kind, node }: Fault): boolean =>
+  kind === 'dropInbound' &&
+  faults.some(other => other.kind === 'isolate' && other.node === node && other.ms < verifyMs)
 
 export const exceptions: Readonly<Record<string, Exception>> = {
   quietSegment: {
@@ -92,6 +97,7 @@ export const exceptions: Readonly<Record<string, Exception>> = {
     after: moves,
     applies: (situation, { scenario }) =>
       (situation.isNoisy && situation.faults.length > 1) ||
+      (scenario.nodes === 2 && situation.faults.some(fault => startsToSend(situation, fault))) ||
       (situation.has('delay') && scenario.nodes === 2 && !scenario.gateway),
   },
   lastWriterDown: {

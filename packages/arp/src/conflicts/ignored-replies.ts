@@ -32,13 +32,24 @@ interface Series {
 export class IgnoredReplies {
   readonly #clock: Clock
   readonly #series = new WeakMap<InterfaceAddress, Series>()
+  /** The host that claimed each address last, and its probes since. */
+  readonly #claimants = new WeakMap<InterfaceAddress, { readonly mac: Uint8Array; probes: number }>()
 
   constructor(clock: Clock) {
     this.#clock = clock
   }
 
-  /** Records a probe from the MAC address at offset `at` of the frame. */
-  onProbe(entry: InterfaceAddress, frame: Uint8Array, at: number): void {
+  /**
+   * Records a probe from the MAC address at offset `at` of the frame. Returns whether to announce the address: a host that only
+   * probes after its claim has released the address, but clients may still map it to that host.
+   */
+  onProbe(entry: InterfaceAddress, frame: Uint8Array, at: number): boolean {
+    this.#extendSeries(entry, frame, at)
+    const claimant = this.#claimants.get(entry)
+    return claimant !== undefined && isMac(frame, at, claimant.mac) && ++claimant.probes === probesPerSeries
+  }
+
+  #extendSeries(entry: InterfaceAddress, frame: Uint8Array, at: number): void {
     const now = this.#clock.now()
     const series = this.#current(entry, frame, at)
     if (series && series.defences === 0) {
@@ -52,6 +63,7 @@ export class IgnoredReplies {
 
   /** Records a claim from the MAC address at offset `at` of the frame. Returns whether to defend the address now. */
   onClaim(entry: InterfaceAddress, frame: Uint8Array, at: number): boolean {
+    this.#claimants.set(entry, { mac: Uint8Array.from(frame.subarray(at, at + 6)), probes: 0 })
     const series = this.#current(entry, frame, at)
     if (!series || series.probes < probesPerSeries || series.lastAt - series.firstAt < minSeriesMs)
       return false

@@ -82,7 +82,10 @@ export function vipStep(state: VipState, event: VipEvent, reception: Reception):
   switch (event) {
     case 'announce': {
       const owing = { ...state, owesAnnouncement: true }
-      return isIdle ? probe(owing, reception) : { state: owing }
+      // The probes of a node that has stopped receiving would make a healthy node defer.
+      return isIdle && (!state.wasVerified || receives(reception))
+        ? probe(owing, reception)
+        : { state: owing }
     }
     case 'request':
       return isIdle && name !== 'active'

@@ -45,6 +45,8 @@ export class Rejoin implements Disposable {
   /** The addresses of the pending `reclaim`. Undefined: all. */
   #contested: ReadonlySet<string> | undefined = new Set()
   #cancelReclaim: (() => void) | undefined
+  /** Since when a `reclaim` has been postponed. Infinite once a long series of postponements has had one. */
+  #waitingSince: number | undefined
 
   constructor(context: RejoinContext) {
     this.#context = context
@@ -114,11 +116,22 @@ export class Rejoin implements Disposable {
 
   /** Call when a peer may have announced these addresses of this node, or any of them. */
   readonly contested = (addresses?: readonly string[]): void => {
+    this.contestedAt = this.#context.clock.now()
+    this.#scheduleReclaim(addresses)
+  }
+
+  #scheduleReclaim(addresses?: readonly string[]): void {
     const { clock, reclaim } = this.#context
-    this.contestedAt = clock.now()
     this.#cancelReclaim?.()
     this.#contested = addresses && this.#contested && new Set([...this.#contested, ...addresses])
+    this.#waitingSince ??= clock.now()
+    // A peer that receives nothing repeats its suspicion, which must not postpone the announcement for ever.
+    if (clock.now() - this.#waitingSince > 2 * reannounceMs) {
+      this.#waitingSince = Number.POSITIVE_INFINITY
+      reclaim(this.#contested)
+    }
     this.#cancelReclaim = clock.after(reannounceMs, () => {
+      this.#waitingSince = undefined
       const contested = this.#contested
       this.#contested = new Set()
       reclaim(contested)
@@ -128,10 +141,13 @@ export class Rejoin implements Disposable {
   readonly #observe = (): void => {
     const before = this.#alive
     this.#alive = this.#context.membership?.alive()
-    // A peer may have run alone before it joined.
+    const peers = this.#summarizePeers()
+    // A peer may have run alone before it joined. After a quick restart, only its hold-down shows the join.
+    const isRestart = peers.hasPeersInHoldDown && !this.#machine.state.peers.hasPeersInHoldDown
     if (this.hasJoined && [...(this.#alive ?? [])].some(name => !before?.has(name))) this.contested()
+    else if (this.hasJoined && isRestart) this.#scheduleReclaim()
     const takeoverMs = Math.min(maxTakeoverMs, this.#context.membership?.takeoverMs ?? maxTakeoverMs)
-    this.#machine.handle({ type: 'observed', peers: this.#summarizePeers(), takeoverMs })
+    this.#machine.handle({ type: 'observed', peers, takeoverMs })
   }
 
   readonly #membershipStateChanged = (): void => {
