@@ -93,7 +93,10 @@ it.each(['docker', 'podman', 'buildah'])(
     const tag = await tagOf('--with', name, '--platform', 'linux/arm64')
     const names = [tag, version()].map(one => `docker.io/library/carillon:${one}`)
     const [, build = '', save = ''] = readFileSync(inside('engines', 'calls'), 'utf8').split('\n')
-    expect(build).toContain(`--tag ${names[0]} --tag ${names[1]} --platform linux/arm64`)
+    const commit = (await git('rev-parse', 'HEAD')).trim()
+    expect(build).toContain(
+      `--tag ${names[0]} --tag ${names[1]} --build-arg CARILLON_COMMIT=${commit} --platform linux/arm64`,
+    )
     const manifest = JSON.parse(await run('tar', '-xOf', 'out.tar', 'manifest.json'))
     if (name === 'buildah') expect(manifest[0].RepoTags).toEqual(names)
     else expect(save.endsWith(names.join(' '))).toBe(true)
