@@ -1,11 +1,12 @@
 import { once } from 'node:events'
 import { createServer } from 'node:http'
 import type { AddressInfo } from 'node:net'
+import type { AnnouncerFactory } from '@carillon/core'
 import { silentLogger } from '@carillon/core'
 import { join } from '@carillon/group'
 import { arp, bgp, createSpeaker, defineAnnouncer, holdAddress } from '@carillon/speaker'
 import { Registry } from 'prom-client'
-import { describe, expect, it } from 'vitest'
+import { describe, expect, it, vi } from 'vitest'
 import { routerAs } from '../simulator/site/router.ts'
 import { controllers, routerAddress } from './support/controllers.ts'
 
@@ -231,6 +232,24 @@ describe('holdAddress', () => {
     expect([routes(), first.isAnnounced, second.isAnnounced]).toEqual([[false, true], false, true])
     await Promise.all([second.close(), hold('192.0.2.1')])
     expect(routes()).toEqual([true, false])
+  })
+
+  it('closes the earlier announcers if a later announcer cannot be created', async () => {
+    const { site } = await controllers([])
+    const { options } = site.addMachine('d').spawn()
+    const dispose = vi.fn(async () => {})
+    const working: AnnouncerFactory = context =>
+      Object.assign(bgp({ asn: 65001, peers })(context), { [Symbol.asyncDispose]: dispose })
+    const broken = () => {
+      throw new Error('no API token')
+    }
+    await Promise.all([
+      expect(holdAddress('192.0.2.1', { ...options, announcers: [working, broken] })).rejects.toThrow(
+        'no API token',
+      ),
+      site.run(3000),
+    ])
+    expect(dispose).toHaveBeenCalledOnce()
   })
 
   it('keeps the shortest stall timeout of the holders that share a session', async () => {

@@ -1,4 +1,13 @@
-import type { Advertisement, Announcer, AnnouncerSettings, NodeFacts, Plan, Shutdown } from '@carillon/model'
+import type {
+  Advertisement,
+  Announcer,
+  AnnouncerContext,
+  AnnouncerFactory,
+  AnnouncerSettings,
+  NodeFacts,
+  Plan,
+  Shutdown,
+} from '@carillon/model'
 import { answersLocally, isForThisNode, isStandingBy, roleOf } from '@carillon/model/unstable'
 import type { FailoverLog } from '../failover-log.ts'
 import type { SpeakerEvent } from '../history.ts'
@@ -48,6 +57,18 @@ function sendsRoutes(announcer: Announcer): boolean {
 const isExcluded = (facts: NodeFacts | undefined): boolean =>
   facts !== undefined && (facts.excluded || facts.leaving || facts.inability?.drained === true)
 
+/** If a factory throws, the earlier announcers are closed, because they may hold a share of a BGP session. */
+function createAll(factories: readonly AnnouncerFactory[], context: AnnouncerContext): readonly Announcer[] {
+  const created: Announcer[] = []
+  try {
+    for (const factory of factories) created.push(factory(context))
+    return created
+  } catch (error) {
+    void Promise.allSettled(created.map(async announcer => announcer[Symbol.asyncDispose]()))
+    throw error
+  }
+}
+
 /** Runs all announcers of a speaker and passes each its part of the plan. A failing announcer does not affect the rest. */
 export class AnnouncerSet implements AsyncDisposable {
   readonly runners: readonly AnnouncerRunner[]
@@ -70,16 +91,17 @@ export class AnnouncerSet implements AsyncDisposable {
     this.#options = options
     this.#context = context
     this.#keyed = new KeyedAdvertisements(options.source.addressList)
-    this.runners = options.announcers.map(factory => {
-      const announcer = factory({ node, clock, network, log, metrics, random })
-      announcer.events.on('announcement:changed', changed)
-      return new AnnouncerRunner(announcer, {
-        clock,
-        log: log.child({ announcer: announcer.name }),
-        report,
-        announced: (address, succeeded) => failoverLog.announced(announcer.name, address, succeeded),
-      })
-    })
+    this.runners = createAll(options.announcers, { node, clock, network, log, metrics, random }).map(
+      announcer => {
+        announcer.events.on('announcement:changed', changed)
+        return new AnnouncerRunner(announcer, {
+          clock,
+          log: log.child({ announcer: announcer.name }),
+          report,
+          announced: (address, succeeded) => failoverLog.announced(announcer.name, address, succeeded),
+        })
+      },
+    )
     const delivering = options.announcers.flatMap((factory, i) =>
       delivery?.announcers.includes(factory) ? (this.runners[i] ?? []) : [],
     )
