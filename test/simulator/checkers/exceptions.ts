@@ -60,6 +60,10 @@ const startsToSend = ({ faults }: Situation, { kind, node }: Fault): boolean =>
   kind === 'dropInbound' &&
   faults.some(other => other.kind === 'isolate' && other.node === node && other.ms < verifyMs)
 
+/** A node receives nothing, and its announcement reaches the client but not a peer. */
+const announcesUnseen = ({ faults }: Situation, { kind, node }: Fault): boolean =>
+  kind === 'dropInbound' && faults.some(other => other.kind === 'cutOneWay' && other.node === node)
+
 export const exceptions: Readonly<Record<string, Exception>> = {
   quietSegment: {
     during: outages,
@@ -70,6 +74,7 @@ export const exceptions: Readonly<Record<string, Exception>> = {
     after: ['staleCache', 'neverConverges'],
     applies: situation =>
       situation.recent.some(fault => healsUnnoticed(situation, fault)) ||
+      situation.faults.some(fault => announcesUnseen(situation, fault)) ||
       (situation.has('loss') &&
         situation.from('lan').isolated.some(node => situation.from('lan').reachable.includes(node))) ||
       (situation.has('stop') &&

@@ -143,9 +143,13 @@ export class Rejoin implements Disposable {
     this.#alive = this.#context.membership?.alive()
     const peers = this.#summarizePeers()
     // A peer may have run alone before it joined. After a quick restart, only its hold-down shows the join.
-    const isRestart = peers.hasPeersInHoldDown && !this.#machine.state.peers.hasPeersInHoldDown
+    // A peer behind a lossy link can also be isolated without being declared dead.
+    const earlier = this.#machine.state.peers
+    const ranAlone =
+      (peers.hasPeersInHoldDown && !earlier.hasPeersInHoldDown) ||
+      (earlier.hasUnconfirmedPeers && !peers.hasUnconfirmedPeers)
     if (this.hasJoined && [...(this.#alive ?? [])].some(name => !before?.has(name))) this.contested()
-    else if (this.hasJoined && isRestart) this.#scheduleReclaim()
+    else if (this.hasJoined && ranAlone) this.#scheduleReclaim()
     const takeoverMs = Math.min(maxTakeoverMs, this.#context.membership?.takeoverMs ?? maxTakeoverMs)
     this.#machine.handle({ type: 'observed', peers, takeoverMs })
   }
