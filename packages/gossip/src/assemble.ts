@@ -79,6 +79,7 @@ export function assemble(
     vsn: versionsOf(options, settings),
     settings,
     clock: slowClock,
+    slowdown: () => lag.stretch(1),
     random,
     transport,
     delegate,
@@ -127,7 +128,7 @@ export function assemble(
     // meanwhile, but a peer's verdict still ends that at once.
     toleratedMs: () => Math.max(pauseMs, Math.min(lag.stretch(pauseMs), failoverMs())),
     failoverMs: () => lag.stretch(failoverMs()),
-    hasPeers: () => (swim.members.size > 1 || joiner.unanswered().length > 0) && !swim.isLastMember,
+    hasPeers: () => swim.members.size > 1 || joiner.unanswered().length > 0,
     check,
     isMute: () => failureDetector?.isMute ?? false,
     changed: now => {

@@ -1,6 +1,7 @@
 import { FakeClock } from '@carillon/runtime/testing'
 import { expect, it } from 'vitest'
 import { BurstThrottle } from './burst-throttle.ts'
+import { LocalLag } from './local-lag.ts'
 
 function setUp(members: number) {
   const clock = new FakeClock()
@@ -28,6 +29,29 @@ it('keeps the gaps short for failures', () => {
   const { runs, requestEachMs } = setUp(100)
   requestEachMs(200, true)
   expect(runs).toEqual([0, 1, 21, 61, 101, 141, 181])
+})
+
+it('still batches requests that an overload has spread out', () => {
+  const clock = new FakeClock()
+  const lag = new LocalLag(
+    clock,
+    () => 100,
+    () => 90,
+  )
+  const start = clock.now()
+  const runs: number[] = []
+  const throttle = new BurstThrottle({
+    clock: lag.stretched(clock),
+    slowdown: () => lag.stretch(1),
+    freeRuns: 1,
+    members: () => 100,
+    run: () => runs.push(clock.now() - start),
+  })
+  for (let i = 0; i < 12; i++) {
+    throttle.request(true)
+    clock.advance(90)
+  }
+  expect(runs).toEqual([0, 200, 600, 1000])
 })
 
 it('keeps the gaps short in a small cluster', () => {

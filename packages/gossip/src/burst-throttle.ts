@@ -12,6 +12,8 @@ const quietMs = 400
 
 interface BurstThrottleOptions {
   readonly clock: Clock
+  /** Returns the factor by which an overload stretches the timers of `clock`. Requests then come later too, and must still share runs. */
+  readonly slowdown?: (() => number) | undefined
   /** The number of runs at the start of a burst that are not delayed. */
   readonly freeRuns: number
   /** Returns the size of the cluster. */
@@ -40,7 +42,8 @@ export class BurstThrottle {
 
   /** Runs now, or when the current gap ends. */
   request(isFailure = false): void {
-    const sinceMs = this.#options.clock.now() - this.#ranAt
+    const { clock, slowdown } = this.#options
+    const sinceMs = (clock.now() - this.#ranAt) / (slowdown?.() ?? 1)
     if (sinceMs >= quietMs) this.#runs = 0
     const leftMs = (isFailure ? Math.min(this.#gapMs, maxFailureGapMs) : this.#gapMs) - sinceMs
     if (leftMs <= 0) this.#timer.now()

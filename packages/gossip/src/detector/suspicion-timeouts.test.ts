@@ -34,3 +34,18 @@ it('a process stall does not lengthen the timeout for a host failure', () => {
   member.onLifeSign('heartbeat', 900)
   expect(limits.of(member, 900)).toBe(watch.accuseMs)
 })
+
+it('a long round trip lengthens the timeout, unless an overload explains it', () => {
+  const member = silentSince(0)
+  member.rttMs = 80
+  const timeoutWith = (lagMs: number) =>
+    new SuspicionTimeouts(
+      watch,
+      new LocalLag(
+        new FakeClock(),
+        () => 3,
+        () => lagMs,
+      ),
+    ).of(member, 0)
+  expect([timeoutWith(0), timeoutWith(40)]).toEqual([watch.alarmMs + 160, watch.accuseMs])
+})

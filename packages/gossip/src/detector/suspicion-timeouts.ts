@@ -23,7 +23,9 @@ export class SuspicionTimeouts {
   }
 
   of(member: WatchedMember, now: number): number {
-    const ms = this.#for(member).of(member.name, now, this.#alarmMs + 2 * member.rttMs)
+    // During an overload, a ping and its ack each wait for a CPU, which is no latency of the path.
+    const rttMs = member.rttMs - 2 * this.#lag.ms
+    const ms = this.#for(member).of(member.name, now, this.#alarmMs + 2 * rttMs)
     if (!member.hostResponds) return ms
     // The process could have responded during the grace period, unless the path has only just recovered.
     return this.#lag.stretch(ms) - Math.min(member.graceMs, (2 * ms) / 3)

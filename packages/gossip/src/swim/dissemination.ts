@@ -20,6 +20,8 @@ export interface DisseminationOptions {
   readonly name: string
   readonly settings: Settings
   readonly clock: Clock
+  /** Returns the factor by which an overload stretches the timers of `clock`. */
+  readonly slowdown?: () => number
   readonly random: () => number
   readonly transport: Transport
 }
@@ -59,6 +61,7 @@ export class Dissemination {
     this.#observers = observers
     this.#deathThrottle = new BurstThrottle({
       clock: options.clock,
+      slowdown: options.slowdown,
       freeRuns: 1,
       members: () => members.size,
       run: () => this.#sendDeaths(),
