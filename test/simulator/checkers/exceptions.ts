@@ -89,7 +89,9 @@ export const exceptions: Readonly<Record<string, Exception>> = {
           situation.recent.some(fault => losesMajority(situation, fault, scenario.nodes))
         : situation.faults.some(
             fault =>
-              scenario.holdDownMs && fault.ms < verifyMs && isAmbiguous(situation, fault, scenario.nodes),
+              ((scenario.holdDownMs && fault.ms < verifyMs) ||
+                (scenario.profile && situation.from('lan').isolated.length === situation.running.length)) &&
+              isAmbiguous(situation, fault, scenario.nodes),
           ),
   },
   hiddenOwner: {

@@ -14,10 +14,12 @@ export class SuspicionTimeouts {
   readonly #processStalled: AdaptiveTimeout
   readonly #lag: LocalLag
   readonly #alarmMs: number
+  readonly #accuseMs: number
 
   constructor({ alarmMs, accuseMs, stalledMs = accuseMs }: WatchSettings, lag: LocalLag) {
     this.#lag = lag
     this.#alarmMs = alarmMs
+    this.#accuseMs = accuseMs
     this.#hostDown = new AdaptiveTimeout(accuseMs)
     this.#processStalled = new AdaptiveTimeout(Math.max(accuseMs, stalledMs))
   }
@@ -26,7 +28,8 @@ export class SuspicionTimeouts {
     // During an overload, a ping and its ack each wait for a CPU, which is no latency of the path.
     const rttMs = member.rttMs - 2 * this.#lag.ms
     const ms = this.#for(member).of(member.name, now, this.#alarmMs + 2 * rttMs)
-    if (!member.hostResponds) return ms
+    // A grace period already allows for a slow or lossy path.
+    if (!member.hostResponds) return Math.max(this.#accuseMs, ms - member.graceMs)
     // The process could have responded during the grace period, unless the path has only just recovered.
     return this.#lag.stretch(ms) - Math.min(member.graceMs, (2 * ms) / 3)
   }
