@@ -130,18 +130,37 @@ thread from the call until 1.5 s after the announcement, so it includes the row 
   {
     title: 'Leader failover',
     topic: 'leaders',
-    method: 'Three hosts. etcd has a 500 ms election timeout and a 1 s lease, the shortest that this allows.',
-    products: ['Carillon', 'Carillon with a quorum', 'etcd'],
-    rows: [{ name: 'kill -9' }, { name: 'link cut' }],
+    method:
+      'Three hosts. etcd has a 500 ms election timeout and a 1 s lease, the shortest that this allows. The leased VIP is `examples/primary`, with\na 500 ms lease, until a remote client commits to the next PostgreSQL server, which needs no promotion. The other columns end with the\nelection. Busy cores have two endless loops each.',
+    products: ['Carillon', 'Carillon with a quorum', 'leased VIP', 'etcd'],
+    rows: [
+      { name: 'kill -9' },
+      { name: 'link cut' },
+      { name: 'terms lost in 10 minutes of busy cores', only: ['leased VIP'] },
+      { name: 'commits acknowledged by an old primary', only: ['leased VIP'] },
+    ],
   },
   {
     title: 'BGP',
     topic: 'bgp',
-    method: 'Each product sends 10,000 routes to BIRD over one session. Memory is the peak RSS.',
-    products: ['Carillon', 'BIRD', 'FRR', 'GoBGP', 'ExaBGP'],
-    rows: ['until received', 'sender memory'].map(label => ({
+    method: `Each product sends 10,000 routes to BIRD over one session. Times start with the command: a call of Carillon's \`BgpSpeaker\`, a reload
+of BIRD's static routes, FRR's \`network\` statements, and GoBGP's MRT import and \`del all\`. Memory is the peak RSS. Each run starts
+a new process, so Carillon's times include the warm-up of V8's compiler.`,
+    products: ['Carillon', 'BIRD', 'FRR', 'GoBGP'],
+    rows: ['until received', 'until withdrawn', 'sender memory'].map(label => ({
       name: `10,000 routes to BIRD: ${label}`,
       label,
+    })),
+  },
+  {
+    title: 'BGP failover with BFD',
+    topic: 'bfd',
+    method:
+      'Two hosts announce a VIP to a BIRD router. Downtime for a client that probes every 5 ms, when the link of its host is cut.',
+    products: ['Carillon', 'BIRD'],
+    rows: [50, 10].map(ms => ({
+      name: `link cut, 3 x ${ms} ms: downtime`,
+      label: `three intervals of ${ms} ms`,
     })),
   },
   {
@@ -170,17 +189,28 @@ With 100 Carillon hosts, the CPU time of the two cores limits every figure.`,
     title: 'Simulated scale',
     topic: 'simulation',
     method: `Gossip only, with a model of its CPU time and one core for each member. A quarter of the members is partitioned, and then returns.
-Traffic is counted per member, for 8 s or until convergence, without TCP. 5,000 members would need more memory than the machine has.`,
+Each lost member has an arbitrary survivor as its standby. Traffic is counted per member, for 8 s or until convergence, without TCP. 5,000 members would need more memory than the machine has.`,
     products: carillon,
     rows: [
       'idle: packets per member',
       'idle: bytes per member',
+      'rack lost: until the standbys know',
       'rack lost: until converged',
       'rack lost: packets per member',
       'rack lost: bytes per member',
       'rack returns: until converged',
       'false failures',
     ].map(name => ({ name: `1000 members on 1000 cores, ${name}`, label: `1,000 members, ${name}` })),
+  },
+  {
+    title: 'Simulated rack loss',
+    topic: 'rack',
+    method:
+      'Whole speakers in the [simulator](simulation.md), where code takes no time. A random quarter loses power; a client uses 20 VIPs.',
+    products: carillon,
+    rows: ['', ', 99th percentile'].map(end => ({
+      name: `100 speakers, rack lost: downtime of the worst VIP${end}`,
+    })),
   },
   {
     title: 'API server load',

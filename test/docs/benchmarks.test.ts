@@ -36,9 +36,13 @@ it('shows runs, median and maximum, and omits the tables of topics without resul
   const results = ['kill -9', 'link cut'].flatMap(name => [
     { name, value: 160, runs: 5, max: 190, unit: 'ms', peer: { name: 'etcd', value: 1200, runs: 5 } },
     { name, product: 'Carillon with a quorum', value: 1500, runs: 5, max: 1600, unit: 'ms' },
+    { name, product: 'leased VIP', value: 600, runs: 5, max: 700, unit: 'ms' },
   ])
-  const page = benchmarksPage(only('leaders', ...results))
-  expect(page).toContain('| link cut (ms) | 5 | 160 (190) | 1,500 (1,600) | 1,200 |')
+  const counts = ['terms lost in 10 minutes of busy cores', 'commits acknowledged by an old primary'].map(
+    name => ({ name, product: 'leased VIP', value: 0, unit: '' }),
+  )
+  const page = benchmarksPage(only('leaders', ...results, ...counts))
+  expect(page).toContain('| link cut (ms) | 5 | 160 (190) | 1,500 (1,600) | 600 (700) | 1,200 |')
   expect(page.match(/^## .*/gm)).toEqual(['## Leader failover'])
 })
 
