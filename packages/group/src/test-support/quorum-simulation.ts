@@ -28,6 +28,8 @@ interface Process {
   /** Whether name resolution has finished. */
   hasJoined: boolean
   isAlive: boolean
+  /** A member that leaves may keep voting for a while, but is no part of a lasting majority. */
+  isLeaving?: boolean
   /** While the process is paused, its due timers and received packets. */
   backlog: (() => void)[] | undefined
 }
@@ -126,12 +128,13 @@ export class QuorumSimulation {
       crash: () => this.#crash(process),
       restart: () => this.#start(name),
       'restart others': () => others.map(member => this.#start(member)),
-      leave: () =>
-        process.backlog ??
-        process.elections.leave().then(() => {
-          process.elections.close()
-          this.#crash(process)
-        }),
+      leave: async () => {
+        if (process.backlog) return
+        process.isLeaving = true
+        await process.elections.leave()
+        process.elections.close()
+        this.#crash(process)
+      },
       'hand over': () => process.backlog ?? process.elections.handOver(this.#pick(tasks), {}).catch(() => {}),
       pause: () => (process.backlog ??= []),
       resume: () => this.#resumeAll(),
@@ -192,7 +195,9 @@ export class QuorumSimulation {
   }
 
   #reachesMajority(name: string): boolean {
-    return 2 * this.#voters.filter(voter => this.#areConnected(name, voter)).length > this.#voters.length
+    const stays = (member: string): boolean => !this.#processes.get(member)?.isLeaving
+    const voters = this.#voters.filter(voter => stays(voter) && this.#areConnected(name, voter))
+    return stays(name) && 2 * voters.length > this.#voters.length
   }
 
   #isRunning({ process, signal }: RecordedTerm): boolean {
