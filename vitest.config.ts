@@ -14,7 +14,13 @@ const common: Settings = {
   // Shorter than the test timeout, so that a failure shows the last value.
   expect: { poll: { timeout: timeoutMs / 2 } },
 }
-const deterministic: Settings = { ...common, maxWorkers: '100%', setupFiles: 'test/support/seeds.ts' }
+const deterministic: Settings = {
+  ...common,
+  maxWorkers: '100%',
+  setupFiles: 'test/support/seeds.ts',
+  // Each test runs too briefly to repay V8's inlining, which costs a tenth of the CPU time.
+  execArgv: ['--no-turbo-inlining'],
+}
 /** Labs wait more than they compute, so two run at once. */
 const lab: Settings = {
   ...common,

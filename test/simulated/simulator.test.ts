@@ -1,12 +1,10 @@
 import { spawnSync } from 'node:child_process'
-import { readdirSync, readFileSync } from 'node:fs'
 import { fileURLToPath } from 'node:url'
 import { expect, it } from 'vitest'
 import { generate } from '../simulator/generate.ts'
 import { play } from '../simulator/play.ts'
 
 const path = (relative: string) => fileURLToPath(new URL(relative, import.meta.url))
-const read = (relative: string) => JSON.parse(readFileSync(path(relative), 'utf8'))
 const simulate = (...args: string[]) =>
   spawnSync(process.execPath, [path('../../scripts/simulate.mjs'), ...args], { encoding: 'utf8' })
 
@@ -37,41 +35,6 @@ it.each(['kill', 'pause', 'blockMainThread'] as const)(
     }
     expect((await play(scenario)).violations).toEqual([])
     expect((await play({ ...scenario, unfenced: true })).violations[0]?.invariant).toBe('outlivesLease')
-  },
-)
-
-it.each(readdirSync(path('../simulator/scenarios')))(
-  'the scenario %s violates no invariant, and needs no exception',
-  async name => {
-    const { violations, exceptions, timeline } = await play(read(`../simulator/scenarios/${name}`))
-    expect([...violations, ...exceptions], timeline.join('\n')).toEqual([])
-  },
-)
-
-it.each([
-  {
-    seed: 65_477,
-    vips: ['fd09::1:111'],
-    embedded: true,
-    holdDownMs: 3000,
-    faults: [
-      { kind: 'blockMainThread', node: 2, at: 0, ms: 8619 },
-      { kind: 'replay', node: 1, at: 2716, ms: 480 },
-    ],
-  },
-  {
-    seed: 85_785,
-    vips: ['10.9.1.107'],
-    faults: [
-      { kind: 'dropOutbound', node: 1, at: 0, ms: 3000 },
-      { kind: 'blockMainThread', node: 1, at: 230, ms: 20_000 },
-      { kind: 'stop', node: 2, at: 7785, ms: 3000 },
-    ],
-  },
-] as const)(
-  'a sticky owner that restarts while its peer is blocked gets its claim back afterwards (seed $seed)',
-  async scenario => {
-    expect((await play({ ...scenario, nodes: 2, sticky: true })).violations).toEqual([])
   },
 )
 

@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest'
-import { controllers, names } from './support/controllers.ts'
+import { controllers, names } from '../support/controllers.ts'
 
 const on = (node: string) => ({ preferredNodes: [node] })
 const web = { key: 'web', address: '10.9.1.1', ...on('a') }

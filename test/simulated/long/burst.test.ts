@@ -1,6 +1,6 @@
 import { encodeMessage, encodePacket, type PacketMessage } from '@carillon/gossip/wire'
 import { expect } from 'vitest'
-import { clusterTest } from './support/cluster.ts'
+import { clusterTest } from '../support/cluster.ts'
 
 const vsn = Uint8Array.of(1, 5, 2, 0, 0, 0)
 const none = new Uint8Array()

@@ -1,6 +1,6 @@
 import { profiles } from '@carillon/gossip'
 import { expect } from 'vitest'
-import { clusterTest } from './support/cluster.ts'
+import { clusterTest } from '../support/cluster.ts'
 
 /** How long a process can be paused before its peers take over. */
 const takeoverMs = profiles.fast.watch?.stalledMs ?? 0

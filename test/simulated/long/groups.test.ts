@@ -1,8 +1,8 @@
 import { seededRandom } from '@carillon/core/testing'
 import { expect, it } from 'vitest'
-import { runChaos } from '../support/chaos-events.ts'
-import { membersOf } from './support/simulated-members.ts'
-import { SimulatedWorkers } from './support/simulated-workers.ts'
+import { runChaos } from '../../support/chaos-events.ts'
+import { membersOf } from '../support/simulated-members.ts'
+import { SimulatedWorkers } from '../support/simulated-workers.ts'
 
 const names = Array.from({ length: 6 }, (_, i) => `worker-${i}`)
 const tasks = Array.from({ length: 6 }, (_, i) => `part-${i}`)

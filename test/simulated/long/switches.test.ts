@@ -1,8 +1,8 @@
 import { describe, expect, it } from 'vitest'
-import { Cluster } from '../simulator/cluster.ts'
-import { inject } from '../simulator/faults.ts'
-import type { Fault, Scenario } from '../simulator/scenario.ts'
-import { SwitchPort } from '../simulator/site/switch-port.ts'
+import { Cluster } from '../../simulator/cluster.ts'
+import { inject } from '../../simulator/faults.ts'
+import type { Fault, Scenario } from '../../simulator/scenario.ts'
+import { SwitchPort } from '../../simulator/site/switch-port.ts'
 
 const manyVips = (count: number) => Array.from({ length: count }, (_, i) => `10.9.1.${i + 1}`)
 

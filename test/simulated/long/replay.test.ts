@@ -2,7 +2,7 @@ import type { Endpoint, Network } from '@carillon/core'
 import { Keyring } from '@carillon/gossip'
 import { decodePacket } from '@carillon/gossip/wire'
 import { expect } from 'vitest'
-import { clusterTest } from './support/cluster.ts'
+import { clusterTest } from '../support/cluster.ts'
 
 /** A captured packet. */
 interface CapturedPacket {
