@@ -120,7 +120,13 @@ export function assemble(
   const check = (): Promise<LivenessCheck> =>
     selfStatus.state === 'isolated' && swim.members.size === 1
       ? Promise.resolve('unanswered')
-      : checkOwnLiveness(swim, pushPull, slowClock, () => selfStatus.declaredDead())
+      : checkOwnLiveness(
+          swim,
+          pushPull,
+          slowClock,
+          () => selfStatus.declaredDead(),
+          selfStatus.state === 'isolated',
+        )
   const selfStatus: SelfStatus = new SelfStatus({
     clock,
     slowClock,

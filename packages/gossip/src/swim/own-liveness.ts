@@ -35,14 +35,16 @@ export async function checkOwnLiveness(
   pushPull: PushPull,
   clock: Clock,
   declaredDead: () => void,
+  isIsolated: boolean,
 ): Promise<LivenessCheck> {
   const { name: me, members, options } = swim
   const waves = members.size > maxSmallTable ? largeTableWaves : smallTableWaves
   const sample = (eligible: (record: MemberRecord) => boolean): readonly MemberRecord[] =>
     members.sample(waves.count, options.random, record => record.name !== me && eligible(record))
-  // Dead members are queried only if there are no live peers, because a frozen member would delay the result.
-  const others = sample(isLive)
-  const peers = others.length > 0 ? others : sample(record => record.liveness !== 'left')
+  // A frozen member would delay the result, so dead members are queried only if they may be the only reachable peers.
+  const live = sample(isLive)
+  const dead = isIsolated || live.length === 0 ? sample(record => record.liveness === 'dead') : []
+  const peers = [...live, ...dead].slice(0, waves.count)
   if (peers.length === 0 || swim.isLastMember) return 'confirmed'
   const query = async (peer: MemberRecord): Promise<'confirmed' | 'refuted' | undefined> => {
     const response = await pushPull.fetch(peer, false, Math.min(options.settings.tcpTimeoutMs, timeoutMs))
