@@ -265,9 +265,9 @@ describeLab('packet sockets', ['setpriv', 'python3'], () => {
   })
 
   test('opens and closes 10,000 sockets without a leak', async () => {
-    const { out, err } = await left.inside(() =>
-      runProgram('open-close.ts', { nodeFlags: ['--expose-gc', '--max-semi-space-size=1'] }),
-    )
+    // V8's optimizing compiler and helper threads would add megabytes to the RSS at arbitrary times.
+    const nodeFlags = ['--expose-gc', '--max-semi-space-size=1', '--no-opt', '--single-threaded']
+    const { out, err } = await left.inside(() => runProgram('open-close.ts', { nodeFlags }))
     expect(err).toBe('')
     const { descriptors, grownKiB } = JSON.parse(out)
     expect(descriptors).toBe(0)
