@@ -33,8 +33,8 @@ interface SelfStatusOptions {
  * - `isolated` is set by a detector, or after `maxUnanswered` unanswered checks. It ends the checks
  *   that a pause has started. A packet from a peer triggers a new check, whose success returns to `confirmed`.
  *
- * A check that was started before the latest long pause never confirms this node, because its result is
- * outdated.
+ * A check is outdated once a long pause has interrupted it, or once a mute node gets responses again. A new check
+ * then starts at once, and the result of the old one is ignored.
  */
 export class SelfStatus {
   readonly #options: SelfStatusOptions
@@ -44,12 +44,14 @@ export class SelfStatus {
   /** A process pause was detected, and no liveness check has settled it yet. */
   #isVerifying = false
   #resumedAt = Number.NEGATIVE_INFINITY
-  /** The value of `#longPauses` when the running checks started. */
+  /** The value of `#epoch` when the running checks started. */
   #checkingSince: number | undefined
   /** A peer was heard since the last check started. */
   #peerHeard = false
-  /** Number of pauses long enough for a failover. Used to discard outdated check results. */
-  #longPauses = 0
+  /** This node was mute when the last check started, so that check probably waits for a lost TCP handshake. */
+  #wasMute = false
+  /** Incremented when the running check becomes outdated. */
+  #epoch = 0
   #cancel: (() => void) | undefined
   #stopped = false
 
@@ -131,7 +133,7 @@ export class SelfStatus {
     this.#cancel?.()
     if (leftMs > 0) this.#cancel = slowClock.after(leftMs, () => this.#markPaused())
     else {
-      this.#longPauses++
+      this.#epoch++
       this.setState('paused')
     }
     void this.#poll()
@@ -140,6 +142,7 @@ export class SelfStatus {
   /** Called when a peer is heard during an isolation. Starts the checks that can end the isolation. */
   onPeerHeard(): void {
     this.#peerHeard = true
+    if (this.#wasMute && !this.#options.isMute?.()) this.#epoch++
     void this.#poll()
   }
 
@@ -150,30 +153,29 @@ export class SelfStatus {
   /** Repeats the liveness check until this node is confirmed or `maxUnanswered` checks have gone unanswered. */
   async #poll(): Promise<void> {
     const { slowClock } = this.#options
-    const pauses = this.#longPauses
-    if (this.#checkingSince === pauses) return
-    this.#checkingSince = pauses
+    const epoch = this.#epoch
+    if (this.#checkingSince === epoch) return
+    this.#checkingSince = epoch
     try {
       for (let unanswered = 0; this.#needsCheck; ) {
         this.#peerHeard = false
-        const wasMute = this.#options.isMute?.() ?? false
+        this.#wasMute = this.#options.isMute?.() ?? false
         const result = await this.#options.check()
-        // A long pause has started new checks.
-        if (this.#stopped || pauses !== this.#longPauses) return
+        if (this.#stopped || epoch !== this.#epoch) return
         if (result === 'unanswered') unanswered++
         if (result === 'refuted') this.#peerHeard = true
         if (result === 'confirmed') this.setState('confirmed')
-        else if (unanswered >= maxUnanswered) this.#onUnanswered(wasMute)
+        else if (unanswered >= maxUnanswered) this.#onUnanswered()
         if (this.#needsCheck) await new Promise<void>(resolve => slowClock.after(retryMs, resolve))
       }
     } finally {
-      if (this.#checkingSince === pauses) this.#checkingSince = undefined
+      if (this.#checkingSince === epoch) this.#checkingSince = undefined
     }
   }
 
-  #onUnanswered(wasMute: boolean): void {
+  #onUnanswered(): void {
     if (this.#state !== 'isolated') this.setState('isolated')
     // If only UDP gets through, push/pull never succeeds, and responses throughout a check have to suffice.
-    else if (this.#peerHeard && !wasMute && !this.#options.isMute?.()) this.setState('confirmed')
+    else if (this.#peerHeard && !this.#wasMute && !this.#options.isMute?.()) this.setState('confirmed')
   }
 }
