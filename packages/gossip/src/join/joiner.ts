@@ -197,7 +197,7 @@ export class Joiner {
       if (sameBytes(discoveryPayload, hasClusterPayload))
         log.debug(
           { address, member: lastMember },
-          'not joining: the address of a former member now belongs to another cluster',
+          'the host at this address has a cluster: joining only if it is the former member',
         )
       else this.#contact(at)
     })
