@@ -1,12 +1,7 @@
-import { spawnSync } from 'node:child_process'
-import { fileURLToPath } from 'node:url'
 import { expect, it } from 'vitest'
 import { generate } from '../simulator/generate.ts'
 import { play } from '../simulator/play.ts'
-
-const path = (relative: string) => fileURLToPath(new URL(relative, import.meta.url))
-const simulate = (...args: string[]) =>
-  spawnSync(process.execPath, [path('../../scripts/simulate.mjs'), ...args], { encoding: 'utf8' })
+import { simulate } from './support/simulate.ts'
 
 // This takes over a minute of CPU time, so on a busy machine the usual timeout would decide the result.
 it('300 seeds violate no invariant, replay identically, and reach every kind of fault', {
@@ -17,26 +12,6 @@ it('300 seeds violate no invariant, replay identically, and reach every kind of 
   expect(stderr).toMatch(/^0 of 300 seeds failed/m)
   expect(stderr).not.toMatch(/^Faults .* 0$/m)
 })
-
-it('a leased VIP is never served outside its term', () => {
-  expect(simulate('1-40', '--leased', '--json', '--jobs=1')).toMatchObject({ stdout: '', status: 0 })
-})
-
-it.each(['kill', 'pause', 'blockMainThread'] as const)(
-  'after %s, only the term ends the VIP in time',
-  async kind => {
-    const scenario = {
-      seed: 1,
-      nodes: 3,
-      vips: ['10.9.1.1'],
-      leaseMs: 500,
-      busy: true,
-      faults: [{ kind, node: 1, at: 0, ms: 2000 }],
-    }
-    expect((await play(scenario)).violations).toEqual([])
-    expect((await play({ ...scenario, unfenced: true })).violations[0]?.invariant).toBe('outlivesLease')
-  },
-)
 
 it('a replay prints the same timeline in another process', async () => {
   const { timeline } = await play(generate(7), true)
