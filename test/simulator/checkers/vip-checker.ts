@@ -103,7 +103,7 @@ export class VipChecker {
   }
 
   check(situation: Situation): void {
-    const { scenario, client, trace } = this.#cluster
+    const { scenario, trace } = this.#cluster
     const { reachable, eligible, isolated, isMeshed } = situation.from(this.#segment)
     const [cached, lasting] = [this.#cached, this.#lasting]
     const limitMs = this.#deadlines.boundMs + (situation.has('replay') ? replayMs : 0)
@@ -148,7 +148,7 @@ export class VipChecker {
       scenario.syncGroup &&
         isMeshed &&
         server &&
-        server.name !== client.cache.get(scenario.vips[0] ?? '') &&
+        !server.holds(scenario.vips[0] ?? '') &&
         leading.isMeshed &&
         leading.eligible.some(node => eligible.includes(node)),
       limitMs,
