@@ -60,9 +60,16 @@ const startsToSend = ({ faults }: Situation, { kind, node }: Fault): boolean =>
   kind === 'dropInbound' &&
   faults.some(other => other.kind === 'isolate' && other.node === node && other.ms < verifyMs)
 
-/** A node receives nothing, and its announcement reaches the client but not a peer. */
-const announcesUnseen = ({ faults }: Situation, { kind, node }: Fault): boolean =>
-  kind === 'dropInbound' && faults.some(other => other.kind === 'cutOneWay' && other.node === node)
+/**
+ * A node receives nothing, and its announcement reaches the client but not a peer. The path is cut, or the peer has an outage that
+ * it cannot notice, because the node has left before.
+ */
+const announcesUnseen = ({ faults, recent, alive }: Situation, { kind, node }: Fault): boolean =>
+  kind === 'dropInbound' &&
+  (faults.some(other => other.kind === 'cutOneWay' && other.node === node) ||
+    (alive.length === 2 &&
+      recent.some(other => other.kind === 'stop' && other.node === node) &&
+      faults.some(other => other.kind === 'isolate' && other.node !== node)))
 
 export const exceptions: Readonly<Record<string, Exception>> = {
   quietSegment: {
