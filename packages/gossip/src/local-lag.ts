@@ -77,12 +77,25 @@ export class LocalLag {
     return lagMs === 0 ? ms : ms * Math.min(maxSlowdown, 1 + (lagMs * this.#members()) / halfSpeed)
   }
 
-  /** Returns a clock whose timers are stretched. */
+  /**
+   * Returns a clock whose timers are stretched. A timer is extended once if the lag has grown since its start, or if it is late: the
+   * response that it waits for may be in the socket's queue.
+   */
   stretched(clock: Clock): Clock {
     return {
       now: () => clock.now(),
       date: () => clock.date(),
-      after: (ms, run) => clock.after(this.stretch(ms), run),
+      after: (ms, run) => {
+        const startedAt = clock.now()
+        const firstMs = this.stretch(ms)
+        let cancel = clock.after(firstMs, () => {
+          const elapsedMs = clock.now() - startedAt
+          const leftMs = Math.max(this.stretch(ms) - elapsedMs, Math.min(elapsedMs - firstMs, toleranceMs))
+          if (leftMs < toleranceMs) run()
+          else cancel = clock.after(leftMs, run)
+        })
+        return () => cancel()
+      },
     }
   }
 

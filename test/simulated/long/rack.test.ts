@@ -54,23 +54,37 @@ clusterTest(
   },
 )
 
+/** Each node runs only once in `periodMs`, at its own phase, as on an overloaded machine. */
+async function overload(cluster: Cluster, ms: number, periodMs: number): Promise<void> {
+  const turnMs = periodMs / 40
+  for (const { freezer } of cluster.all) freezer.freeze()
+  for (let turn = 0; turn < ms / turnMs; turn++) {
+    const { freezer } = cluster.node(`node-${turn % 40}`)
+    freezer.thaw()
+    await cluster.run(turnMs)
+    freezer.freeze()
+  }
+  for (const { freezer } of cluster.all) freezer.thaw()
+}
+
+clusterTest(
+  'an overload that begins with a rack loss makes no healthy node suspect',
+  options,
+  async cluster => {
+    const { rest, rack } = await form(cluster)
+    for (const node of rack) cluster.cut(node)
+    await overload(cluster, 9000, 1200)
+    await cluster.run(3000)
+    expect(eventsAmong(rest, 'suspect')).toEqual([])
+  },
+)
+
 clusterTest('nodes that are all late send fewer packets, and recover afterwards', options, async cluster => {
   const { rest, rack } = await form(cluster)
-  // Each node runs only once in 400 ms, at its own phase, as on an overloaded machine.
-  const overload = async (ms: number): Promise<void> => {
-    for (const { freezer } of cluster.all) freezer.freeze()
-    for (let turn = 0; turn < ms / 10; turn++) {
-      const { freezer } = cluster.node(`node-${turn % 40}`)
-      freezer.thaw()
-      await cluster.run(10)
-      freezer.freeze()
-    }
-    for (const { freezer } of cluster.all) freezer.thaw()
-  }
   const sent = (): number => cluster.all.reduce((sum, { gossip }) => sum + gossip.stats().packetsSent, 0) / 40
-  await overload(4000)
+  await overload(cluster, 4000, 400)
   const before = sent()
-  await overload(10_000)
+  await overload(cluster, 10_000, 400)
   // An idle node sends 12 packets a second.
   expect((sent() - before) / 10).toBeLessThan(12)
   expect(cluster.all.filter(({ gossip }) => gossip.standing() !== 'confirmed')).toEqual([])

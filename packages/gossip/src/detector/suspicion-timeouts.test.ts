@@ -6,7 +6,8 @@ import { SuspicionTimeouts } from './suspicion-timeouts.ts'
 import { WatchedMember } from './watched-member.ts'
 
 const watch = profiles.fast.watch as WatchSettings
-const silentSince = (at: number): WatchedMember => new WatchedMember('a', at, at, at)
+const silentSince = (at: number): WatchedMember =>
+  new WatchedMember('a', at, at, at, new LocalLag(new FakeClock(), () => 3))
 
 it('a member whose host accepts connections gets the longer timeout', () => {
   const limits = new SuspicionTimeouts(watch, new LocalLag(new FakeClock(), () => 3))

@@ -121,25 +121,32 @@ export class WatchList {
   }
 
   #watch(name: string, now: number): void {
-    const { swim, settings, timeouts } = this.#options
+    const { swim, settings, timeouts, lag } = this.#options
     const failed = this.#failed.get(name)
     if (failed) timeouts.silenceEnded(failed, now)
     this.#failed.delete(name)
     // Pings to different members are spread over the interval.
     const silentSince = this.#silentSince(name, now)
     const pingedAt = Math.min(silentSince, now - swim.options.random() * settings.intervalMs)
-    this.#watched.set(name, new WatchedMember(name, Math.min(now, silentSince), pingedAt, silentSince))
+    this.#watched.set(name, new WatchedMember(name, Math.min(now, silentSince), pingedAt, silentSince, lag))
   }
 
   /**
    * When the silence of a newly watched member starts. A member that has just joined may be slow to respond. Any
-   * other member is pinged at once, because it may have failed with its previous watchers. A suspect has been silent already.
+   * other member is pinged at once unless this node lags, because it may have failed with its previous watchers. A
+   * suspect has been silent already.
    */
   #silentSince(name: string, now: number): number {
     const { swim, settings, lag } = this.#options
     const { liveness, since = 0 } = swim.members.get(name) ?? {}
     if (liveness === 'suspect') return now - settings.alarmMs
-    return now + Math.max(-settings.intervalMs, since + lag.stretch(startupMs) - swim.options.clock.now())
+    return (
+      now +
+      Math.max(
+        Math.min(0, lag.ms - settings.intervalMs),
+        since + lag.stretch(startupMs) - swim.options.clock.now(),
+      )
+    )
   }
 
   /** Whether a member runs the fast failure detector, which it advertises by the same delegate version range as this node. */

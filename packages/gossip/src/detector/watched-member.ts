@@ -1,4 +1,5 @@
 import { msUntilAligned } from '@carillon/runtime/unstable'
+import type { LocalLag } from '../local-lag.ts'
 import type { WatchSettings } from '../profile.ts'
 import { sameBytes } from '../swim/node-address.ts'
 import { oneWayMs, proofIntervalMs, proofTimeoutMs } from '../timeouts.ts'
@@ -30,6 +31,7 @@ export class WatchedMember {
   suspectedAt = 0
   /** A peer's request for an indirect ping started the silence before this node expected the next heartbeat. */
   isReportedSilent = false
+  readonly #lag: LocalLag
   #lastSignAt: number
   #respondedAt: number
   /** Start of the silence. Lies in the future after a heartbeat, because the next heartbeats go to the other watchers. */
@@ -47,7 +49,8 @@ export class WatchedMember {
   #heartbeat: Uint8Array | undefined
   #isRepeated = false
 
-  constructor(name: string, now: number, pingedAt: number, ignoredUntil: number) {
+  constructor(name: string, now: number, pingedAt: number, ignoredUntil: number, lag: LocalLag) {
+    this.#lag = lag
     this.name = name
     this.pingedAt = pingedAt
     this.#lastSignAt = now
@@ -71,13 +74,14 @@ export class WatchedMember {
 
   /** Time of the next ping that heartbeats cannot postpone. */
   get challengeDueAt(): number {
-    return Math.max(this.#proofDueAt, this.pingedAt + proofTimeoutMs / 3)
+    return Math.max(this.#proofDueAt, this.pingedAt + this.#lag.stretch(proofTimeoutMs / 3))
   }
 
   /** Whether packets from the member's address count as signs of life. */
   isTrusted(now: number, sign?: LifeSign): boolean {
     return (
-      now - this.#challengedAt < proofTimeoutMs && (sign !== 'other' || now - this.#respondedAt < oneWayMs)
+      now - this.#challengedAt < this.#lag.stretch(proofTimeoutMs) &&
+      (sign !== 'other' || now - this.#respondedAt < this.#lag.stretch(oneWayMs))
     )
   }
 

@@ -144,7 +144,7 @@ export class Prober {
       this.#pendingAcks.delete(seqNo)
     }
     const seqNo = this.#swim.nextSequence()
-    this.#pendingAcks.set(seqNo, { acked, until: now + lifetimeMs })
+    this.#pendingAcks.set(seqNo, { acked, until: now + lifetimeMs * (this.#swim.options.slowdown?.() ?? 1) })
     return seqNo
   }
 
