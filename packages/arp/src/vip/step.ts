@@ -33,7 +33,7 @@ export interface VipState extends VipStatus {
   /** Clients may map the VIP to another host. */
   readonly owesAnnouncement: boolean
   /** A neighbour has stopped replying, so the silence of the segment is a failure. */
-  readonly wasVerified?: boolean
+  readonly expectsFrames?: boolean
 }
 
 export type VipEvent =
@@ -46,6 +46,8 @@ export type VipEvent =
   | 'lostTie'
   /** `Reception` has changed. */
   | 'link'
+  /** The known neighbours have not replied. */
+  | 'silence'
   | 'timeout'
 
 export interface VipStep {
@@ -83,10 +85,13 @@ export function vipStep(state: VipState, event: VipEvent, reception: Reception):
     case 'announce': {
       const owing = { ...state, owesAnnouncement: true }
       // The probes of a node that has stopped receiving would make a healthy node defer.
-      return isIdle && (!state.wasVerified || receives(reception))
+      return isIdle && (!state.expectsFrames || receives(reception))
         ? probe(owing, reception)
         : { state: owing }
     }
+    case 'silence':
+      // Clients already send to a node that has held the VIP, so an announcement could only disturb its successor.
+      return { state: state.cause === 'linkChanged' ? { ...state, expectsFrames: true } : state }
     case 'request':
       return isIdle && name !== 'active'
         ? probe(state, reception)
@@ -99,7 +104,7 @@ export function vipStep(state: VipState, event: VipEvent, reception: Reception):
           ...restarted,
           name: 'unconfirmed',
           cause: 'linkChanged',
-          wasVerified: state.cause === 'verified',
+          expectsFrames: state.cause === 'verified',
         },
       }
     case 'claim':
@@ -147,7 +152,7 @@ function probe(state: VipState, reception: Reception): VipStep {
     : ({ name, cause: 'noReception' } as const)
   const next = { ...state, ...idle, ...lost }
   // On a quiet segment, only an announcement makes clients send to this node. A healthy owner corrects it; see `IgnoredReplies`.
-  return reception === 'failed' || state.wasVerified
+  return reception === 'failed' || state.expectsFrames
     ? { state: next }
     : { state: next, send: 'singleAnnouncement' }
 }

@@ -69,6 +69,7 @@ export class VipMachines {
     if (isProbe && answersProbes(state)) return true
     if (request ? state.name === 'active' : mayAnnounce(state, link.reception)) return true
     if (request && requests.push(request.slice()) > maxQueuedRequests) requests.shift()
+    if (!request && link.isReplyOverdue) this.handle(entry, 'silence')
     if (!request || requests.length === 1) this.handle(entry, request ? 'request' : 'announce')
     return false
   }
