@@ -162,7 +162,8 @@ export class Layer2Announcer implements ClosableAnnouncer {
         const entry = responder.entries.get(owned)
         const holds = entry && this.#holds(entry)
         const isFromDeafHost = entry && ignoredReplies.onClaim(entry, frame, at) && holds
-        if (entry && !isFromDeafHost) this.#machines?.handle(entry, 'claim')
+        if (entry && !isFromDeafHost)
+          this.#machines?.handle(entry, isMac(frame, 0, responder.link.mac) ? 'claim' : 'broadcastClaim')
         // After `prepareShutdown`, a claim comes from the next owner and is not a conflict.
         if (this.#isShuttingDown || this.#isLateReply(responder, owned, frame)) return
         if (isFromDeafHost && settings.defend && !isSilent(owned.text)) responder.announceNow(owned)

@@ -28,6 +28,8 @@ import { timeouts } from './timeouts.ts'
 export interface VipState extends VipStatus {
   /** The number of probes in the running series; 0 if none runs. */
   readonly probes: number
+  /** The number of the probe in this series that a `broadcastClaim` has followed. */
+  readonly broadcastAfter?: number | undefined
   /** A timer runs that will start a series. */
   readonly isWaiting: boolean
   /** Clients may map the VIP to another host. */
@@ -40,8 +42,9 @@ export type VipEvent =
   /** An announcement needs probes, or a client has sent the first request that is not answered yet. */
   | 'announce'
   | 'request'
-  /** Another host has announced the VIP, or has replied for it. */
+  /** Another host has replied for the VIP. A broadcast or multicast may also be an announcement. */
   | 'claim'
+  | 'broadcastClaim'
   /** A host with a lower MAC address probes for the VIP too. */
   | 'lostTie'
   /** `Reception` has changed. */
@@ -58,7 +61,7 @@ export interface VipStep {
   readonly timerMs?: number
 }
 
-const idle = { probes: 0, isWaiting: false } as const
+const idle = { probes: 0, broadcastAfter: undefined, isWaiting: false } as const
 
 /** A VIP that a node gets while it is isolated, and a VIP that it held before. */
 export const initial: Readonly<Record<'elected' | 'held', VipState>> = {
@@ -107,6 +110,13 @@ export function vipStep(state: VipState, event: VipEvent, reception: Reception):
           expectsFrames: state.cause === 'verified',
         },
       }
+    case 'broadcastClaim':
+      if (state.cause !== 'claimed' || probes < 2 || probes > (state.broadcastAfter ?? probes))
+        return vipStep(state, 'claim', reception)
+      // A host that has stopped receiving still repeats its announcement. If it has ignored a probe, it must respond to two.
+      return state.broadcastAfter
+        ? { state }
+        : { state: { ...restarted, broadcastAfter: restarted.probes }, timerMs: timeouts.retriesMs[0] }
     case 'claim':
       if (isWaiting) return { state }
       // The other host may have lost its probes in the outage that has just isolated this node.
