@@ -60,16 +60,27 @@ const startsToSend = ({ faults }: Situation, { kind, node }: Fault): boolean =>
   kind === 'dropInbound' &&
   faults.some(other => other.kind === 'isolate' && other.node === node && other.ms < verifyMs)
 
-/**
- * A node receives nothing, and its announcement reaches the client but not a peer. The path is cut, or the peer has an outage that
- * it cannot notice, because the node has left before.
- */
-const announcesUnseen = ({ faults, recent, alive }: Situation, { kind, node }: Fault): boolean =>
+/** A node receives nothing, and its announcement reaches the client but not a peer. */
+const announcesUnseen = ({ faults }: Situation, { kind, node }: Fault): boolean =>
   kind === 'dropInbound' &&
-  (faults.some(other => other.kind === 'cutOneWay' && other.node === node) ||
-    (alive.length === 2 &&
-      recent.some(other => other.kind === 'stop' && other.node === node) &&
-      faults.some(other => other.kind === 'isolate' && other.node !== node)))
+  faults.some(
+    cut =>
+      (cut.kind === 'cutOneWay' && cut.node === node) ||
+      (cut.kind === 'cutPath' && [cut.node, cut.other].includes(node)),
+  )
+
+/** After a `stop`, a node needs this long to drain its routes and to join again. */
+const restartMs = 2000
+
+/** Neither node of a pair receives. One cannot notice that, because its outage began while it was the last member. */
+function lastMemberIsCutOff({ faults }: Situation, stop: Fault): boolean {
+  const deaf = faults.filter(({ kind }) => kind === 'dropInbound' || kind === 'isolate')
+  return (
+    stop.kind === 'stop' &&
+    deaf.some(({ node }) => node === stop.node) &&
+    deaf.some(({ node, at }) => node !== stop.node && at > stop.at && at < stop.at + stop.ms + restartMs)
+  )
+}
 
 export const exceptions: Readonly<Record<string, Exception>> = {
   quietSegment: {
@@ -79,7 +90,8 @@ export const exceptions: Readonly<Record<string, Exception>> = {
   },
   unnoticedOutage: {
     after: ['staleCache', 'neverConverges'],
-    applies: situation =>
+    applies: (situation, { scenario }) =>
+      (scenario.nodes === 2 && scenario.faults.some(fault => lastMemberIsCutOff(situation, fault))) ||
       situation.recent.some(fault => healsUnnoticed(situation, fault)) ||
       situation.faults.some(fault => announcesUnseen(situation, fault)) ||
       (situation.has('loss') &&
