@@ -82,11 +82,27 @@ function lastMemberIsCutOff({ faults }: Situation, stop: Fault): boolean {
   )
 }
 
+/** At this loss rate, all link checks of five seconds are lost in one of 200 cases. */
+const heavyLoss = 0.4
+
+/** The only eligible node is isolated, and may receive no reply from its neighbours. */
+function losesLinkChecks(situation: Situation, { kind, node, level = 0 }: Fault): boolean {
+  const { eligible, isolated } = situation.from('lan')
+  return (
+    kind === 'loss' &&
+    level >= heavyLoss &&
+    eligible.length === 1 &&
+    eligible.every(last => last.name === nameOf(node) && isolated.includes(last))
+  )
+}
+
 export const exceptions: Readonly<Record<string, Exception>> = {
   quietSegment: {
     during: outages,
     after: moves,
-    applies: (situation, { scenario }) => !scenario.gateway && situation.from('lan').isolated.length > 0,
+    applies: (situation, { scenario }) =>
+      (!scenario.gateway && situation.from('lan').isolated.length > 0) ||
+      situation.faults.some(fault => losesLinkChecks(situation, fault)),
   },
   unnoticedOutage: {
     after: ['staleCache', 'neverConverges'],
