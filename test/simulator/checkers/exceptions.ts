@@ -43,9 +43,11 @@ function isAmbiguous(situation: Situation, fault: Fault, nodes: number): boolean
   const side = situation.alive.filter(node => reachable.includes(node) && node.phase === 'ready')
   // A node without gossip does not count towards the size of its side.
   const near = side.filter(node => !isolated.includes(node)).length || side.length
+  // A node whose last peer has left is not isolated, and verifies nothing.
+  const verifies = near <= 1 && fault.ms >= verifyMs && !situation.has('stop')
   return (
     fault.kind === 'partition' &&
-    (isolated.some(node => isCutOff(node, fault)) || ((near > 1 || fault.ms < verifyMs) && 2 * near <= nodes))
+    (isolated.some(node => isCutOff(node, fault)) || (!verifies && 2 * near <= nodes))
   )
 }
 
