@@ -22,10 +22,6 @@ await main(async () => {
   await setUp(['build'])
   await build()
   const tarball = await packJoined(folder)
-  console.log(`${tarball}\nIn your project:`)
-  for (const command of ['npm install', 'pnpm add', 'yarn add'])
-    console.log(`  ${command} ${quoted(tarball)}`)
-
   const tarballs = await packPackages(join(folder, 'npm'))
   /** @param {{ name: string }} pkg */
   const instructions = ({ name }) => {
@@ -34,7 +30,10 @@ await main(async () => {
   }
   const list = join(folder, 'npm', 'install.txt')
   writeFileSync(list, published().map(instructions).join('\n'))
-  console.log('\nOr install one package, without the dependencies of the command line:\n')
+  console.log('To install one package, without the dependencies of the command line:\n')
   for (const name of libraries()) console.log(instructions({ name }))
   console.log(`The commands for all packages are in ${list}`)
+  console.log('\nTo install everything, run one of these in your project:')
+  for (const command of ['npm install', 'pnpm add', 'yarn add'])
+    console.log(`  ${command} ${quoted(tarball)}`)
 })

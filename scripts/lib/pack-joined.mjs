@@ -1,4 +1,4 @@
-import { mkdirSync, mkdtempSync, readdirSync, rmSync } from 'node:fs'
+import { mkdirSync, mkdtempSync, readdirSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { gzip } from './gzip.mjs'
@@ -27,7 +27,8 @@ export async function packJoined(folder) {
 }
 
 /**
- * Normalizes file permissions in the tarball. npm copies them from the clone, where they vary.
+ * Normalizes file permissions in the tarball. npm copies them from the clone, where they vary. Also removes the scripts, which work
+ * only in a clone: npm would ask users to approve `prepare`.
  *
  * @param {string} tarball
  */
@@ -36,6 +37,10 @@ async function normalize(tarball) {
   try {
     const { code, output } = await run('tar', ['-xzf', tarball, '--directory', work], { capture: true })
     if (code !== 0) throw new Stop(`${output}${tarball} could not be unpacked.`)
+    writeFileSync(
+      join(work, 'package/package.json'),
+      `${JSON.stringify({ ...manifest, scripts: undefined }, undefined, 2)}\n`,
+    )
     const archive = join(work, 'package.tar')
     await tar({ file: archive, folder: work, names: ['package'], options: ['--mode=u=rwX,go=rX'] })
     await gzip(archive, tarball)
