@@ -135,7 +135,7 @@ export class Outbox {
       const attempt = (count: number): void => {
         const retry = (): void => {
           if (this.#settle === settle)
-            cancelRetry = clock.after(backOffMs({ firstMs: firstRetryMs }, count + 1), () =>
+            cancelRetry = clock.after(backOffMs({ firstMs: firstRetryMs, maxMs: Infinity }, count + 1), () =>
               attempt(count + 1),
             )
         }

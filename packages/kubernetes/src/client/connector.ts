@@ -60,7 +60,7 @@ export class Connector {
         socket.off('error', failed)
         finish(null, socket)
       })
-      cancel = this.#clock.after(backOffMs({ firstMs }, number + 1), () => {
+      cancel = this.#clock.after(backOffMs({ firstMs, maxMs: Infinity }, number + 1), () => {
         if (number + 1 < maxAttempts) attempt(number + 1)
         else finish(Object.assign(new Error('connect ETIMEDOUT'), { code: 'ETIMEDOUT' }))
       })

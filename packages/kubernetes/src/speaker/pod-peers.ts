@@ -131,7 +131,7 @@ export class PodPeers implements AsyncDisposable {
 
   #pollMs(): number {
     const { everyMs = 300_000, complete } = this.#options
-    const soonMs = backOffMs({ firstMs: reportMs }, this.#polls)
+    const soonMs = backOffMs({ firstMs: reportMs, maxMs: Infinity }, this.#polls)
     if (soonMs < everyMs && !complete?.()) return soonMs
     return everyMs * Math.max(1, this.#pods.length / manyPods)
   }
