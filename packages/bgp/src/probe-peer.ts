@@ -6,6 +6,7 @@ import {
   type SocketOptions,
   type Stream,
 } from '@carillon/runtime'
+import { sleep } from '@carillon/runtime/unstable'
 import { findOtherSession } from './session/other-speaker.ts'
 import { decodeMessage, describeNotification, Framer } from './wire/index.ts'
 
@@ -70,22 +71,14 @@ export async function probePeer(options: PeerProbeOptions): Promise<PeerProbe> {
     const code = error instanceof CarillonError ? error.code : (error as NodeJS.ErrnoException).code
     return { came: 'error', code: code ?? String(error) }
   }
-  return await new Promise(resolve => {
-    const framer = new Framer()
-    const end = (result: PeerProbe): void => {
-      cancel()
-      stream.destroy()
-      resolve(result)
-    }
-    const cancel = clock.after(timeoutMs, () => end({ came: 'nothing' }))
-    stream.on('error', () => end({ came: 'closed' }))
-    stream.on('end', () => end({ came: 'closed' }))
-    stream.on('close', () => end({ came: 'closed' }))
-    stream.on('data', (chunk: Uint8Array) => {
-      const result = readFirstMessage(framer, chunk)
-      if (result) end(result)
-    })
+  const framer = new Framer()
+  const response = sleep<PeerProbe>(clock, timeoutMs)
+  for (const event of ['error', 'end', 'close']) stream.on(event, () => response.wake({ came: 'closed' }))
+  stream.on('data', (chunk: Uint8Array) => {
+    const result = readFirstMessage(framer, chunk)
+    if (result) response.wake(result)
   })
+  return (await response.finally(() => stream.destroy())) ?? { came: 'nothing' }
 }
 
 function readFirstMessage(framer: Framer, chunk: Uint8Array): PeerProbe | undefined {

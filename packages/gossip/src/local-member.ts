@@ -1,6 +1,6 @@
 import type { Datagrams, Endpoint, MembershipState, Streams } from '@carillon/runtime'
 import { familyOf, formatEndpoint, parseAddress, silentLogger, systemClock, unmap } from '@carillon/runtime'
-import { compareText, msUntilAligned, StallWatchdog } from '@carillon/runtime/unstable'
+import { compareText, msUntilAligned, StallWatchdog, sleep } from '@carillon/runtime/unstable'
 import { assemble, type Components } from './assemble.ts'
 import type { GossipEvents } from './gossip-events.ts'
 import type { GossipMember, GossipStats, MemberOptions } from './gossip-member.ts'
@@ -224,14 +224,10 @@ export class LocalMember implements GossipMember {
   async leave(timeoutMs: number): Promise<void> {
     const { duplicateName, clock, swim } = this.#components
     if (duplicateName.at) await duplicateName.yielded()
-    await new Promise<void>(resolve => {
-      const cancel = clock.after(timeoutMs, resolve)
-      swim.leave(() => {
-        cancel()
-        resolve()
-      })
-      swim.own.announce()
-    })
+    const sent = sleep(clock, timeoutMs)
+    swim.leave(sent.wake)
+    swim.own.announce()
+    await sent
   }
 
   async [Symbol.asyncDispose](): Promise<void> {

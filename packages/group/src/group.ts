@@ -1,6 +1,7 @@
 import { inspect } from 'node:util'
 import type { Gossip, KeyFile } from '@carillon/gossip'
 import { CarillonError, type Clock, type Logger, type MembershipState } from '@carillon/runtime'
+import { within } from '@carillon/runtime/unstable'
 import { EventEmitter } from 'eventemitter3'
 import {
   checkHandOverOptions,
@@ -398,13 +399,7 @@ export class Group<Schema extends GroupSchema = GroupSchema>
     } = this.#components
     this.#messaging.requests.close(this.#leftError())
     this.#candidacies.close()
-    await new Promise<void>(resolve => {
-      const cancel = clock.after(stopTimeoutMs, resolve)
-      void elections.leave().then(() => {
-        cancel()
-        resolve()
-      })
-    })
+    await within(clock, stopTimeoutMs, elections.leave())
     const tasks = elections.close()
     if (tasks.length > 0)
       log.error(

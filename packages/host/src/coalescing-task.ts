@@ -1,5 +1,5 @@
 import type { CarillonError, Clock, Logger } from '@carillon/runtime'
-import { cooldownFactor } from '@carillon/runtime/unstable'
+import { cooldownFactor, Debounce, type Sleep, sleep } from '@carillon/runtime/unstable'
 import { toHostError } from './host-error.ts'
 
 export interface CoalescingTaskOptions {
@@ -26,11 +26,12 @@ export class CoalescingTask implements Disposable {
   #cooldownEndsAt = 0
   #error: CarillonError | undefined
   #closed = false
-  #cancelRetry: (() => void) | undefined
-  #wake: (() => void) | undefined
+  readonly #retry: Debounce
+  #cooldown: Sleep | undefined
 
   constructor(options: CoalescingTaskOptions) {
     this.#options = options
+    this.#retry = new Debounce(options.clock, () => void this.update())
   }
 
   /** The error of the last run, if it failed. */
@@ -52,12 +53,15 @@ export class CoalescingTask implements Disposable {
   /** Ends the cooldown after the last run, so that urgent work starts at once. */
   skipCooldown(): void {
     this.#cooldownEndsAt = 0
-    this.#wake?.()
+    this.#cooldown?.wake()
   }
 
   async #begin(): Promise<void> {
     await this.#current
-    await this.#coolDown()
+    const { clock } = this.#options
+    const ms = this.#cooldownEndsAt - clock.now()
+    if (ms > 0 && !this.#closed) this.#cooldown = sleep(clock, ms)
+    await this.#cooldown
     this.#next = undefined
     if (this.#closed) return
     this.#current = this.#run()
@@ -66,7 +70,7 @@ export class CoalescingTask implements Disposable {
 
   async #run(): Promise<void> {
     const { clock, work, done, retryMs, log, failureMessage, maxCooldownMs = Infinity } = this.#options
-    this.#cancelRetry?.()
+    this.#retry.cancel()
     const from = clock.now()
     try {
       await work()
@@ -75,23 +79,10 @@ export class CoalescingTask implements Disposable {
       const failure = toHostError(error)
       if (failure.message !== this.#error?.message) log.error({ err: failure }, failureMessage)
       this.#error = failure
-      if (!this.#closed) this.#cancelRetry = clock.after(retryMs, () => void this.update())
+      if (!this.#closed) this.#retry.within(retryMs)
     }
     done?.()
     this.#cooldownEndsAt = clock.now() + Math.min(maxCooldownMs, cooldownFactor * (clock.now() - from))
-  }
-
-  #coolDown(): Promise<void> {
-    const { clock } = this.#options
-    const ms = this.#cooldownEndsAt - clock.now()
-    if (ms <= 0 || this.#closed) return Promise.resolve()
-    return new Promise(resolve => {
-      const cancel = clock.after(ms, resolve)
-      this.#wake = () => {
-        cancel()
-        resolve()
-      }
-    })
   }
 
   /** Resolves when the current run has finished. */
@@ -101,7 +92,7 @@ export class CoalescingTask implements Disposable {
 
   [Symbol.dispose](): void {
     this.#closed = true
-    this.#cancelRetry?.()
-    this.#wake?.()
+    this.#retry.cancel()
+    this.#cooldown?.wake()
   }
 }

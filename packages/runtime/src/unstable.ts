@@ -25,6 +25,7 @@ export { moduleFile } from './module-file.ts'
 export { isOverLoopback, isOwnHost } from './own-host.ts'
 export { platformOf } from './platform.ts'
 export { toMetrics } from './registry-metrics.ts'
+export { type Sleep, sleep, within } from './sleep.ts'
 export { areInOneSubnet } from './subnet.ts'
 export { AliveMembers } from './thread/alive-members.ts'
 export {

@@ -1,6 +1,7 @@
 import type { AddressAnswer, AddressQuery } from '@carillon/model'
 import type { AddressBytes, Clock, Frames, Link, Network } from '@carillon/runtime'
 import { familyOf, formatMac, tryParseAddress, tryParseMac } from '@carillon/runtime'
+import { within } from '@carillon/runtime/unstable'
 import type { InterfaceResponder } from '../interface-responder.ts'
 import { readInterfaces } from '../options.ts'
 import type { Protocol } from '../protocol.ts'
@@ -62,12 +63,13 @@ export class AddressResolver implements Disposable {
     const answers: AddressAnswer[] = []
     let sentAt = Number.NaN
     let answered = (): void => {}
-    const firstAnswer = new Promise<void>(resolve => {
+    // Several hosts may reply to a broadcast.
+    const isComplete = new Promise<void>(resolve => {
       answered = () => {
         const ms = clock.now() - sentAt
         if (ms <= query.waitMs) this.roundTripMs = Math.max(ms, 0.75 * (this.roundTripMs ?? 0))
         sentAt = Number.NaN
-        resolve()
+        if (to) resolve()
       }
     })
     const pending: PendingQuery = { address, key: String(address), answers, answered }
@@ -89,26 +91,12 @@ export class AddressResolver implements Disposable {
     )
     const sockets = sent.filter(socket => socket !== undefined)
     if (sockets.length === 0) return undefined
-    await this.#wait(query.waitMs, to && firstAnswer)
+    for (const ms of [query.waitMs, drainMs]) await within(clock, ms, isComplete)
     for (const socket of sockets) {
       socket.pending.delete(pending)
       this.#updateFilter(socket)
     }
     return answers
-  }
-
-  /** Waits for `ms`, or until `earlyExit` resolves. */
-  #wait(ms: number, earlyExit?: Promise<void>): Promise<void> {
-    const { clock } = this.#options
-    return new Promise(resolve => {
-      let cancel = clock.after(ms, () => {
-        cancel = clock.after(drainMs, resolve)
-      })
-      void earlyExit?.then(() => {
-        cancel()
-        resolve()
-      })
-    })
   }
 
   /** Sets the packet filter to the addresses of the pending queries. Without queries, the filter drops every frame. */

@@ -1,5 +1,6 @@
 import type { Clock, Family, Logger, Neighbour, Network } from '@carillon/runtime'
 import { parseAddress } from '@carillon/runtime'
+import { type Sleep, sleep } from '@carillon/runtime/unstable'
 import type { InterfaceResponder } from '../interface-responder.ts'
 import { NeighbourSearch, searchPauses } from './neighbour-search.ts'
 
@@ -18,14 +19,14 @@ interface NeighbourResolverOptions {
  */
 export class NeighbourResolver {
   readonly #options: NeighbourResolverOptions
-  #endPause: (() => void) | undefined
+  #pause: Sleep | undefined
 
   constructor(options: NeighbourResolverOptions) {
     this.#options = options
   }
 
   async resolve(): Promise<void> {
-    const { network, log, family, responders } = this.#options
+    const { network, clock, log, family, responders } = this.#options
     const search = new NeighbourSearch(family)
     for (const responder of responders.values()) if (responder.ready) responder.announceHost()
     for (const pause of searchPauses) {
@@ -40,22 +41,13 @@ export class NeighbourResolver {
       const missing = search.next(ours)
       if (missing.length === 0) return
       for (const { link, address } of missing) responders.get(link)?.requestNeighbour(parseAddress(address))
-      await this.#pause(pause)
+      this.#pause = sleep(clock, pause)
+      await this.#pause
     }
   }
 
   /** Ends the current pause. */
   close(): void {
-    this.#endPause?.()
-  }
-
-  #pause(ms: number): Promise<void> {
-    return new Promise(resolve => {
-      const cancel = this.#options.clock.after(ms, resolve)
-      this.#endPause = () => {
-        cancel()
-        resolve()
-      }
-    })
+    this.#pause?.wake()
   }
 }

@@ -1,5 +1,6 @@
 import type { AddressQuery } from '@carillon/model'
 import { type BpfInstruction, type Clock, type Frames, familyOf, type Network } from '@carillon/runtime'
+import { type Sleep, sleep } from '@carillon/runtime/unstable'
 import type { InterfaceResponder } from '../interface-responder.ts'
 import type { Protocol } from '../protocol.ts'
 import { etherTypes } from '../wire/ethernet.ts'
@@ -51,7 +52,7 @@ export class LinkMonitor {
   readonly #neighbours = new Map<string, string>()
   #client: Target | undefined
   #hasFrame = false
-  #cancel: (() => void) | undefined
+  #round: Sleep | undefined
   #isClosed = false
 
   constructor(context: LinkMonitorContext, responder: InterfaceResponder, changed: () => void) {
@@ -88,14 +89,12 @@ export class LinkMonitor {
         ? [address, to]
         : Promise.reject()
     for (let replier: Target | undefined; !this.#isClosed; ) {
-      const round = new Promise<void>(done => {
-        this.#cancel = clock.after(timeouts.linkCheckMs, done)
-      })
+      this.#round = sleep(clock, timeouts.linkCheckMs)
       replier = await Promise.any((replier ? [replier] : await this.#search()).map(request)).catch(
         () => undefined,
       )
       if (replier) this.#set('connected')
-      await round
+      await this.#round
     }
     this.close()
   }
@@ -132,7 +131,7 @@ export class LinkMonitor {
 
   close(): void {
     this.#isClosed = true
-    this.#cancel?.()
+    this.#round?.wake()
     for (const socket of this.#sockets.splice(0)) socket[Symbol.asyncDispose]().then(undefined, () => {})
   }
 }

@@ -1,4 +1,5 @@
 import { CarillonError, type Logger, type Stream } from '@carillon/runtime'
+import { sleep } from '@carillon/runtime/unstable'
 import { connectionToClose } from '../fsm/collision.ts'
 import type { Negotiated } from '../fsm/negotiated.ts'
 import type { FsmSettings } from '../fsm/settings.ts'
@@ -242,15 +243,10 @@ export class Session {
   async #withdraw(): Promise<void> {
     if (!this.established) return
     this.routes.withdrawAll()
-    const { clock } = this.#context
-    await new Promise<void>(resolve => {
-      const cancel = clock.after(drainMs, resolve)
-      this.#onRoutesSent = () => {
-        cancel()
-        resolve()
-      }
-      this.sendPending()
-    })
+    const sent = sleep(this.#context.clock, drainMs)
+    this.#onRoutesSent = sent.wake
+    this.sendPending()
+    await sent
     this.#onRoutesSent = undefined
   }
 

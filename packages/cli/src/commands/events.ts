@@ -1,7 +1,7 @@
 import type { SpeakerEvent } from '@carillon/core'
 import { describeFailure } from '@carillon/core/unstable'
 import { CarillonError, type Clock } from '@carillon/runtime'
-import { backOffMs } from '@carillon/runtime/unstable'
+import { backOffMs, within } from '@carillon/runtime/unstable'
 import { noService } from '../client.ts'
 import type { EventsOptions } from '../command-line/flags/queries.ts'
 import type { FollowEvents, StreamMessage } from '../follow-events.ts'
@@ -65,7 +65,6 @@ export async function events(
 }
 
 const stop = Symbol('stop')
-const timedOut = Symbol('timed out')
 
 /** Prints each event once and in order, across reconnects. */
 class Follower {
@@ -92,20 +91,7 @@ class Follower {
       if (!this.#disconnected) this.#terminal.warn(`carillon: ${why}; reconnecting`)
       this.#disconnected = true
       const retryMs = backOffMs(reconnectBackOff, ++this.#failures)
-      if ((await this.#within(retryMs, this.#stopped)) === stop) return 0
-    }
-  }
-
-  /** The first result, or `timedOut` after `ms`. */
-  async #within<T>(ms: number, ...promises: readonly Promise<T>[]): Promise<T | typeof timedOut> {
-    let cancel = (): void => {}
-    const timeout = new Promise<typeof timedOut>(resolve => {
-      cancel = this.#context.clock.after(ms, () => resolve(timedOut))
-    })
-    try {
-      return await Promise.race([...promises, timeout])
-    } finally {
-      cancel()
+      if ((await within(this.#context.clock, retryMs, this.#stopped)) === stop) return 0
     }
   }
 
@@ -116,15 +102,9 @@ class Follower {
     try {
       for (;;) {
         const next = stream.next()
-        // Avoids an unhandled rejection after the race is over.
-        next.catch(() => {})
-        const result = await this.#within<IteratorResult<StreamMessage> | typeof stop>(
-          idleTimeoutMs,
-          this.#stopped,
-          next,
-        )
+        const result = await within(this.#context.clock, idleTimeoutMs, Promise.race([this.#stopped, next]))
         if (result === stop) return stop
-        if (result === timedOut)
+        if (result === undefined)
           return `no data from ${this.#node ?? 'the speaker'} for ${idleTimeoutMs / 1000} s`
         if (result.done) return `${this.#node ?? 'the speaker'} closed the connection`
         this.#print(result.value)

@@ -9,6 +9,7 @@ import {
   resourceTypes,
 } from '@carillon/kubernetes'
 import { CarillonError, type Clock, type Logger, type Metrics } from '@carillon/runtime'
+import { within } from '@carillon/runtime/unstable'
 import type { PodOptions } from '../command-line/flags/in-cluster.ts'
 import { version } from '../version.ts'
 
@@ -95,13 +96,7 @@ async function lookUp(
       if (!(error instanceof CarillonError) || !temporary.has(error.code)) throw error
       if (!logged) log.warn({ code: error.code, message: error.message }, 'waiting for the API server')
       waiting(error.message)
-      await new Promise<void>(resolve => {
-        const cancel = clock.after(retryMs, resolve)
-        void stopped.then(() => {
-          cancel()
-          resolve()
-        })
-      })
+      await within(clock, retryMs, stopped)
     }
   }
   return undefined

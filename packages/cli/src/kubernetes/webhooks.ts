@@ -9,6 +9,7 @@ import {
   type WebhookServerOptions,
 } from '@carillon/kubernetes'
 import type { Clock, Logger, Metrics } from '@carillon/runtime'
+import { sleep } from '@carillon/runtime/unstable'
 import type { WebhookOptions } from '../command-line/flags/in-cluster.ts'
 import { tlsOptions } from './secure-metrics.ts'
 
@@ -102,7 +103,7 @@ export function serveWebhooks(options: WebhookOptions, context: WebhookContext):
     async drain(isLast) {
       if (!listening) return
       server.drain()
-      await new Promise<void>(resolve => clock.after(drainMs, resolve))
+      await sleep(clock, drainMs)
       try {
         if (own && (await isLast())) await own.failOpen()
       } catch (error) {

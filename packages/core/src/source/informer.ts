@@ -1,6 +1,6 @@
 import { isRevision } from '@carillon/model/unstable'
 import { type Clock, consoleLogger, type Logger, type LoggerLike, systemClock } from '@carillon/runtime'
-import { backOffMs, checkKnownOptions, Debounce, toLogger } from '@carillon/runtime/unstable'
+import { backOffMs, checkKnownOptions, Debounce, sleep, toLogger } from '@carillon/runtime/unstable'
 
 /** The result of `makeInformer()` of `@kubernetes/client-node` 1.4 or 2.x. */
 export interface InformerLike<T> {
@@ -137,13 +137,9 @@ export class InformerFollower<T> implements InformerSubscription {
         this.#guarded(() => onOutage?.(String(this.#failure)))
       }
       if (signal.aborted) return
-      await new Promise<void>(resolve => {
-        const cancel = clock.after(backOffMs(backOff, failures), resolve)
-        this.#wake = () => {
-          cancel()
-          resolve()
-        }
-      })
+      const pause = sleep(clock, backOffMs(backOff, failures))
+      this.#wake = pause.wake
+      await pause
     }
   }
 

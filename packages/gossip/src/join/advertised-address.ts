@@ -1,5 +1,5 @@
 import { type Family, familyOf, formatAddress, type Link, type Network, systemClock } from '@carillon/runtime'
-import { globalAddress, mainAddress } from '@carillon/runtime/unstable'
+import { globalAddress, mainAddress, within } from '@carillon/runtime/unstable'
 import type { GossipOptions } from '../gossip-options.ts'
 import { dnsLookup, parseJoinTarget } from './join-target.ts'
 
@@ -87,12 +87,7 @@ async function resolved(
   const lookups = names.map(async name => {
     found.push(...(await resolve(name).catch(() => [])))
   })
-  let cancel = (): void => {}
-  const late = new Promise<void>(done => {
-    cancel = clock.after(resolveMs, done)
-  })
-  await Promise.race([Promise.all(lookups), late])
-  cancel()
+  await within(clock, resolveMs, Promise.all(lookups))
   return [...found]
 }
 

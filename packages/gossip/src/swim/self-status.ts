@@ -1,4 +1,5 @@
 import type { Clock, MembershipState } from '@carillon/runtime'
+import { sleep } from '@carillon/runtime/unstable'
 import type { LivenessCheck } from './own-liveness.ts'
 
 /** Delay between liveness checks, in milliseconds. */
@@ -166,7 +167,7 @@ export class SelfStatus {
         if (result === 'refuted') this.#peerHeard = true
         if (result === 'confirmed') this.setState('confirmed')
         else if (unanswered >= maxUnanswered) this.#onUnanswered()
-        if (this.#needsCheck) await new Promise<void>(resolve => slowClock.after(retryMs, resolve))
+        if (this.#needsCheck) await sleep(slowClock, retryMs)
       }
     } finally {
       if (this.#checkingSince === epoch) this.#checkingSince = undefined

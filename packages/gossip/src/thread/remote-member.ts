@@ -4,9 +4,11 @@ import {
   type Channel,
   minLogLevel,
   moduleFile,
+  sleep,
   type ThreadConnector,
   threadConnector,
   threadModule,
+  within,
   writeTelemetry,
 } from '@carillon/runtime/unstable'
 import type { GossipEvents } from '../gossip-events.ts'
@@ -146,7 +148,6 @@ export class RemoteMember implements GossipMember {
     this.#log.error({}, 'the gossip worker exited; restarting it')
     const others = this.members().filter(({ name }) => name !== this.#options.name)
     const { bind, clock = systemClock } = this.#options
-    const sleep = (ms: number): Promise<void> => new Promise(resolve => clock.after(ms, resolve))
     // Reuse an ephemeral port, so that peers recognise this node.
     const samePort = bind?.port === 0 ? { bind: { ...bind, port: this.local.port } } : {}
     while (!this.#closed) {
@@ -158,12 +159,12 @@ export class RemoteMember implements GossipMember {
           'join',
           others.map(({ address }) => address),
         )
-        await Promise.race([joined, sleep(rejoinMs)])
+        await within(clock, rejoinMs, joined)
         break
       } catch (error) {
         this.#channel.close()
         this.#log.error({ err: error }, 'cannot start the gossip worker')
-        await sleep(restartMs)
+        await sleep(clock, restartMs)
       }
     }
     this.#restarting = false

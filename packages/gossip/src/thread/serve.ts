@@ -7,6 +7,7 @@ import {
   msUntilAligned,
   type NetworkThreadHost,
   type ThreadPort,
+  within,
 } from '@carillon/runtime/unstable'
 import type { GossipEvents } from '../gossip-events.ts'
 import { GuardedEmitter } from '../guarded-emitter.ts'
@@ -127,21 +128,14 @@ export function serve(port: ThreadPort, host: NetworkThreadHost): void {
   }
 
   async function prepareState(join: boolean): Promise<void> {
-    let cancel = (): void => {}
-    const late = new Promise<void>(resolve => {
-      cancel = clock.after(stateTimeoutMs, () => {
-        isStateStale = true
-        resolve()
-      })
-    })
     const fresh = mainThread.ask('localState', join).then(current => {
       // A peer that has received the stale state would keep it until the next periodic push/pull.
       if (isStateStale && !sameBytes(state, current)) member?.syncState()
       isStateStale = false
       state = current
+      return true
     })
-    await Promise.race([fresh, late]).catch(() => {})
-    cancel()
+    if (!(await within(clock, stateTimeoutMs, fresh).catch(() => true))) isStateStale = true
   }
 
   async function close(): Promise<void> {

@@ -1,5 +1,6 @@
 import type { Clock, Datagrams, Endpoint } from '@carillon/runtime'
 import { CarillonError, familyOf, parseAddress } from '@carillon/runtime'
+import { sleep } from '@carillon/runtime/unstable'
 import {
   decodePacket,
   encodeMessage,
@@ -73,15 +74,12 @@ async function probeUdp(options: MemberProbeOptions): Promise<Pick<MemberProbe, 
       for (const message of decodePacket(bytes, wire).messages)
         if (message.type === 'ack') waiting.get(message.seqNo)?.()
     })
-    const request = (message: PacketMessage & { readonly seqNo: number }): Promise<boolean> =>
-      new Promise(resolve => {
-        const cancel = options.clock.after(options.timeoutMs ?? 800, () => resolve(false))
-        waiting.set(message.seqNo, () => {
-          cancel()
-          resolve(true)
-        })
-        socket.send(to, encodePacket([encodeMessage(message)], wire))
-      })
+    const request = async (message: PacketMessage & { readonly seqNo: number }): Promise<boolean> => {
+      const ack = sleep<true>(options.clock, options.timeoutMs ?? 800)
+      waiting.set(message.seqNo, () => ack.wake(true))
+      socket.send(to, encodePacket([encodeMessage(message)], wire))
+      return (await ack) ?? false
+    }
     const datagram = await request({ type: 'ping', seqNo, node: '', ...noSource })
     if (!back || !datagram) return { datagram, back: undefined }
     const target = parseAddress(back.address)
@@ -98,25 +96,18 @@ async function probeTcp(options: MemberProbeOptions): Promise<StreamProbe> {
   const seqNo = Math.floor(options.random() * 0xffff_0000)
   try {
     const stream = await network.connect(to, { timeoutMs })
-    return await new Promise(resolve => {
-      const reader = new StreamReader('dialer', wire, streamLimits)
-      const end = (result: StreamProbe): void => {
-        cancel()
-        stream.destroy()
-        resolve(result)
-      }
-      const cancel = clock.after(timeoutMs, () => end({ state: 'silent' }))
-      stream.on('error', () => end({ state: 'silent' }))
-      stream.on('close', () => end({ state: 'silent' }))
-      stream.on('data', (chunk: Uint8Array) => {
-        const result = reader.push(chunk)
-        if (!result) return
-        if ('dropped' in result) end({ state: 'refused', why: result.dropped })
-        else if (result.message.type === 'err') end({ state: 'refused', why: result.message.error })
-        else end({ state: result.message.type === 'ack' ? 'answered' : 'silent' })
-      })
-      stream.write(encodeStream('dialer', { type: 'ping', seqNo, node: '', ...noSource }, wire))
+    const reader = new StreamReader('dialer', wire, streamLimits)
+    const response = sleep<StreamProbe>(clock, timeoutMs)
+    for (const event of ['error', 'close']) stream.on(event, () => response.wake({ state: 'silent' }))
+    stream.on('data', (chunk: Uint8Array) => {
+      const result = reader.push(chunk)
+      if (!result) return
+      if ('dropped' in result) response.wake({ state: 'refused', why: result.dropped })
+      else if (result.message.type === 'err') response.wake({ state: 'refused', why: result.message.error })
+      else response.wake({ state: result.message.type === 'ack' ? 'answered' : 'silent' })
     })
+    stream.write(encodeStream('dialer', { type: 'ping', seqNo, node: '', ...noSource }, wire))
+    return (await response.finally(() => stream.destroy())) ?? { state: 'silent' }
   } catch (error) {
     return { state: 'unreachable', code: error instanceof CarillonError ? error.code : codeOf(error) }
   }

@@ -1,5 +1,6 @@
 import type { Plan, Snapshot } from '@carillon/model'
 import { CarillonError, type Clock, type Logger } from '@carillon/runtime'
+import { sleep } from '@carillon/runtime/unstable'
 import type { TrackedConnection } from '@carillon/sockets/unstable'
 import type { KernelReconciler } from '../reconciler/kernel-reconciler.ts'
 import type { DeliveryBackend } from './delivery-backend.ts'
@@ -223,7 +224,7 @@ export class ForwardBackend implements DeliveryBackend {
 
   async [Symbol.asyncDispose](): Promise<void> {
     this.#endpoints?.[Symbol.dispose]()
-    await new Promise<void>(resolve => this.#options.clock.after(lingerMs, resolve))
+    await sleep(this.#options.clock, lingerMs)
     await this.#table[Symbol.asyncDispose]()
     await this.#held?.[Symbol.asyncDispose]()
   }

@@ -1,5 +1,11 @@
 import { CarillonError, type Clock, type Logger } from '@carillon/runtime'
-import { type ArpSettings, type Loopback, type LoopbackChange, sameSet } from '@carillon/runtime/unstable'
+import {
+  type ArpSettings,
+  type Loopback,
+  type LoopbackChange,
+  sameSet,
+  sleep,
+} from '@carillon/runtime/unstable'
 import type { KernelReconciler } from '../reconciler/kernel-reconciler.ts'
 import { decodeMark, encodeMark, type Mark, markedPort, settingsToRestore, strict } from './arp-settings.ts'
 import type { DeliveryBackend } from './delivery-backend.ts'
@@ -299,7 +305,7 @@ export class LoopbackBackend implements DeliveryBackend {
     await this.#changes
     const { clock, loopback } = this.#options
     if (this.#held.size > 0) {
-      await new Promise<void>(resolve => clock.after(lingerMs, resolve))
+      await sleep(clock, lingerMs)
       await this.#remove([...this.#held])
     }
     await this.#fence?.[Symbol.asyncDispose]()

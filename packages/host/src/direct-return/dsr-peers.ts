@@ -1,6 +1,7 @@
 import { decodeNodeMetadata } from '@carillon/model'
 import { protocolVersions } from '@carillon/model/unstable'
 import type { Clock, Membership } from '@carillon/runtime'
+import { sleep } from '@carillon/runtime/unstable'
 import { ClaimExchange, type NodeClaims } from './buckets/claim-exchange.ts'
 import type { Claims } from './buckets/detours.ts'
 
@@ -328,7 +329,7 @@ export class DsrPeers implements Disposable {
     let state = this.#stateOf(peer)
     while (!this.#closed && this.#absent.get(name) === peer) {
       const intervalMs = clock.now() - peer.since < slowAfterMs ? probeMs : slowProbeMs
-      const interval = new Promise<void>(resolve => clock.after(intervalMs, resolve))
+      const interval = sleep(clock, intervalMs)
       const responded = await probe(name, intervalMs)
       // The return of an unreachable peer counts at once, because a sync waits only `reprobeMs` for it.
       if (!responded || this.#responds(peer)) await interval

@@ -1,5 +1,5 @@
 import type { Clock, Logger } from '@carillon/runtime'
-import { backOffMs } from '@carillon/runtime/unstable'
+import { backOffMs, sleep } from '@carillon/runtime/unstable'
 import { type HookKind, HookOrder } from './hook-order.ts'
 
 /** The dependencies of a hook that is notified of `Event`s. */
@@ -93,15 +93,9 @@ export class HookCalls<Event extends { readonly address: string }> implements Di
 
   /** Resolves after `ms`, or on abort. */
   #wait(ms: number, signal: AbortSignal): Promise<void> {
-    return new Promise(resolve => {
-      const end = (): void => {
-        cancel()
-        signal.removeEventListener('abort', end)
-        resolve()
-      }
-      const cancel = this.#options.clock.after(ms, end)
-      signal.addEventListener('abort', end)
-    })
+    const pause = sleep<unknown>(this.#options.clock, ms)
+    signal.addEventListener('abort', pause.wake)
+    return pause.then(() => signal.removeEventListener('abort', pause.wake))
   }
 
   [Symbol.dispose](): void {

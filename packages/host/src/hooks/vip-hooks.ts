@@ -1,5 +1,6 @@
 import type { Speaker } from '@carillon/core'
 import type { Clock, Logger } from '@carillon/runtime'
+import { within } from '@carillon/runtime/unstable'
 import { HookFaults, type HookProblem } from './hook-faults.ts'
 import { HookGroups } from './hook-groups.ts'
 import { type HookKind, HookOrder } from './hook-order.ts'
@@ -71,16 +72,8 @@ export class VipHooks implements Disposable {
     const { clock, log } = this.#context
     const releases = this.#releases
     this.#releases = []
-    await new Promise<void>(resolve => {
-      const cancel = clock.after(releaseTimeoutMs, () => {
-        log.warn({ timeoutMs: releaseTimeoutMs }, 'the release hook did not succeed in time; stopping anyway')
-        resolve()
-      })
-      void Promise.all(releases.map(hook => hook.releaseAll())).then(() => {
-        cancel()
-        resolve()
-      })
-    })
+    if (!(await within(clock, releaseTimeoutMs, Promise.all(releases.map(hook => hook.releaseAll())))))
+      log.warn({ timeoutMs: releaseTimeoutMs }, 'the release hook did not succeed in time; stopping anyway')
     for (const hook of releases) hook[Symbol.dispose]()
   }
 

@@ -1,5 +1,5 @@
 import type { Clock } from '@carillon/runtime'
-import { backOffMs } from '@carillon/runtime/unstable'
+import { backOffMs, type Sleep, sleep } from '@carillon/runtime/unstable'
 import { unavailable } from './errors.ts'
 
 /** Pauses after consecutive rate-limited responses, unless `Retry-After` asks for more. */
@@ -21,7 +21,7 @@ export class Throttle implements Disposable {
   #reason = ''
   #consecutivePauses = 0
   #queue: Promise<unknown> = Promise.resolve()
-  #cancelWait: (() => void) | undefined
+  #wait: Sleep | undefined
   #isClosed = false
 
   constructor(clock: Clock) {
@@ -57,7 +57,7 @@ export class Throttle implements Disposable {
   /** Fails the requests that are waiting. */
   [Symbol.dispose](): void {
     this.#isClosed = true
-    this.#cancelWait?.()
+    this.#wait?.wake()
   }
 
   async #waitForPause(): Promise<void> {
@@ -65,13 +65,8 @@ export class Throttle implements Disposable {
       const retryAfterMs = this.#pausedUntil - this.#clock.now()
       if (this.#isClosed || retryAfterMs > maxWaitMs) throw unavailable(this.#reason, { retryAfterMs })
       if (retryAfterMs <= 0) return
-      await new Promise<void>(resolve => {
-        const cancelTimer = this.#clock.after(retryAfterMs, resolve)
-        this.#cancelWait = () => {
-          cancelTimer()
-          resolve()
-        }
-      })
+      this.#wait = sleep(this.#clock, retryAfterMs)
+      await this.#wait
     }
   }
 }

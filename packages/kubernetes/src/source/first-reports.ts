@@ -2,6 +2,7 @@ import type { Source } from '@carillon/core'
 import type { Snapshot } from '@carillon/model'
 import { isFromPool } from '@carillon/model/unstable'
 import { type Clock, canonicalAddress } from '@carillon/runtime'
+import { sleep } from '@carillon/runtime/unstable'
 
 /** Timeout for the first reports of the speakers in a new installation, in milliseconds. */
 const timeoutMs = 5000
@@ -20,18 +21,13 @@ const hasAllReports = ({ services, nodes, usedAddresses }: Snapshot): boolean =>
   })
 
 /** Resolves once the speakers have reported the IPs in use on their nodes, or after a timeout. */
-export function waitForFirstReports(source: Source, clock: Clock): Promise<void> {
-  if (hasAllReports(source.current())) return Promise.resolve()
-  return new Promise(resolve => {
-    const done = (): void => {
-      cancel()
-      source.events.off('snapshot:changed', check)
-      resolve()
-    }
-    const check = (snapshot: Snapshot): void => {
-      if (hasAllReports(snapshot)) done()
-    }
-    const cancel = clock.after(timeoutMs, done)
-    source.events.on('snapshot:changed', check)
-  })
+export async function waitForFirstReports(source: Source, clock: Clock): Promise<void> {
+  if (hasAllReports(source.current())) return
+  const wait = sleep(clock, timeoutMs)
+  const check = (snapshot: Snapshot): void => {
+    if (hasAllReports(snapshot)) wait.wake()
+  }
+  source.events.on('snapshot:changed', check)
+  await wait
+  source.events.off('snapshot:changed', check)
 }

@@ -13,6 +13,7 @@ import {
   noMetrics,
   silentLogger,
 } from '@carillon/runtime'
+import { type Sleep, sleep } from '@carillon/runtime/unstable'
 import type { Certificates, ServingCertificate } from '../certificates/certificates.ts'
 import { type TlsOptions, tlsSettings } from '../certificates/tls-settings.ts'
 import type { Client } from '../client/index.ts'
@@ -125,7 +126,7 @@ export class WebhookServer implements AsyncDisposable {
   #server: Server | undefined
   #inFlight = 0
   #draining = false
-  #idle: (() => void) | undefined
+  #idle: Sleep | undefined
 
   /** Throws `BAD_TLS_OPTION`. */
   constructor(options: WebhookServerOptions) {
@@ -222,13 +223,8 @@ export class WebhookServer implements AsyncDisposable {
     const closed = new Promise<void>(resolve => server.close(() => resolve()))
     server.closeIdleConnections()
     if (this.#inFlight > 0) {
-      await new Promise<void>(resolve => {
-        const cancel = this.#clock.after(closeTimeoutMs, resolve)
-        this.#idle = () => {
-          cancel()
-          resolve()
-        }
-      })
+      this.#idle = sleep(this.#clock, closeTimeoutMs)
+      await this.#idle
     }
     server.closeAllConnections()
     await closed
@@ -260,7 +256,7 @@ export class WebhookServer implements AsyncDisposable {
       send(response, 500, 'the webhook failed; see its log')
     } finally {
       this.#inFlight--
-      if (this.#inFlight === 0) this.#idle?.()
+      if (this.#inFlight === 0) this.#idle?.wake()
     }
   }
 

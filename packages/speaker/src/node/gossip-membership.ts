@@ -23,7 +23,7 @@ import {
   type Network,
   systemClock,
 } from '@carillon/runtime'
-import { definedFields, listed, sameList, whyUnreadable } from '@carillon/runtime/unstable'
+import { definedFields, listed, sameList, sleep, whyUnreadable } from '@carillon/runtime/unstable'
 import { EventEmitter } from 'eventemitter3'
 
 /** Options of the gossip of a speaker. */
@@ -271,21 +271,16 @@ export class GossipMembership implements Membership, ClusterChannel, AsyncDispos
     void this.#gossip?.join(...addresses.filter(address => !known.has(address)))
   }
 
-  #waitForPeer(): Promise<void> {
-    return new Promise(resolve => {
-      const done = (): void => {
-        cancel()
-        this.events.off('membership:changed', check)
-        resolve()
-      }
-      const check = (): void => {
-        if (this.hasPeers || this.namesake !== undefined) done()
-      }
-      const extraMs = Math.min(maxExtraWaitMs, this.#options.startDelayMs?.() ?? 0)
-      const cancel = this.#clock.after(firstPeerTimeoutMs + extraMs, done)
-      this.events.on('membership:changed', check)
-      check()
-    })
+  async #waitForPeer(): Promise<void> {
+    const extraMs = Math.min(maxExtraWaitMs, this.#options.startDelayMs?.() ?? 0)
+    const wait = sleep(this.#clock, firstPeerTimeoutMs + extraMs)
+    const check = (): void => {
+      if (this.hasPeers || this.namesake !== undefined) wait.wake()
+    }
+    this.events.on('membership:changed', check)
+    check()
+    await wait
+    this.events.off('membership:changed', check)
   }
 
   members(): readonly Member[] {

@@ -1,5 +1,6 @@
 import type { Speaker } from '@carillon/core'
 import { type Clock, systemClock } from '@carillon/runtime'
+import { sleep } from '@carillon/runtime/unstable'
 import type { GossipMembership } from './gossip-membership.ts'
 
 /** How long a leaving node keeps announcing, in milliseconds, so that the handover causes no downtime. */
@@ -31,7 +32,7 @@ export async function handOver(
   speaker.prepareShutdown()
   const left = cluster?.leave()
   const hostStops = isHostStopping()
-  if (hasSuccessor) await new Promise<void>(resolve => clock.after(handOverMs, resolve))
+  if (hasSuccessor) await sleep(clock, handOverMs)
   speaker.prepareShutdown({ hostStops: await hostStops })
   await Promise.allSettled([speaker[Symbol.asyncDispose](), left])
 }

@@ -1,7 +1,7 @@
 import type { ServiceStatus, SilentStatus, Speaker, SpeakerStatus } from '@carillon/core'
 import { encodeMessage, SpeakerMessages } from '@carillon/core/internal'
 import type { Clock } from '@carillon/runtime'
-import { isRecord, type UnknownRecord } from '@carillon/runtime/unstable'
+import { isRecord, sleep, type UnknownRecord } from '@carillon/runtime/unstable'
 import { isText, messageVersion, truncateText } from './message-format.ts'
 import type { ReportChannel } from './reports.ts'
 
@@ -203,22 +203,17 @@ export class RouteFailures {
     add(node, failuresOf(routes(), prefixes))
     const others = new Set([...nodes].filter(other => other !== node).slice(0, maxNodes))
     if (!channel || others.size === 0) return found
-    await new Promise<void>(resolve => {
-      const done = (): void => {
-        cancel()
-        this.#waiting.delete(onResponse)
-        resolve()
-      }
-      const cancel = clock.after(timeoutMs, done)
-      const onResponse = (from: string, failures: readonly RouteFailure[]): void => {
-        if (!others.delete(from)) return
-        add(from, failures)
-        if (others.size === 0) done()
-      }
-      this.#waiting.add(onResponse)
-      const request = encode({ says: 'failing', node, prefixes: [...prefixes].slice(0, maxRoutes) })
-      for (const other of others) void channel.sendTo(other, request)
-    })
+    const responses = sleep(clock, timeoutMs)
+    const onResponse = (from: string, failures: readonly RouteFailure[]): void => {
+      if (!others.delete(from)) return
+      add(from, failures)
+      if (others.size === 0) responses.wake()
+    }
+    this.#waiting.add(onResponse)
+    const request = encode({ says: 'failing', node, prefixes: [...prefixes].slice(0, maxRoutes) })
+    for (const other of others) void channel.sendTo(other, request)
+    await responses
+    this.#waiting.delete(onResponse)
     return found
   }
 }

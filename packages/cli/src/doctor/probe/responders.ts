@@ -15,6 +15,7 @@ import {
   type Network,
   parseAddress,
 } from '@carillon/runtime'
+import { sleep } from '@carillon/runtime/unstable'
 
 /** A device that replied to an ARP probe. */
 export interface Responder {
@@ -63,7 +64,7 @@ export async function probeResponders(options: ArpProbeOptions): Promise<readonl
     for (let round = 0; round < 2; round++) {
       for (const { frames, link } of found)
         for (const address of addresses) frames.send(probe(link.mac, parseAddress(address)))
-      await new Promise<void>(resolve => clock.after(forMs / 2, resolve))
+      await sleep(clock, forMs / 2)
     }
     return [...responders.values()]
   } finally {

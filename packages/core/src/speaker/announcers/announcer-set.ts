@@ -9,6 +9,7 @@ import type {
   Shutdown,
 } from '@carillon/model'
 import { answersLocally, isForThisNode, isStandingBy, roleOf } from '@carillon/model/unstable'
+import { within } from '@carillon/runtime/unstable'
 import type { FailoverLog } from '../failover-log.ts'
 import type { SpeakerEvent } from '../history.ts'
 import type { SpeakerOptions } from '../options.ts'
@@ -132,14 +133,11 @@ export class AnnouncerSet implements AsyncDisposable {
    * `prepareMs`. Concurrent calls share one run.
    */
   prepare(): Promise<void> {
-    const { clock } = this.#options
-    this.#prepared ??= new Promise<void>(resolve => {
-      const cancel = clock.after(prepareMs, () => resolve())
-      void Promise.allSettled(this.runners.map(async ({ announcer }) => announcer.prepare?.())).then(() => {
-        cancel()
-        resolve()
-      })
-    }).finally(() => {
+    this.#prepared ??= within(
+      this.#options.clock,
+      prepareMs,
+      Promise.allSettled(this.runners.map(async ({ announcer }) => announcer.prepare?.())),
+    ).then(() => {
       this.#prepared = undefined
     })
     return this.#prepared

@@ -9,6 +9,7 @@ import {
 } from '@carillon/model'
 import { dutyOf, latestProtocolVersion, protocolVersions, sameInability } from '@carillon/model/unstable'
 import type { Clock, Logger, Membership } from '@carillon/runtime'
+import { sleep } from '@carillon/runtime/unstable'
 import type { SourceList } from '../../source/source.ts'
 import { encodeMessage, SpeakerMessages } from '../../speaker-messages.ts'
 import { compactRanges, expandRanges } from '../eligibility/compact-ranges.ts'
@@ -238,19 +239,15 @@ export class MetadataExchange {
    * @param replan must call `update`
    */
   async waitForConfigs(replan: () => void): Promise<void> {
-    let hasTimedOut = false
     this.#membersKnown = true
     const { clock } = this.#options
-    const cancel = clock.after(configTimeoutMs, () => {
-      hasTimedOut = true
-      this.#wake?.()
-    })
-    for (replan(); this.#waiting && !hasTimedOut; replan())
-      await new Promise<void>(resolve => {
-        this.#wake = resolve
-      })
+    const until = clock.now() + configTimeoutMs
+    for (replan(); this.#waiting && clock.now() < until; replan()) {
+      const wait = sleep(clock, Math.ceil(until - clock.now()))
+      this.#wake = wait.wake
+      await wait
+    }
     this.#wake = undefined
-    cancel()
   }
 
   [Symbol.dispose](): void {

@@ -1,6 +1,6 @@
 import { encodeMessage, SpeakerMessages } from '@carillon/core/internal'
 import type { Clock, Membership } from '@carillon/runtime'
-import { isRecord, sameMap, type UnknownRecord } from '@carillon/runtime/unstable'
+import { isRecord, sameMap, sleep, type UnknownRecord } from '@carillon/runtime/unstable'
 import { type Buckets, bucketCount } from './bucket.ts'
 import type { Claims } from './detours.ts'
 
@@ -149,7 +149,7 @@ export class ClaimExchange implements Disposable {
     if (!(await membership.send?.(name, message))) {
       outbox.delivered = undefined
       outbox.isRequest ||= isRequest
-      if (!this.#closed) await new Promise<void>(resolve => clock.after(retryMs, resolve))
+      if (!this.#closed) await sleep(clock, retryMs)
     }
     outbox.isSending = false
     await this.#send(name, outbox)

@@ -1,5 +1,6 @@
 import type { AddressAnswer, AddressQuery } from '@carillon/model'
 import type { Clock } from '@carillon/runtime'
+import { sleep } from '@carillon/runtime/unstable'
 import type { MonitoredOwner, Path } from './monitored-owner.ts'
 
 export interface ArpProberContext {
@@ -174,7 +175,7 @@ export class ArpProber {
       (await this.#request(address, path.interface))?.map(({ mac }) => mac).filter(mac => !owner.hasMac(mac))
     const first = owner.macs && (await foreignMacs())
     if (!first || first.length === 0) return first && { mac: undefined }
-    await new Promise<void>(resolve => clock.after(failoverGraceMs, resolve))
+    await sleep(clock, failoverGraceMs)
     const macs = await queryOwner(owner.name, address, false)
     if (!macs || macs.length === 0) return undefined
     owner.macs = new Set(macs)

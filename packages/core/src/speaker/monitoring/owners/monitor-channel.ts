@@ -1,4 +1,5 @@
 import type { Clock, Membership } from '@carillon/runtime'
+import { sleep } from '@carillon/runtime/unstable'
 import { encodeMessage, SpeakerMessages } from '../../../speaker-messages.ts'
 import {
   type MonitorMessage,
@@ -68,13 +69,8 @@ export class MonitorChannel {
     const { clock } = this.#options
     if (clock.now() < (this.#skipUntil.get(owner) ?? 0)) return undefined
     const key = `${owner} ${address}`
-    const response = new Promise<readonly string[] | undefined>(resolve => {
-      const cancel = clock.after(responseTimeoutMs, () => resolve(undefined))
-      this.#waiting.set(key, macs => {
-        cancel()
-        resolve(macs)
-      })
-    })
+    const response = sleep<readonly string[] | undefined>(clock, responseTimeoutMs)
+    this.#waiting.set(key, response.wake)
     const isSent = await this.send(owner, { kind: 'inquiry', address, doubt })
     if (!isSent) this.#waiting.get(key)?.(undefined)
     const macs = await response
