@@ -28,22 +28,19 @@ interface BurstThrottleOptions {
 export class BurstThrottle {
   readonly #options: BurstThrottleOptions
   #runs = 0
-  #ranAt = Number.NEGATIVE_INFINITY
   readonly #timer: Debounce
 
   constructor(options: BurstThrottleOptions) {
     this.#options = options
     this.#timer = new Debounce(options.clock, () => {
       this.#runs++
-      this.#ranAt = options.clock.now()
       options.run()
     })
   }
 
   /** Runs now, or when the current gap ends. */
   request(isFailure = false): void {
-    const { clock, slowdown } = this.#options
-    const sinceMs = (clock.now() - this.#ranAt) / (slowdown?.() ?? 1)
+    const sinceMs = this.#timer.idleMs / (this.#options.slowdown?.() ?? 1)
     if (sinceMs >= quietMs) this.#runs = 0
     const leftMs = (isFailure ? Math.min(this.#gapMs, maxFailureGapMs) : this.#gapMs) - sinceMs
     if (leftMs <= 0) this.#timer.now()

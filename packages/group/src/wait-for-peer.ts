@@ -1,5 +1,6 @@
 import type { Gossip } from '@carillon/gossip'
 import type { Clock, Logger } from '@carillon/runtime'
+import { within } from '@carillon/runtime/unstable'
 import type { MemberList } from './member-list.ts'
 
 /** How long `join` waits for the first peer, once the addresses of the peers are known. */
@@ -20,36 +21,24 @@ interface WaitForPeerOptions {
  * The timeout starts after the DNS lookups. Before that, this member has contacted no peer, so running alone
  * would start every task a second time, and later depose the leaders with a higher fencing token.
  */
-export function waitForPeer({ gossip, memberList, clock, log }: WaitForPeerOptions): Promise<void> {
-  return new Promise(resolve => {
-    let isResolving = true
-    const check = (): void => {
+export async function waitForPeer({ gossip, memberList, clock, log }: WaitForPeerOptions): Promise<void> {
+  let check = (): void => {}
+  const found = new Promise<true>(resolve => {
+    check = () => {
       const { peers } = memberList
       const hasPeers = peers.length > 0 && peers.every(({ name }) => memberList.isSettled(name))
-      if (hasPeers || gossip.namesake !== undefined) done()
+      if (hasPeers || gossip.namesake !== undefined) resolve(true)
     }
-    const done = (): void => {
-      isResolving = false
-      cancel()
-      memberList.off('changed', check)
-      resolve()
-    }
-    const startPeerTimeout = (): void => {
-      if (!isResolving) return
-      isResolving = false
-      cancel()
-      cancel = clock.after(peerTimeoutMs, done)
-    }
-    let cancel = clock.after(lookupTimeoutMs, () => {
-      log.warn(
-        { timeoutMs: lookupTimeoutMs },
-        'the DNS lookup of peers failed or timed out; this member runs alone until it finds a peer',
-      )
-      startPeerTimeout()
-    })
-    // Rejects if the network worker exits.
-    gossip.joinListResolved().then(startPeerTimeout, startPeerTimeout)
-    memberList.on('changed', check)
-    check()
   })
+  memberList.on('changed', check)
+  check()
+  // The lookup rejects if the network worker exits.
+  const lookedUp = Promise.allSettled([gossip.joinListResolved()])
+  if (!(await within(clock, lookupTimeoutMs, Promise.race([found, lookedUp]))))
+    log.warn(
+      { timeoutMs: lookupTimeoutMs },
+      'the DNS lookup of peers failed or timed out; this member runs alone until it finds a peer',
+    )
+  await within(clock, peerTimeoutMs, found)
+  memberList.off('changed', check)
 }

@@ -11,6 +11,7 @@ export class Debounce {
   readonly #clock: Clock
   readonly #run: () => void
   #scheduled: { readonly at: number; readonly cancel: () => void } | undefined
+  #ranAt = Number.NEGATIVE_INFINITY
 
   constructor(clock: Clock, run: () => void) {
     this.#clock = clock
@@ -25,10 +26,22 @@ export class Debounce {
     this.#scheduled = { at, cancel: this.#clock.after(ms, () => this.now()) }
   }
 
+  /** The time since the last run ended. */
+  get idleMs(): number {
+    return this.#clock.now() - this.#ranAt
+  }
+
+  /** Runs as soon as `gapMs` have passed since the last run, which may be at once. */
+  throttle(gapMs: number): void {
+    if (this.idleMs >= gapMs) this.now()
+    else this.within(gapMs - this.idleMs)
+  }
+
   /** Runs at once. */
   now(): void {
     this.cancel()
     this.#run()
+    this.#ranAt = this.#clock.now()
   }
 
   /** Cancels the pending run. */

@@ -1,5 +1,6 @@
 import type { AddressConflict } from '@carillon/model'
 import type { Clock } from '@carillon/runtime'
+import { Debounce } from '@carillon/runtime/unstable'
 import type { OwnedAddress } from '../owned.ts'
 
 /** Minimum interval between reports, and between defences, of an address: DEFEND_INTERVAL of RFC 5227 section 1.1. */
@@ -34,8 +35,7 @@ interface Conflict {
   cancel: () => void
   /** Undefined until the first defence. */
   defendedAt: number | undefined
-  /** Cancels the scheduled defence. Undefined if none is scheduled. */
-  cancelDefence: (() => void) | undefined
+  readonly defence: Debounce
 }
 
 /** The actions and notifications of a `ConflictTracker`. */
@@ -97,10 +97,10 @@ export class ConflictTracker {
         reportedAt: undefined,
         cancel,
         defendedAt: undefined,
-        cancelDefence: undefined,
+        defence: new Debounce(this.#clock, () => this.#defendIfStopped(owned, conflict)),
       }
       this.#ongoing.set(owned, conflict)
-      this.#defendAfter(Math.min(this.#graceMs, DEFEND_AFTER_MS), owned, conflict)
+      conflict.defence.within(Math.min(this.#graceMs, DEFEND_AFTER_MS))
       return
     }
     known.lastSeen = now
@@ -127,17 +127,14 @@ export class ConflictTracker {
   release(owned: OwnedAddress): void {
     const conflict = this.#ongoing.get(owned)
     conflict?.cancel()
-    conflict?.cancelDefence?.()
+    conflict?.defence.cancel()
     this.#ongoing.delete(owned)
   }
 
-  #defendAfter(ms: number, owned: OwnedAddress, conflict: Conflict): void {
-    conflict.cancelDefence = this.#clock.after(ms, () => {
-      const quietMs = this.#clock.now() - conflict.lastSeen
-      if (conflict.defendedAt !== undefined && quietMs < STOPPED_MS)
-        this.#defendAfter(STOPPED_MS - quietMs, owned, conflict)
-      else this.#defend(owned, conflict)
-    })
+  #defendIfStopped(owned: OwnedAddress, conflict: Conflict): void {
+    const leftMs = conflict.lastSeen + STOPPED_MS - this.#clock.now()
+    if (conflict.defendedAt !== undefined && leftMs > 0) conflict.defence.within(leftMs)
+    else this.#defend(owned, conflict)
   }
 
   /**
@@ -148,12 +145,11 @@ export class ConflictTracker {
     if (conflict.defendedAt === undefined) return
     const remainingMs = conflict.defendedAt + DEFEND_INTERVAL_MS - this.#clock.now()
     if (remainingMs <= 0) this.#defend(owned, conflict)
-    else if (!conflict.cancelDefence) this.#defendAfter(remainingMs, owned, conflict)
+    else conflict.defence.within(remainingMs)
   }
 
   #defend(owned: OwnedAddress, conflict: Conflict): void {
-    conflict.cancelDefence?.()
-    conflict.cancelDefence = undefined
+    conflict.defence.cancel()
     conflict.defendedAt = this.#clock.now()
     this.#listener.defend(owned, conflict.interface)
   }

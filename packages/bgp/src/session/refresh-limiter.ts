@@ -1,4 +1,5 @@
 import type { Clock } from '@carillon/runtime'
+import { Debounce } from '@carillon/runtime/unstable'
 import { afis, safis } from '../wire/index.ts'
 import type { RouteFamily, RouteRefreshMessage } from '../wire/message.ts'
 
@@ -15,8 +16,7 @@ const minIntervalMs = 1000
 export class RefreshLimiter {
   readonly #clock: Clock
   readonly #refresh: (family: RouteFamily) => void
-  /** Families refreshed within the last `minIntervalMs`. `again` is set if the peer has sent another request since. */
-  readonly #recent = new Map<RouteFamily, { readonly cancel: () => void; again: boolean }>()
+  readonly #byFamily = new Map<RouteFamily, Debounce>()
 
   constructor(clock: Clock, refresh: (family: RouteFamily) => void) {
     this.#clock = clock
@@ -26,24 +26,14 @@ export class RefreshLimiter {
   request(message: RouteRefreshMessage): void {
     const family = requestedFamily(message)
     if (!family) return
-    const recent = this.#recent.get(family)
-    if (recent) recent.again = true
-    else this.#serve(family)
+    const refreshes = this.#byFamily.get(family) ?? new Debounce(this.#clock, () => this.#refresh(family))
+    this.#byFamily.set(family, refreshes)
+    refreshes.throttle(minIntervalMs)
   }
 
   clear(): void {
-    for (const { cancel } of this.#recent.values()) cancel()
-    this.#recent.clear()
-  }
-
-  #serve(family: RouteFamily): void {
-    const cancel = this.#clock.after(minIntervalMs, () => {
-      const again = this.#recent.get(family)?.again
-      this.#recent.delete(family)
-      if (again) this.#serve(family)
-    })
-    this.#recent.set(family, { cancel, again: false })
-    this.#refresh(family)
+    for (const refreshes of this.#byFamily.values()) refreshes.cancel()
+    this.#byFamily.clear()
   }
 }
 

@@ -162,7 +162,6 @@ export class Speaker implements AsyncDisposable {
     }
     const peers = new Peers(node, membership)
     const rejoin = new Rejoin({
-      node,
       clock,
       log,
       membership,

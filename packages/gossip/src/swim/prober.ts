@@ -1,22 +1,24 @@
 import type { Endpoint } from '@carillon/runtime'
 import { msUntilAligned } from '@carillon/runtime/unstable'
-import { type Ack, encodeMessage, type IndirectPing, NO_BYTES, type Ping } from '../wire/index.ts'
+import {
+  type Ack,
+  encodeMessage,
+  type IndirectPing,
+  NO_BYTES,
+  type Ping,
+  type Suspect,
+} from '../wire/index.ts'
 import { isLive, type MemberRecord } from './member-record.ts'
 import { addressOf, type NodeAddress } from './node-address.ts'
 import { NonMemberMonitors, reportsSilentPeersPayload } from './non-member-monitors.ts'
 import type { Swim } from './swim.ts'
 
-/** A pending ack with callbacks for a nack and a timeout. */
-interface AckHandler {
-  readonly acked: (ack: Ack) => void
-  readonly nacked: () => void
-  readonly cancel: () => void
-}
-
-/** A pending ack without a timeout callback. */
+/** A ping that waits for its ack, either `until` a time or with a timer. */
 interface PendingAck {
   readonly acked: (ack: Ack) => void
-  readonly until: number
+  readonly nacked?: (() => void) | undefined
+  readonly until?: number
+  readonly cancel?: () => void
 }
 
 /** Providers of ack payloads. */
@@ -48,7 +50,6 @@ export class Prober {
   readonly #swim: Swim
   readonly #payloads: AckPayloads
   readonly #onResponse: () => void
-  readonly #ackHandlers = new Map<number, AckHandler>()
   readonly #pendingAcks = new Map<number, PendingAck>()
   /** Time of the last ping from each member. */
   readonly #pingedUsAt = new Map<string, number>()
@@ -77,8 +78,7 @@ export class Prober {
 
   stop(): void {
     this.#cancel?.()
-    for (const { cancel } of this.#ackHandlers.values()) cancel()
-    this.#ackHandlers.clear()
+    for (const { cancel } of this.#pendingAcks.values()) cancel?.()
     this.#pendingAcks.clear()
   }
 
@@ -140,6 +140,7 @@ export class Prober {
     const now = this.#clock.now()
     // Pending acks are too numerous for a timer each, so expired entries are removed here, oldest first.
     for (const [seqNo, { until }] of this.#pendingAcks) {
+      if (until === undefined) continue
       if (until >= now) break
       this.#pendingAcks.delete(seqNo)
     }
@@ -149,13 +150,13 @@ export class Prober {
   }
 
   /** Like `expectAck`, with a timer and a callback for nacks. */
-  #setAckHandler(lifetimeMs: number, acked: () => void, nacked: () => void, expired: () => void): number {
+  #setAckHandler(lifetimeMs: number, acked: () => void, expired: () => void, nacked?: () => void): number {
     const seqNo = this.#swim.nextSequence()
     const cancel = this.#clock.after(lifetimeMs, () => {
-      this.#ackHandlers.delete(seqNo)
+      this.#pendingAcks.delete(seqNo)
       expired()
     })
-    this.#ackHandlers.set(seqNo, { acked, nacked, cancel })
+    this.#pendingAcks.set(seqNo, { acked, nacked, cancel })
     return seqNo
   }
 
@@ -164,9 +165,7 @@ export class Prober {
     this.#busy = true
     const lifetime = settings.probeIntervalMs * (this.#swim.awareness.score + 1)
     const probe: Probe = { target, lifetime, expectedNacks: 0, nacks: 0, streamAcked: false }
-    let answered = false
     const acked = (): void => {
-      answered = true
       this.#onResponse()
       cancelIndirect()
       this.#swim.awareness.add(-1)
@@ -181,20 +180,15 @@ export class Prober {
       else this.#suspect(probe)
       this.#end()
     }
-    const seqNo = this.#setAckHandler(lifetime, acked, nacked, expired)
+    const seqNo = this.#setAckHandler(lifetime, acked, expired, nacked)
     const ping = this.ping(target.name, seqNo)
-    const cancelIndirect = this.#clock.after(Math.min(settings.probeTimeoutMs, lifetime), () => {
-      if (!answered) this.#probeIndirectly(probe, ping)
-    })
+    const cancelIndirect = this.#clock.after(Math.min(settings.probeTimeoutMs, lifetime), () =>
+      this.#probeIndirectly(probe, ping),
+    )
     if (target.liveness === 'alive') this.#swim.dissemination.send(target, ping)
     else {
       // Lifeguard's buddy system: send the suspicion along, so that the member can refute it immediately.
-      const suspect = {
-        type: 'suspect',
-        incarnation: target.incarnation,
-        node: target.name,
-        from: this.#swim.name,
-      } as const
+      const suspect = this.#suspicionOf(target)
       this.#swim.dissemination.sendRaw(target, [encodeMessage(ping), encodeMessage(suspect)], target)
     }
   }
@@ -238,12 +232,11 @@ export class Prober {
   #suspect({ target, expectedNacks, nacks }: Probe): void {
     if (this.#swim.isHeard(target.name)) return
     this.#swim.awareness.add(expectedNacks > 0 ? expectedNacks - nacks : 1)
-    this.#swim.suspect({
-      type: 'suspect',
-      incarnation: target.incarnation,
-      node: target.name,
-      from: this.#swim.name,
-    })
+    this.#swim.suspect(this.#suspicionOf(target))
+  }
+
+  #suspicionOf({ name: node, incarnation }: MemberRecord): Suspect {
+    return { type: 'suspect', incarnation, node, from: this.#swim.name }
   }
 
   #end(): void {
@@ -256,18 +249,14 @@ export class Prober {
   // ---- incoming messages
 
   handleAck(ack: Ack): void {
-    const { seqNo } = ack
-    const handler = this.#ackHandlers.get(seqNo)
-    const pending = handler ?? this.#pendingAcks.get(seqNo)
-    if (!pending) return
-    this.#ackHandlers.delete(seqNo)
-    this.#pendingAcks.delete(seqNo)
-    handler?.cancel()
-    pending.acked(ack)
+    const pending = this.#pendingAcks.get(ack.seqNo)
+    this.#pendingAcks.delete(ack.seqNo)
+    pending?.cancel?.()
+    pending?.acked(ack)
   }
 
   handleNack(seqNo: number): void {
-    this.#ackHandlers.get(seqNo)?.nacked()
+    this.#pendingAcks.get(seqNo)?.nacked?.()
   }
 
   handlePing(message: Ping, from: Endpoint): void {
@@ -308,12 +297,7 @@ export class Prober {
     const ack = { type: 'ack', seqNo: message.seqNo, payload: NO_BYTES } as const
     if (message.nack) {
       const expired = (): void => dissemination.send(to, { type: 'nack', seqNo: message.seqNo })
-      const seqNo = this.#setAckHandler(
-        probeTimeoutMs,
-        () => dissemination.send(to, ack),
-        () => {},
-        expired,
-      )
+      const seqNo = this.#setAckHandler(probeTimeoutMs, () => dissemination.send(to, ack), expired)
       dissemination.send(target, this.ping(message.node, seqNo))
       return
     }

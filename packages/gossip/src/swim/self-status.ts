@@ -115,12 +115,8 @@ export class SelfStatus {
     this.#startVerifying(Number.POSITIVE_INFINITY)
   }
 
-  /** Called when a peer has declared this node dead. */
+  /** Called when a peer has declared this node dead, or has had the time to do so. */
   declaredDead(): void {
-    this.#markPaused()
-  }
-
-  #markPaused(): void {
     if (this.#isVerifying) this.setState('paused')
   }
 
@@ -132,7 +128,7 @@ export class SelfStatus {
     this.#isVerifying = true
     this.#resumedAt = clock.now()
     this.#cancel?.()
-    if (leftMs > 0) this.#cancel = slowClock.after(leftMs, () => this.#markPaused())
+    if (leftMs > 0) this.#cancel = slowClock.after(leftMs, () => this.declaredDead())
     else {
       this.#epoch++
       this.setState('paused')

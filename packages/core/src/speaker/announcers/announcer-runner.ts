@@ -76,12 +76,8 @@ export class AnnouncerRunner implements AsyncDisposable {
   ability(): AnnouncerCapability {
     if (!this.#started) return { unable: this.#failure ?? 'it has not started yet' }
     if (this.#backingOff) return { unable: this.#failure ?? 'it failed' }
-    try {
-      return this.announcer.ability?.() ?? unrestricted
-    } catch (error) {
-      this.#fail(error, 'the announcer failed to report its capabilities')
-      return { unable: this.#failure ?? '' }
-    }
+    const ability = this.#attempt('report its capabilities', () => this.announcer.ability?.() ?? unrestricted)
+    return ability ?? { unable: this.#failure ?? '' }
   }
 
   /** The advertisements last passed to the announcer. */
@@ -155,35 +151,22 @@ export class AnnouncerRunner implements AsyncDisposable {
     const { announcer } = this
     if (!announcer.standBy || standbyAddresses === this.#standbyAddresses) return
     this.#standbyAddresses = standbyAddresses
-    try {
-      announcer.standBy(
-        standbyAddresses.filter(({ advertisement }) =>
-          announcer.families.includes(familyOf(advertisement.address)),
-        ),
-      )
-    } catch (error) {
-      this.#fail(error, 'the announcer failed to accept its standby addresses')
-    }
+    const own = standbyAddresses.filter(({ advertisement }) =>
+      announcer.families.includes(familyOf(advertisement.address)),
+    )
+    this.#attempt('accept its standby addresses', () => announcer.standBy?.(own))
   }
 
   /** Turns address conflict detection (RFC 5227) before announcing on or off; see `Announcer.askFirst`. */
   setProbesFirst(isNeeded: boolean): void {
     if (isNeeded === this.#probesFirst) return
     this.#probesFirst = isNeeded
-    try {
-      this.announcer.askFirst?.(isNeeded)
-    } catch (error) {
-      this.#fail(error, 'the announcer failed to switch address conflict detection')
-    }
+    this.#attempt('switch address conflict detection', () => this.announcer.askFirst?.(isNeeded))
   }
 
   /** See `Announcer.reannounce`. */
   reannounce(): void {
-    try {
-      this.announcer.reannounce?.()
-    } catch (error) {
-      this.#fail(error, 'the announcer failed to announce its addresses again')
-    }
+    this.#attempt('announce its addresses again', () => this.announcer.reannounce?.())
   }
 
   /** Calls `Announcer.resolve`. Returns undefined if the announcer lacks that method or throws. */
@@ -197,20 +180,19 @@ export class AnnouncerRunner implements AsyncDisposable {
   }
 
   status(): readonly AnnouncementStatus[] {
-    try {
-      return this.announcer.status()
-    } catch (error) {
-      this.#fail(error, 'the announcer failed to report its status')
-      return []
-    }
+    return this.#attempt('report its status', () => this.announcer.status()) ?? []
   }
 
   sessions(): readonly SessionStatus[] {
+    return this.#attempt('report its sessions', () => this.announcer.sessions?.()) ?? []
+  }
+
+  #attempt<T>(action: string, call: () => T): T | undefined {
     try {
-      return this.announcer.sessions?.() ?? []
+      return call()
     } catch (error) {
-      this.#fail(error, 'the announcer failed to report its sessions')
-      return []
+      this.#fail(error, `the announcer failed to ${action}`)
+      return undefined
     }
   }
 

@@ -24,8 +24,6 @@ export class StandbyNotifier implements Disposable {
   readonly #context: StandbyNotifierContext
   readonly #updates: Debounce
   #isPaused = false
-  /** The earliest time of the next update. */
-  #dueAt = Number.NEGATIVE_INFINITY
 
   constructor(context: StandbyNotifierContext) {
     this.#context = context
@@ -39,14 +37,12 @@ export class StandbyNotifier implements Disposable {
    * where a failover without a new plan matters most.
    */
   update(isPaused: boolean): void {
-    const waitMs = this.#dueAt - this.#context.clock.now()
     this.#isPaused = isPaused
-    if (isPaused || waitMs <= 0) this.#updates.now()
-    else this.#updates.within(waitMs)
+    this.#updates.throttle(isPaused ? 0 : intervalMs)
   }
 
   #notify(): void {
-    const { clock, runners, standbyAddresses, onStandby } = this.#context
+    const { runners, standbyAddresses, onStandby } = this.#context
     const listening = runners.filter(
       ({ announcer }) => announcer.standBy && roleOf(announcer).advertises === 'layer2',
     )
@@ -54,7 +50,6 @@ export class StandbyNotifier implements Disposable {
     const next = this.#isPaused ? [] : standbyAddresses()
     for (const runner of listening) runner.standBy(next)
     onStandby?.(next)
-    this.#dueAt = clock.now() + intervalMs
   }
 
   [Symbol.dispose](): void {

@@ -1,7 +1,7 @@
 import type { ServiceEndpoint as Endpoint, EndpointSlice } from '@carillon/model'
 import { canServe } from '@carillon/model/unstable'
 import type { Clock } from '@carillon/runtime'
-import { diffLists, objectKey } from '@carillon/runtime/unstable'
+import { Debounce, diffLists, objectKey } from '@carillon/runtime/unstable'
 import { kubeProxySyncMs } from '../timeouts.ts'
 
 const keyOf = ({ metadata }: EndpointSlice): string => objectKey(metadata)
@@ -27,16 +27,15 @@ interface DelayedSlice {
  */
 export class EndpointDelay implements Disposable {
   readonly #clock: Clock
-  readonly #changed: () => void
+  readonly #expiry: Debounce
   #slices: readonly EndpointSlice[] | undefined
   #visible: readonly EndpointSlice[] = []
   readonly #delayed = new Map<string, DelayedSlice>()
-  #cancel: (() => void) | undefined
 
   /** @param changed called when hidden endpoints start to count */
   constructor(clock: Clock, changed: () => void) {
     this.#clock = clock
-    this.#changed = changed
+    this.#expiry = new Debounce(clock, changed)
   }
 
   /** Returns the slices without the hidden endpoints. Nothing is hidden in a slice that is seen for the first time. */
@@ -77,10 +76,10 @@ export class EndpointDelay implements Disposable {
   /** Removes elapsed delays and schedules the next expiry. Returns whether any delay elapsed. */
   #expire(now: number): boolean {
     let hasExpired = false
-    let next = Number.POSITIVE_INFINITY
+    this.#expiry.cancel()
     for (const [key, { nodes }] of this.#delayed) {
       for (const [node, at] of nodes) {
-        if (at > now) next = Math.min(next, at)
+        if (at > now) this.#expiry.within(at - now)
         else {
           nodes.delete(node)
           hasExpired = true
@@ -88,13 +87,11 @@ export class EndpointDelay implements Disposable {
       }
       if (nodes.size === 0) this.#delayed.delete(key)
     }
-    this.#cancel?.()
-    this.#cancel = next < Number.POSITIVE_INFINITY ? this.#clock.after(next - now, this.#changed) : undefined
     return hasExpired
   }
 
   [Symbol.dispose](): void {
-    this.#cancel?.()
+    this.#expiry.cancel()
   }
 }
 

@@ -1,4 +1,5 @@
 import type { Clock } from '@carillon/runtime'
+import { Debounce } from '@carillon/runtime/unstable'
 import type { Peers } from '../peers.ts'
 
 /** How long a peer's health checks must have passed before the peer counts as steady. */
@@ -20,18 +21,17 @@ export type PeerState = 'steady' | 'unsteady' | 'failing'
 export class PeerHealth implements Disposable {
   readonly #clock: Clock
   readonly #peers: Pick<Peers, 'others' | 'metadataOf'>
-  readonly #changed: () => void
+  readonly #recovery: Debounce
   /** By peer, when its health checks last recovered. Infinite while a check is failing, as updates can be minutes apart. */
   readonly #recoveredAt = new Map<string, number>()
   /** The last time that any peer was healthy. */
   #healthyAt: number
-  #cancel: (() => void) | undefined
 
   /** @param changed called when a timer changes the result of `update` */
   constructor(clock: Clock, peers: Pick<Peers, 'others' | 'metadataOf'>, changed: () => void) {
     this.#clock = clock
     this.#peers = peers
-    this.#changed = changed
+    this.#recovery = new Debounce(clock, changed)
     this.#healthyAt = clock.now()
   }
 
@@ -58,13 +58,12 @@ export class PeerHealth implements Disposable {
     }
     if (isAnyHealthy) this.#healthyAt = now
     const remainingMs = this.#healthyAt + recoveryMs - now
-    this.#cancel?.()
-    this.#cancel =
-      isAnyHealthy || remainingMs <= 0 ? undefined : this.#clock.after(remainingMs, this.#changed)
+    if (isAnyHealthy || remainingMs <= 0) this.#recovery.cancel()
+    else this.#recovery.within(remainingMs)
     return isSteady ? 'steady' : remainingMs <= 0 ? 'failing' : 'unsteady'
   }
 
   [Symbol.dispose](): void {
-    this.#cancel?.()
+    this.#recovery.cancel()
   }
 }

@@ -5,8 +5,11 @@ import type { SpeakerEvent } from '../history.ts'
 import type { SpeakerOptions } from '../options.ts'
 import type { Peers } from '../peers.ts'
 import { ConflictDiagnoser } from './conflict-diagnoser.ts'
-import { FaultDetector } from './faults/fault-detector.ts'
+import { AnnouncementFaults } from './faults/announcement-faults.ts'
+import { BgpSessionFaults } from './faults/bgp-session-faults.ts'
 import { Faults } from './faults/faults.ts'
+import { MisplacedAddresses } from './faults/misplaced-addresses.ts'
+import { UnannouncedAddresses } from './faults/unannounced-addresses.ts'
 import { createOwnerMonitor } from './owners/create-owner-monitor.ts'
 import type { OwnerMonitor } from './owners/owner-monitor.ts'
 import { OwnerResponder } from './owners/owner-responder.ts'
@@ -27,7 +30,7 @@ interface FaultMonitorContext {
 /**
  * The speaker's entry point to monitoring, which finds addresses that clients may be unable to reach.
  *
- * - `FaultDetector` derives faults from plans and announcer events.
+ * - One detector for each kind of fault reads the plans and the announcers' events.
  * - `OwnerMonitor` probes the addresses of other nodes with ARP or NDP.
  * - `OwnerResponder` reacts when other nodes probe this node.
  * - `Faults` stores the results and shares them with all speakers.
@@ -35,18 +38,24 @@ interface FaultMonitorContext {
 export class FaultMonitor implements Disposable {
   /** The faults detected by any speaker of the cluster. */
   readonly faults: Faults
-  readonly #detector: FaultDetector
+  readonly #runners: readonly AnnouncerRunner[]
+  readonly #announcements: AnnouncementFaults
+  readonly #unannounced: UnannouncedAddresses
+  readonly #bgpSessions: BgpSessionFaults
+  readonly #misplaced: MisplacedAddresses
   readonly #diagnoser: ConflictDiagnoser
   readonly #responder: OwnerResponder
   readonly #ownerMonitor: OwnerMonitor | undefined
   #plan: Plan | undefined
+  #isDetecting = true
 
   constructor(options: SpeakerOptions, context: FaultMonitorContext) {
     const { node, clock, metrics, membership } = options
     const { runners, links, peers, isRunning, report, replan } = context
     const { isReader } = peers
+    this.#runners = runners
     const changed = (): void => {
-      this.#detector.faultsChanged()
+      this.#unannounced.peersChanged()
       context.changed()
     }
     const faults = new Faults({ node, clock, metrics, membership, isReader, report, changed })
@@ -58,16 +67,13 @@ export class FaultMonitor implements Disposable {
       neighbours: async () => options.network.neighbours?.(),
     })
     this.#diagnoser = diagnoser
-    this.#detector = new FaultDetector({
-      node,
-      clock,
-      membership,
-      faults,
-      isReader,
-      runners,
-      links,
-      diagnoser,
-    })
+    const plan = (): Plan | undefined => this.#plan
+    const shared = { node, clock, membership, faults, isReader, runners, links, diagnoser, plan }
+    const isExclusive = (address: string): boolean => layer2Runner(runners, address) !== undefined
+    this.#announcements = new AnnouncementFaults(shared)
+    this.#unannounced = new UnannouncedAddresses(shared)
+    this.#bgpSessions = new BgpSessionFaults(shared)
+    this.#misplaced = new MisplacedAddresses({ ...shared, isExclusive })
     this.#responder = new OwnerResponder({
       clock,
       runners,
@@ -76,19 +82,15 @@ export class FaultMonitor implements Disposable {
       canFailOver: () => !peers.isCompatibilityMode,
       changed: replan,
     })
-    this.#ownerMonitor = createOwnerMonitor(options, {
-      runners,
-      isReader,
-      plan: () => this.#plan,
-      links,
-      responder: this.#responder,
-      faults,
-      diagnoser,
-    })
+    this.#ownerMonitor = createOwnerMonitor(options, { ...shared, responder: this.#responder })
     for (const runner of runners) {
       const { events } = runner.announcer
-      events.on('announcement:changed', status => this.#detector.changed(runner, status))
-      events.on('address:conflict', conflict => this.#detector.conflict(conflict))
+      events.on('announcement:changed', status => {
+        if (!this.#isDetecting) return
+        this.#announcements.changed(runner, status)
+        this.#bgpSessions.changed(runner, status)
+      })
+      events.on('address:conflict', conflict => this.#isDetecting && this.#announcements.conflict(conflict))
     }
   }
 
@@ -107,17 +109,23 @@ export class FaultMonitor implements Disposable {
   update(plan: Plan): void {
     this.#plan = plan
     this.faults.follow()
-    this.#detector.update(plan)
+    if (!this.#isDetecting) return
+    this.#announcements.update(this.#runners)
+    this.#bgpSessions.update()
+    this.#unannounced.update(plan)
+    this.#misplaced.update(plan)
   }
 
   linksChanged(): void {
-    this.#detector.linksChanged()
+    if (this.#isDetecting) this.#misplaced.update()
   }
 
   /** Stops detecting faults. Faults that are already known are still sent to peers. */
   prepareShutdown(): void {
     this.#ownerMonitor?.[Symbol.dispose]()
-    this.#detector[Symbol.dispose]()
+    this.#isDetecting = false
+    for (const detector of [this.#announcements, this.#unannounced, this.#bgpSessions, this.#misplaced])
+      detector[Symbol.dispose]()
   }
 
   [Symbol.dispose](): void {

@@ -45,7 +45,6 @@ function setup({ answers }: { readonly answers?: () => Promise<boolean> } = {}) 
   const refreshes: (() => void)[] = []
   const reclaims: number[] = []
   const rejoin = new Rejoin({
-    node: 'a',
     clock,
     log,
     membership,

@@ -10,7 +10,6 @@ import { initialState, type NodeSettings, type NodeState, type PeerSummary } fro
 import { type NodeEvent, type NodeOutput, nodeStep } from './step.ts'
 
 interface RejoinContext extends NodeSettings {
-  readonly node: string
   readonly clock: Clock
   readonly log: Logger
   readonly membership: Membership | undefined

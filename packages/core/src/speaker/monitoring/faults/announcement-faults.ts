@@ -1,5 +1,12 @@
 import type { AddressConflict, Advertisement, AnnouncementStatus, Plan } from '@carillon/model'
-import { type Clock, familyOf, formatAddress, maskAddress, parseAddress } from '@carillon/runtime'
+import {
+  type Clock,
+  familyOf,
+  formatAddress,
+  type Membership,
+  maskAddress,
+  parseAddress,
+} from '@carillon/runtime'
 import { Debounce } from '@carillon/runtime/unstable'
 import type { ConflictDiagnoser } from '../conflict-diagnoser.ts'
 import type { Faults } from './faults.ts'
@@ -7,6 +14,7 @@ import type { Faults } from './faults.ts'
 export interface AnnouncementFaultsOptions {
   readonly node: string
   readonly clock: Clock
+  readonly membership?: Membership | undefined
   readonly faults: Faults
   readonly plan: () => Plan | undefined
   readonly diagnoser: Pick<ConflictDiagnoser, 'diagnose'>
@@ -17,6 +25,12 @@ const graceMs = 2000
 
 /** A conflict expires after this long without a new event. Announcers repeat the event while the conflict lasts. */
 const conflictMs = 75_000
+
+/**
+ * Conflicts are ignored for this long after a membership change: both sides of a healed partition may still
+ * announce an address. Conflicts with a member that is still down are reported.
+ */
+const convergenceMs = 5000
 
 /** An announcer with its current desired advertisements. */
 export interface RunningAnnouncer {
@@ -53,10 +67,13 @@ export class AnnouncementFaults {
   readonly #conflictingHosts = new Map<string, string>()
   readonly #checks: Debounce
   #reported: ReadonlySet<string> = new Set()
+  #membersChangedAt: number
 
   constructor(options: AnnouncementFaultsOptions) {
     this.#options = options
     this.#checks = new Debounce(options.clock, () => this.#check())
+    this.#membersChangedAt = options.clock.now()
+    options.membership?.events.on('membership:changed', this.#membersChanged)
   }
 
   /** Handles a state change of an advertisement. */
@@ -71,16 +88,10 @@ export class AnnouncementFaults {
     } else if (failures.delete(address)) this.#checks.within(0)
   }
 
-  /**
-   * Reports that another device uses an address that this node announces.
-   *
-   * @param isReportable receives the name of the other device if it is a cluster host
-   */
-  async conflict(
-    conflict: AddressConflict,
-    isReportable: (host: string | undefined) => boolean = () => true,
-  ): Promise<void> {
-    const { node, clock, faults, diagnoser } = this.#options
+  /** Reports that another device uses an address that this node announces. */
+  async conflict(conflict: AddressConflict): Promise<void> {
+    const { node, clock, membership, faults, diagnoser } = this.#options
+    const isConverging = membership !== undefined && clock.now() - this.#membersChangedAt < convergenceMs
     const { address } = conflict
     this.#conflicts.get(address)?.()
     this.#conflicts.set(
@@ -88,14 +99,17 @@ export class AnnouncementFaults {
       clock.after(conflictMs, () => this.#resolveConflict(address)),
     )
     const report = await diagnoser.diagnose(conflict, node)
-    if (!this.#conflicts.has(address) || !isReportable(report.on)) return
+    const isDown = report.on !== undefined && membership?.alive()?.has(report.on) === false
+    if (!this.#conflicts.has(address) || (isConverging && !isDown)) return
     if (report.on !== undefined) this.#conflictingHosts.set(address, report.on)
     faults.report({ address, code: 'conflict', node, ...report }, this)
   }
 
   /** Resolves conflicts with members that are alive again: a rejoining member releases the addresses that it does not own. */
-  membersRejoined(isAlive: (name: string) => boolean): void {
-    for (const [address, name] of this.#conflictingHosts) if (isAlive(name)) this.#resolveConflict(address)
+  readonly #membersChanged = (): void => {
+    this.#membersChangedAt = this.#options.clock.now()
+    const alive = this.#options.membership?.alive()
+    for (const [address, name] of this.#conflictingHosts) if (alive?.has(name)) this.#resolveConflict(address)
   }
 
   #resolveConflict(address: string): void {
@@ -153,6 +167,7 @@ export class AnnouncementFaults {
   }
 
   [Symbol.dispose](): void {
+    this.#options.membership?.events.off('membership:changed', this.#membersChanged)
     this.#checks.cancel()
     for (const cancel of this.#conflicts.values()) cancel()
   }

@@ -1,4 +1,5 @@
 import type { Clock } from '@carillon/runtime'
+import { Debounce } from '@carillon/runtime/unstable'
 
 interface FaultDeliveryContext {
   readonly clock: Clock
@@ -31,10 +32,15 @@ export class FaultDelivery {
   #message: Uint8Array | undefined
   /** The report has no faults, so it is sent only to members that were sent an earlier report. */
   #isEmpty = true
-  #cancelRetry: (() => void) | undefined
+  readonly #retry: Debounce
 
   constructor(context: FaultDeliveryContext) {
     this.#context = context
+    this.#retry = new Debounce(context.clock, () => {
+      for (const [name, { state }] of this.#deliveries)
+        if (state === 'failed') this.#deliveries.set(name, { version: -1, state })
+      this.flush()
+    })
   }
 
   /** Replaces the report and starts delivering it. */
@@ -73,21 +79,12 @@ export class FaultDelivery {
     // The member may have left and rejoined during the send.
     if (this.#deliveries.get(name) === sending)
       this.#deliveries.set(name, { version, state: arrived ? 'arrived' : 'failed' })
-    if (!arrived) this.#retry()
+    if (!arrived) this.#retry.within(retryMs)
     this.flush()
   }
 
-  #retry(): void {
-    this.#cancelRetry ??= this.#context.clock.after(retryMs, () => {
-      this.#cancelRetry = undefined
-      for (const [name, { state }] of this.#deliveries)
-        if (state === 'failed') this.#deliveries.set(name, { version: -1, state })
-      this.flush()
-    })
-  }
-
   [Symbol.dispose](): void {
-    this.#cancelRetry?.()
+    this.#retry.cancel()
     this.#message = undefined
   }
 }

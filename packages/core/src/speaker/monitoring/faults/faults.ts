@@ -1,5 +1,5 @@
 import type { Clock, Gauge, Member, Membership, Metrics } from '@carillon/runtime'
-import { compareText, sameList, type UnknownRecord } from '@carillon/runtime/unstable'
+import { compareText, Debounce, sameList, type UnknownRecord } from '@carillon/runtime/unstable'
 import { SpeakerMessages } from '../../../speaker-messages.ts'
 import type { SpeakerEvent } from '../../history.ts'
 import { FaultDelivery } from './fault-delivery.ts'
@@ -98,16 +98,17 @@ export class Faults {
   #all: readonly AddressFault[] | undefined
   #lostPeers: readonly string[] = []
   #allLostPeers: ReadonlyMap<string, ReadonlySet<string>> = new Map()
-  #isBatching = false
   #isClosed = false
   /** Number of history events in the current batch. */
   #events = 0
-  #cancelSending: (() => void) | undefined
-  #cancelExpiry: (() => void) | undefined
+  readonly #sending: Debounce
+  readonly #expiry: Debounce
 
   constructor(options: FaultsOptions) {
     this.#options = options
     const { clock, metrics, membership } = options
+    this.#sending = new Debounce(clock, this.#send)
+    this.#expiry = new Debounce(clock, this.#expire)
     const help = 'Addresses that clients may be unable to reach, as detected by this node'
     this.#gauge = metrics.gauge('carillon_address_faults', help, ['code'])
     const send = async (member: string, message: Uint8Array): Promise<boolean> =>
@@ -238,13 +239,7 @@ export class Faults {
 
   #ownChanged(): void {
     this.#changed()
-    if (this.#isBatching || this.#isClosed) return
-    this.#isBatching = true
-    this.#cancelSending?.()
-    this.#cancelSending = this.#options.clock.after(
-      batchMs(this.#options.membership?.members().length ?? 1),
-      this.#send,
-    )
+    if (!this.#isClosed) this.#sending.within(batchMs(this.#options.membership?.members().length ?? 1))
   }
 
   /** Rate-limits history events, because one misconfigured pool can affect thousands of addresses. */
@@ -253,15 +248,13 @@ export class Faults {
   }
 
   readonly #send = (): void => {
-    const { node, clock } = this.#options
-    this.#isBatching = false
     this.#events = 0
     const faults = [...this.#own.values()].sort(compareFaults)
     const lostPeers = this.#lostPeers
     const isEmpty = faults.length + lostPeers.length === 0
-    this.#cancelSending = isEmpty ? undefined : clock.after(repeatMs, this.#send)
+    if (!isEmpty) this.#sending.within(repeatMs)
     const report = { ...faultReport(faults), ...(lostPeers.length > 0 && { lostPeers }) }
-    this.#delivery.publish(encodeFaults(node, report), isEmpty)
+    this.#delivery.publish(encodeFaults(this.#options.node, report), isEmpty)
   }
 
   #receive(received: UnknownRecord): void {
@@ -273,7 +266,7 @@ export class Faults {
     if (report.faults.length + report.more > 0 || report.lostPeers)
       this.#peerReports.set(from, { ...report, until })
     else this.#peerReports.delete(from)
-    this.#cancelExpiry ??= this.#options.clock.after(expiryMs, this.#expire)
+    this.#expiry.within(expiryMs)
     if (!sameList(report.lostPeers ?? [], before.lostPeers ?? [])) this.#collectLostPeers()
     if (JSON.stringify(report) !== JSON.stringify(before)) this.#changed()
   }
@@ -282,8 +275,7 @@ export class Faults {
     const { clock } = this.#options
     const now = clock.now()
     this.#drop((_, { until }) => until <= now)
-    const next = Math.min(...[...this.#peerReports.values()].map(({ until }) => until))
-    this.#cancelExpiry = this.#peerReports.size > 0 ? clock.after(next - now, this.#expire) : undefined
+    for (const { until } of this.#peerReports.values()) this.#expiry.within(until - now)
   }
 
   #drop(shouldDrop: (name: string, report: { readonly until: number }) => boolean): void {
@@ -316,8 +308,8 @@ export class Faults {
 
   [Symbol.dispose](): void {
     this.#isClosed = true
-    this.#cancelSending?.()
-    this.#cancelExpiry?.()
+    this.#sending.cancel()
+    this.#expiry.cancel()
     this.#delivery[Symbol.dispose]()
   }
 }

@@ -87,14 +87,12 @@ export class UnannouncedAddresses {
     for (const key of this.#takeChanged(plan)) this.#checkService(plan, key)
     if (this.#found.size === 0) return
     const isReporter = this.#isReporter(plan)
-    let next = Number.POSITIVE_INFINITY
     for (const entries of this.#found.values())
       for (const [address, entry] of entries) {
         const remainingMs = entry.dueAt - clock.now()
-        if (remainingMs > 0) next = Math.min(next, remainingMs)
+        if (remainingMs > 0) this.#checks.within(remainingMs)
         else if (isReporter && !entry.isReported) this.#report(address, entry)
       }
-    if (next < Number.POSITIVE_INFINITY) this.#checks.within(next)
   }
 
   #takeChanged(plan: Plan): ReadonlySet<string> {

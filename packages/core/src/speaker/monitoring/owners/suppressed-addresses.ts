@@ -1,5 +1,5 @@
 import type { Clock } from '@carillon/runtime'
-import { backOffMs } from '@carillon/runtime/unstable'
+import { backOffMs, Debounce, sameSet } from '@carillon/runtime/unstable'
 
 interface Suppression {
   readonly until: number
@@ -23,11 +23,12 @@ export class SuppressedAddresses implements Disposable {
   readonly #changed: () => void
   readonly #byRange = new Map<string, Suppression>()
   #ranges: ReadonlySet<string> = new Set()
-  #cancel: (() => void) | undefined
+  readonly #expiry: Debounce
 
   constructor(clock: Clock, changed: () => void) {
     this.#clock = clock
     this.#changed = changed
+    this.#expiry = new Debounce(clock, () => this.#update())
   }
 
   /** The currently suppressed ranges. A new set after each change. */
@@ -51,19 +52,14 @@ export class SuppressedAddresses implements Disposable {
   #update(): void {
     const now = this.#clock.now()
     const active = [...this.#byRange].filter(([, { until }]) => now < until)
-    this.#cancel?.()
-    this.#cancel = undefined
-    if (active.length > 0) {
-      const nextMs = Math.min(...active.map(([, { until }]) => until)) - now
-      this.#cancel = this.#clock.after(nextMs, () => this.#update())
-    }
+    for (const [, { until }] of active) this.#expiry.within(until - now)
     const ranges = new Set(active.map(([range]) => range))
-    if (ranges.size === this.#ranges.size && [...ranges].every(range => this.#ranges.has(range))) return
+    if (sameSet(ranges, this.#ranges)) return
     this.#ranges = ranges
     this.#changed()
   }
 
   [Symbol.dispose](): void {
-    this.#cancel?.()
+    this.#expiry.cancel()
   }
 }
