@@ -44,7 +44,10 @@ function isAmbiguous(situation: Situation, fault: Fault, nodes: number): boolean
   // A node without gossip does not count towards the size of its side.
   const near = side.filter(node => !isolated.includes(node)).length || side.length
   // A node whose last peer has left is not isolated, and verifies nothing.
-  const verifies = near <= 1 && fault.ms >= verifyMs && !situation.has('stop')
+  const hasLeft = situation.faults.some(
+    ({ kind, node }) => kind === 'stop' && node !== fault.node && node !== fault.other,
+  )
+  const verifies = near <= 1 && fault.ms >= verifyMs && !hasLeft
   return (
     fault.kind === 'partition' &&
     (isolated.some(node => isCutOff(node, fault)) || (!verifies && 2 * near <= nodes))
@@ -63,12 +66,10 @@ const startsToSend = ({ faults }: Situation, { kind, node }: Fault): boolean =>
   faults.some(other => other.kind === 'isolate' && other.node === node && other.ms < verifyMs)
 
 /** A node receives nothing, and its announcement reaches the client but not a peer. */
-const announcesUnseen = ({ faults }: Situation, { kind, node }: Fault): boolean =>
+const announcesUnseen = ({ faults }: Situation, { kind, node }: Fault, nodes: number): boolean =>
   kind === 'dropInbound' &&
   faults.some(
-    cut =>
-      (cut.kind === 'cutOneWay' && cut.node === node) ||
-      (cut.kind === 'cutPath' && [cut.node, cut.other].includes(node)),
+    cut => (cut.kind === 'cutOneWay' && cut.node === node) || (cut.kind === 'cutPath' && nodes === 2),
   )
 
 /** After a `stop`, a node needs this long to drain its routes and to join again. */
@@ -111,7 +112,7 @@ export const exceptions: Readonly<Record<string, Exception>> = {
     applies: (situation, { scenario }) =>
       (scenario.nodes === 2 && scenario.faults.some(fault => lastMemberIsCutOff(situation, fault))) ||
       situation.recent.some(fault => healsUnnoticed(situation, fault)) ||
-      situation.faults.some(fault => announcesUnseen(situation, fault)) ||
+      situation.faults.some(fault => announcesUnseen(situation, fault, scenario.nodes)) ||
       (situation.has('loss') &&
         situation.from('lan').isolated.some(node => situation.from('lan').reachable.includes(node))) ||
       (situation.has('stop') &&
