@@ -25,8 +25,8 @@ export class WatchedMember {
   hostResponds = false
   /** Round-trip time of the last routine ping. */
   rttMs = 0
-  /** The time that the path to the member got to recover before the current silence started to count. */
-  graceMs = 0
+  /** The time that the member got to start, or its path to recover, before the current silence started to count. */
+  graceMs: number
   suspected = false
   suspectedAt = 0
   /** A peer's request for an indirect ping started the silence before this node expected the next heartbeat. */
@@ -57,6 +57,7 @@ export class WatchedMember {
     this.#respondedAt = now
     this.#heardAt = now
     this.#ignoredUntil = ignoredUntil
+    this.graceMs = ignoredUntil - now
     this.onProof(now)
   }
 
