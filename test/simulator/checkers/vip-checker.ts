@@ -41,7 +41,7 @@ export class VipChecker {
   #incumbent: ClusterNode | undefined
   #moves: number[] = []
   #lostAt: number | undefined
-  /** Since when the client's entry has been wrong, also while no node was eligible. */
+  /** Since when the client's entry has been wrong, also while no node was eligible. A moment with two holders does not end that. */
   #unservedAt: number | undefined
   /** The nodes that have replied to the prober's current request, and to its previous request. */
   readonly #replies = new Set<string>()
@@ -115,7 +115,8 @@ export class VipChecker {
     if (holders.length !== 1)
       trace.states.add(holders.length > 1 ? 'several reachable holders' : 'no reachable holder')
     this.#measure(isLost)
-    this.#unservedAt = server ? undefined : (this.#unservedAt ?? this.#cluster.site.clock.now())
+    if (!server) this.#unservedAt ??= this.#cluster.site.clock.now()
+    else if (holders.length < 2) this.#unservedAt = undefined
     const isPrompt = scenario.profile === undefined && !situation.isNoisy && !situation.has('replay')
     lasting(
       holders.length === 0 ? 'unowned' : 'staleCache',
@@ -153,7 +154,8 @@ export class VipChecker {
         leading.eligible.some(node => eligible.includes(node)),
       limitMs,
     )
-    this.#checkStability(situation, server, holders.length > 1)
+    const isSplit = scenario.syncGroup === true && !scenario.vips.every(vip => server?.holds(vip))
+    this.#checkStability(situation, server, holders.length > 1 || isSplit)
     this.#checkAgreement(situation, server, limitMs)
   }
 
@@ -185,7 +187,7 @@ export class VipChecker {
     this.#lasting('bystander', hasLost && isFirst && !scenario.spread, limitMs)
     this.#lasting('preempted', hasLost && !isFirst && scenario.sticky, limitMs)
     const calmMs = server ? now - (this.#affectedAt.get(server) ?? Number.NEGATIVE_INFINITY) : 0
-    // If two nodes serve, one of them must lose.
+    // If two nodes serve a VIP or a sync group, one of them must lose.
     if (
       !isShared &&
       now - this.#cachedAt > establishedMs &&
