@@ -85,17 +85,16 @@ function lastMemberIsCutOff({ faults }: Situation, stop: Fault): boolean {
   )
 }
 
-/** At this loss rate, all link checks of five seconds are lost in one of 200 cases. */
-const heavyLoss = 0.4
+/** At this loss rate, all link checks of five seconds are lost in one of 200 cases, and three probes in one of four. */
+const isHeavyLoss = ({ kind, level = 0 }: Fault): boolean => kind === 'loss' && level >= 0.4
 
 /** The only eligible node is isolated, and may receive no reply from its neighbours. */
-function losesLinkChecks(situation: Situation, { kind, node, level = 0 }: Fault): boolean {
+function losesLinkChecks(situation: Situation, fault: Fault): boolean {
   const { eligible, isolated } = situation.from('lan')
   return (
-    kind === 'loss' &&
-    level >= heavyLoss &&
+    isHeavyLoss(fault) &&
     eligible.length === 1 &&
-    eligible.every(last => last.name === nameOf(node) && isolated.includes(last))
+    eligible.every(last => last.name === nameOf(fault.node) && isolated.includes(last))
   )
 }
 
@@ -143,6 +142,7 @@ export const exceptions: Readonly<Record<string, Exception>> = {
     applies: (situation, { scenario }) =>
       (situation.isNoisy && situation.faults.length > 1) ||
       (scenario.nodes === 2 && situation.faults.some(fault => startsToSend(situation, fault))) ||
+      (scenario.nodes === 2 && situation.faults.some(isHeavyLoss)) ||
       (situation.has('delay') && scenario.nodes === 2 && !scenario.gateway),
   },
   lastWriterDown: {
