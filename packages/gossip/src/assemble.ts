@@ -18,6 +18,7 @@ import { Prober } from './swim/prober.ts'
 import { PushPull } from './swim/push-pull.ts'
 import { SelfStatus } from './swim/self-status.ts'
 import { Swim } from './swim/swim.ts'
+import { checkPerMemberMs } from './timeouts.ts'
 import { Acceptor } from './transport/acceptor.ts'
 import { Dialer } from './transport/dialer.ts'
 import { PacketReceiver } from './transport/packet-receiver.ts'
@@ -136,6 +137,7 @@ export function assemble(
     failoverMs: () => lag.stretch(failoverMs()),
     hasPeers: () => swim.members.size > 1 || joiner.unanswered().length > 0,
     check,
+    overlapMs: () => lag.stretch(checkPerMemberMs * swim.members.size),
     isMute: () => failureDetector?.isMute ?? false,
     changed: now => {
       notifier.stateChanged(now)

@@ -12,6 +12,8 @@ export const voteLifetimeMs = 2000
 /** Any host can replay packets, so a watcher demands an ack this often, and ignores other packets while that proof is overdue. */
 export const proofIntervalMs = 5000
 export const proofTimeoutMs = 1500
+/** Interval between the liveness checks of an isolated node that hears peers. A check costs more in a larger cluster. */
+export const checkPerMemberMs = 50
 /** Interval at which a watcher notifies a dead member. */
 export const notifyDeadMs = 300
 /** Time after a member's rejoin in which its earlier dead messages may still be gossiped. */

@@ -15,6 +15,7 @@ function member({ peers = true } = {}) {
     slowClock: clock,
     toleratedMs: () => 250,
     failoverMs: () => takeoverMs,
+    overlapMs: () => 150,
     hasPeers: () => peers,
     check: () => new Promise(resolve => answers.push(resolve)),
     changed: now => standings.push(now),
@@ -121,6 +122,22 @@ it('ignores the result of a check from before a long pause', async () => {
   clock.advance(50)
   await answer('confirmed')
   expect(status.state).toBe('confirmed')
+})
+
+it('overlaps a slow check while it is isolated, and ignores that check after a later one has succeeded', async () => {
+  const { clock, status, standings, answers, answer } = member()
+  status.setState('isolated')
+  for (const ms of [0, 149, 1, 149]) {
+    clock.advance(ms)
+    status.onPeerHeard()
+  }
+  expect(answers).toHaveLength(2)
+  const slow = answers.shift()
+  await answer('confirmed')
+  status.setState('isolated')
+  slow?.('confirmed')
+  await settle()
+  expect(standings).toEqual(['isolated', 'confirmed', 'isolated'])
 })
 
 it('starts new checks after a long pause, without waiting for a pending check', async () => {

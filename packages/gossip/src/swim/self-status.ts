@@ -18,6 +18,8 @@ interface SelfStatusOptions {
   /** Whether the member table or the join list has any peer. */
   readonly hasPeers: () => boolean
   readonly check: () => Promise<LivenessCheck>
+  /** How long a check of an isolated node runs before another may start. */
+  readonly overlapMs: () => number
   /** Whether peers send packets, but no heartbeats or responses. */
   readonly isMute?: () => boolean
   readonly changed: (state: MembershipState, before: MembershipState) => void
@@ -34,8 +36,7 @@ interface SelfStatusOptions {
  * - `isolated` is set by a detector, or after `maxUnanswered` unanswered checks. It ends the checks
  *   that a pause has started. A packet from a peer triggers a new check, whose success returns to `confirmed`.
  *
- * A check is outdated once a long pause has interrupted it, or once a mute node gets responses again. A new check
- * then starts at once, and the result of the old one is ignored.
+ * A check is outdated once a long pause has interrupted it, or another check has succeeded. Its result is then ignored.
  */
 export class SelfStatus {
   readonly #options: SelfStatusOptions
@@ -49,8 +50,9 @@ export class SelfStatus {
   #checkingSince: number | undefined
   /** A peer was heard since the last check started. */
   #peerHeard = false
-  /** This node was mute when the last check started, so that check probably waits for a lost TCP handshake. */
+  /** This node was mute when the last check started. */
   #wasMute = false
+  #checkedAt = 0
   /** Incremented when the running check becomes outdated. */
   #epoch = 0
   #cancel: (() => void) | undefined
@@ -136,11 +138,22 @@ export class SelfStatus {
     void this.#poll()
   }
 
-  /** Called when a peer is heard during an isolation. Starts the checks that can end the isolation. */
+  /** Called when a peer is heard during an isolation. Checks may overlap, because TCP repeats a lost handshake only after a second. */
   onPeerHeard(): void {
+    const { clock, overlapMs, isMute } = this.#options
     this.#peerHeard = true
-    if (this.#wasMute && !this.#options.isMute?.()) this.#epoch++
     void this.#poll()
+    if (this.#needsCheck && clock.now() - this.#checkedAt >= overlapMs() && !isMute?.()) void this.#check()
+  }
+
+  async #check(): Promise<LivenessCheck> {
+    const epoch = this.#epoch
+    this.#checkedAt = this.#options.clock.now()
+    const result = await this.#options.check()
+    if (result !== 'confirmed' || this.#stopped || epoch !== this.#epoch) return result
+    this.#epoch++
+    this.setState('confirmed')
+    return result
   }
 
   get #needsCheck(): boolean {
@@ -154,15 +167,14 @@ export class SelfStatus {
     if (this.#checkingSince === epoch) return
     this.#checkingSince = epoch
     try {
-      for (let unanswered = 0; this.#needsCheck; ) {
+      for (let unanswered = 0; this.#needsCheck && epoch === this.#epoch; ) {
         this.#peerHeard = false
         this.#wasMute = this.#options.isMute?.() ?? false
-        const result = await this.#options.check()
+        const result = await this.#check()
         if (this.#stopped || epoch !== this.#epoch) return
         if (result === 'unanswered') unanswered++
         if (result === 'refuted') this.#peerHeard = true
-        if (result === 'confirmed') this.setState('confirmed')
-        else if (unanswered >= maxUnanswered) this.#onUnanswered()
+        if (unanswered >= maxUnanswered) this.#onUnanswered()
         if (this.#needsCheck) await sleep(slowClock, retryMs)
       }
     } finally {
