@@ -108,19 +108,17 @@ export class LocalConditions {
   }
 
   #derive(): void {
-    const { rejoin, links } = this.#context
-    const conditions = this.#conditionsWith(links.bySubnet)
-    // An isolated node probes before it announces, so it preempts no peer.
-    const own = rejoin.policy.isIsolated
-      ? this.#conditionsWith(new Map([...links.bySubnet].filter(([, state]) => state === 'deaf')))
-      : conditions
-    const published: NodeConditions = rejoin.policy.isUnconfirmed ? { ...conditions, last: true } : conditions
+    const own = this.#conditions()
+    const published: NodeConditions = this.#context.rejoin.policy.isUnconfirmed ? { ...own, last: true } : own
     if (!sameInability(own, this.#own)) this.#own = own
     if (!sameInability(published, this.#published)) this.#published = published
   }
 
-  #conditionsWith(links: LinkStates['bySubnet']): NodeConditions {
+  #conditions(): NodeConditions {
     const { policy, hasJoined } = this.#context.rejoin
+    const links = new Map(
+      [...this.#context.links.bySubnet].filter(([, state]) => state !== 'lastResort' || !policy.isIsolated),
+    )
     const fromAnnouncers = this.#fromAnnouncers ?? { unable: {}, without: {} }
     const drained = this.#drained
     const unable = {

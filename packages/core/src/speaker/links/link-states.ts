@@ -12,10 +12,11 @@ import { type LinkProber, maxTargets } from './link-prober.ts'
  * The state of a link that has a carrier, but does not count as working. Each state gives this node the lowest priority in the subnet.
  *
  * - `unproven`: nothing has replied since the link came up, as behind a port that spanning tree blocks.
+ * - `lastResort`: unproven, but no host answers for the sync groups that need the link. It counts as working while this node is isolated.
  * - `holdDown`: the link works, and waits for the hold-down or for flap damping.
  * - `deaf`: this node is isolated, and receives nothing on the link of a sync group although another link of the group works.
  */
-export type LinkState = 'unproven' | 'holdDown' | 'deaf'
+export type LinkState = 'unproven' | 'lastResort' | 'holdDown' | 'deaf'
 
 interface LinkStatesContext {
   readonly node: string
@@ -97,10 +98,17 @@ export class LinkStates implements Disposable {
 
   #prove(subnet: string, waitMs: number): void {
     const { clock, rejoin } = this.#context
-    const isProven = async (): Promise<boolean> =>
-      this.#context.prober.carriesGossip(subnet)
-        ? !rejoin.policy.isUnconfirmed
-        : this.#plan !== undefined && this.#replies(subnet, this.#peerVipsIn(subnet))
+    const isProven = async (): Promise<boolean> => {
+      if (!this.#context.prober.carriesGossip(subnet))
+        return this.#plan !== undefined && this.#replies(subnet, this.#peerVipsIn(subnet))
+      if (
+        rejoin.policy.isUnconfirmed &&
+        (await this.#hasAbandonedVips()) &&
+        this.bySubnet.get(subnet) === 'unproven'
+      )
+        this.#set(subnet, 'lastResort')
+      return !rejoin.policy.isUnconfirmed
+    }
     this.bySubnet.set(subnet, 'unproven')
     this.#poll(subnet, isProven, () => {
       const until = clock.now() + waitMs
@@ -109,6 +117,17 @@ export class LinkStates implements Disposable {
       this.#poll(subnet, isOver, () => this.#set(subnet, undefined))
       this.#set(subnet, 'holdDown')
     })
+  }
+
+  /** Whether some sync groups have no owner in this node's plan, and no host answers for them on any link. */
+  async #hasAbandonedVips(): Promise<boolean> {
+    const { prober } = this.#context
+    const vips = [...(this.#plan?.services.values() ?? [])]
+      .flatMap(({ syncGroup, addresses }) => (syncGroup ? addresses : []))
+      .filter(vip => this.#plan?.addresses.get(vip)?.node === undefined)
+    const byLink = new Map(vips.map(vip => [prober.linkTo(vip), vip]))
+    const replies = await Promise.all([...byLink.values()].map(vip => prober.anyReplies(vip, [vip])))
+    return replies.length > 0 && !replies.includes(true)
   }
 
   /** A quiet link is no failure, and VIPs may still wait for their probes, so known neighbours must be silent too. */
