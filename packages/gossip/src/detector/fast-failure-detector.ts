@@ -307,20 +307,22 @@ export class FastFailureDetector {
   #checkAll(now: number): readonly { readonly target: WatchedMember; readonly dueAt: number }[] {
     if (this.#list.refresh(now)) this.#deadMembers.update()
     const { alarmMs, retryMs } = this.#settings
-    const silent: WatchedMember[] = []
-    for (const target of this.#list.all()) if (target.silence(now) >= alarmMs + retryMs) silent.push(target)
+    const watched = [...this.#list.all()]
+    const silent = watched.filter(target => target.silence(now) >= alarmMs + retryMs)
     // If all watched members are silent and no other watcher is heard to suspect them, this node is probably
     // cut off.
     const unheard = now - this.#lastReceivedAt >= alarmMs
-    const all = silent.length > 1 && silent.length === this.#list.size
+    const all =
+      watched.length > 1 &&
+      silent.length > 0 &&
+      watched.every(target => target.unheardMs(now) >= alarmMs + retryMs)
     const cutOff =
       all &&
       (unheard || !silent.some(({ name }) => this.#reports.hasOtherReporter(name, this.#swim.name, now)))
     // Silence during the cut-off is not held against the members. If other watchers miss them too, one round of pings suffices.
-    if (this.#cutOff && !cutOff)
-      for (const target of this.#list.all()) target.reset(all ? now - alarmMs : now)
+    if (this.#cutOff && !cutOff) for (const target of watched) target.reset(all ? now - alarmMs : now)
     this.#cutOff = cutOff
-    const checks = [...this.#list.all()].map(target => ({ target, dueAt: this.#check(target, now) }))
+    const checks = watched.map(target => ({ target, dueAt: this.#check(target, now) }))
     this.#checkIsolation(now)
     return checks
   }

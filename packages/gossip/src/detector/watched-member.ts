@@ -94,6 +94,11 @@ export class WatchedMember {
     return now - this.silentSince
   }
 
+  /** As `silence`, but a grace period ends with the first sign of life. */
+  unheardMs(now: number): number {
+    return this.graceMs === 0 && now < this.#ignoredUntil ? now - this.#heardAt : this.silence(now)
+  }
+
   /** Whether the member has recently sent a heartbeat. */
   isHeard(now: number, { accuseMs }: WatchSettings): boolean {
     return now - this.#heartbeatAt < accuseMs
