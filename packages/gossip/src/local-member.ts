@@ -196,7 +196,7 @@ export class LocalMember implements GossipMember {
 
   /** Exchanges the delegate's state with a peer now, and with two more soon. */
   syncState(): void {
-    this.#components.pushPull.syncWithRandom()
+    void this.#components.pushPull.syncWithRandom()
     this.#components.pushPull.syncLater()
   }
 

@@ -38,23 +38,16 @@ export class NeighbourSearch {
       // Requests from before the link worked do not count.
       this.#requests.delete(link)
     }
-    const missing = neighbours.filter(
-      neighbour => neighbour.state === 'incomplete' && familyOf(neighbour.address) === this.#family,
-    )
+    const missing: Neighbour[] = []
+    for (const neighbour of neighbours) {
+      const { link, address, state } = neighbour
+      if (state !== 'incomplete' || familyOf(address) !== this.#family) continue
+      const requests = this.#requests.get(link) ?? new Map<string, number>()
+      const count = requests.get(address) ?? 0
+      if (this.#answering.has(link) && count >= MAX_REQUESTS) continue
+      this.#requests.set(link, requests.set(address, count + 1))
+      if (missing.push(neighbour) === REQUESTS_PER_ROUND) break
+    }
     return missing
-      .filter(neighbour => this.#eligible(neighbour))
-      .slice(0, REQUESTS_PER_ROUND)
-      .map(neighbour => this.#count(neighbour))
-  }
-
-  #eligible({ link, address }: Neighbour): boolean {
-    return !this.#answering.has(link) || (this.#requests.get(link)?.get(address) ?? 0) < MAX_REQUESTS
-  }
-
-  #count(neighbour: Neighbour): Neighbour {
-    const { link, address } = neighbour
-    const requests = this.#requests.get(link) ?? new Map<string, number>()
-    this.#requests.set(link, requests.set(address, (requests.get(address) ?? 0) + 1))
-    return neighbour
   }
 }

@@ -128,7 +128,7 @@ export class DuplicateNameHandler {
       swim.own.announce()
       // Peers that have the old address as dead keep it for a while. Retry by push/pull until a peer accepts
       // this node.
-      this.#schedule(syncDelayMs, () => pushPull.syncWithRandom())
+      this.#schedule(syncDelayMs, () => void pushPull.syncWithRandom())
     })
   }
 

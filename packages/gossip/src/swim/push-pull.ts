@@ -75,13 +75,10 @@ export class PushPull {
     const { swim, clock } = this.#options
     if (this.#stopped || swim.own.isParticipating || swim.own.leaving) return
     const delay = pollMs * Math.ceil(swim.members.size / 32) * (0.5 + swim.options.random())
-    this.#cancelPoll = clock.after(delay, () => void this.#poll().then(() => this.pollWhileObserving()))
-  }
-
-  async #poll(): Promise<void> {
-    const { members, options } = this.#options.swim
-    const [peer] = members.sample(1, options.random, record => this.#eligible(record))
-    if (peer) await this.#exchange(peer, false, options.settings.tcpTimeoutMs, true)
+    this.#cancelPoll = clock.after(
+      delay,
+      () => void this.syncWithRandom(true).then(() => this.pollWhileObserving()),
+    )
   }
 
   stop(): void {
@@ -131,7 +128,7 @@ export class PushPull {
     this.#healing = Array.from({ length: rounds }, (_, round) =>
       clock.after(healingIntervalMs * (round + 0.75 + swim.options.random() / 2), () => {
         if (round === rounds - 1) this.#rejoins = 0
-        this.syncWithRandom()
+        void this.syncWithRandom()
       }),
     )
   }
@@ -179,15 +176,15 @@ export class PushPull {
     const delay = first ? swim.options.random() * interval : 0
     this.#cancelNext = clock.after(delay + interval, () => {
       this.#schedule(false)
-      this.syncWithRandom()
+      void this.syncWithRandom()
     })
   }
 
-  /** Exchanges tables with a random member. */
-  syncWithRandom(): void {
+  /** Exchanges tables with a random member. `authoritative`: see `Swim.merge`. */
+  async syncWithRandom(authoritative = false): Promise<void> {
     const { members, options } = this.#options.swim
     const [peer] = members.sample(1, options.random, record => this.#eligible(record))
-    if (peer) void this.syncWith(peer, false)
+    if (peer) await this.#exchange(peer, false, options.settings.tcpTimeoutMs, authoritative)
   }
 
   #eligible({ liveness, name }: MemberRecord): boolean {
@@ -207,7 +204,7 @@ export class PushPull {
     const delay = ms * (0.5 + swim.options.random())
     this.#cancelRepeat = clock.after(delay, () => {
       this.#cancelRepeat = undefined
-      this.syncWithRandom()
+      void this.syncWithRandom()
       if (againMs > 0) this.#repeat(false, againMs)
     })
   }

@@ -1,6 +1,7 @@
 import { Buffer } from 'node:buffer'
 import type { IncomingMessage } from 'node:http'
 import type { Clock } from '@carillon/runtime'
+import { sleep } from '@carillon/runtime/unstable'
 
 /** The body of a request, or why it was not received. */
 export type ReceivedBody =
@@ -16,26 +17,20 @@ export interface BodyLimits {
 }
 
 /** Receives the body of a request, within limits. Never rejects. */
-export function receiveBody(request: IncomingMessage, limits: BodyLimits): Promise<ReceivedBody> {
+export async function receiveBody(request: IncomingMessage, limits: BodyLimits): Promise<ReceivedBody> {
   const { maxBytes, timeoutMs, clock } = limits
-  return new Promise(resolve => {
-    const chunks: Buffer[] = []
-    let size = 0
-    const end = (received: ReceivedBody): void => {
-      cancel()
-      request.removeAllListeners('data')
-      // Discard the rest.
-      request.resume()
-      resolve(received)
-    }
-    const cancel = clock.after(timeoutMs, () => end({ failed: 'too-slow' }))
-    request.on('data', (chunk: Buffer) => {
-      size += chunk.length
-      if (size > maxBytes) end({ failed: 'too-large' })
-      else chunks.push(chunk)
-    })
-    request.on('end', () => end({ text: Buffer.concat(chunks).toString('utf8') }))
-    request.on('error', () => end({ failed: 'broken-off' }))
-    request.on('close', () => end({ failed: 'broken-off' }))
+  const body = sleep<ReceivedBody>(clock, timeoutMs)
+  const chunks: Buffer[] = []
+  let size = 0
+  request.on('data', (chunk: Buffer) => {
+    size += chunk.length
+    if (size > maxBytes) body.wake({ failed: 'too-large' })
+    else chunks.push(chunk)
   })
+  request.on('end', () => body.wake({ text: Buffer.concat(chunks).toString('utf8') }))
+  for (const event of ['error', 'close']) request.on(event, () => body.wake({ failed: 'broken-off' }))
+  const received = await body
+  // Discard the rest.
+  request.removeAllListeners('data').resume()
+  return received ?? { failed: 'too-slow' }
 }

@@ -1,7 +1,7 @@
 import type { NodeMetadata, Problem } from '@carillon/model'
 import { protocolVersions } from '@carillon/model/unstable'
 import type { Clock, Logger, Membership } from '@carillon/runtime'
-import { listed } from '@carillon/runtime/unstable'
+import { Debounce, listed } from '@carillon/runtime/unstable'
 import type { SpeakerEvent } from '../history.ts'
 import type { Peers } from '../peers.ts'
 import { rolloutMs } from '../timeouts.ts'
@@ -66,24 +66,24 @@ export class SharedFlag implements Disposable {
   readonly #context: SharedFlagContext
   /** Why the flag is inactive. Undefined while it is active. */
   #inactiveReason: string | undefined
-  #cancel: (() => void) | undefined
+  readonly #warning: Debounce
   #reported = false
 
   constructor(flag: Flag, context: SharedFlagContext) {
     this.#flag = flag
     this.#context = context
+    this.#warning = new Debounce(context.clock, () => this.#report())
   }
 
   /** Checks the current members, and returns whether the flag is active. */
   update(): boolean {
     this.#inactiveReason = this.#findInactiveReason()
     if (this.#inactiveReason !== undefined) {
-      if (!this.#reported) this.#cancel ??= this.#context.clock.after(rolloutMs, () => this.#report())
+      if (!this.#reported) this.#warning.within(rolloutMs)
       return false
     }
-    this.#cancel?.()
-    this.#cancel = undefined
-    if (this.#reported) this.#reportActive()
+    this.#warning.cancel()
+    if (this.#reported) this.#report()
     return true
   }
 
@@ -123,22 +123,16 @@ export class SharedFlag implements Disposable {
 
   #report(): void {
     const { log, report } = this.#context
-    this.#cancel = undefined
-    this.#reported = true
-    const message = `${this.#flag.name} ${this.#inactiveReason}`
-    log.warn({}, message)
-    report({ type: this.#flag.events[0], message })
-  }
-
-  #reportActive(): void {
-    const { log, report } = this.#context
-    this.#reported = false
-    const message = `all speakers have ${this.#flag.name}: ${this.#flag.whenActive}`
-    log.info({}, message)
-    report({ type: this.#flag.events[1], message })
+    const { name, whenActive, events } = this.#flag
+    this.#reported = this.#inactiveReason !== undefined
+    const message = this.#reported
+      ? `${name} ${this.#inactiveReason}`
+      : `all speakers have ${name}: ${whenActive}`
+    log[this.#reported ? 'warn' : 'info']({}, message)
+    report({ type: events[this.#reported ? 0 : 1], message })
   }
 
   [Symbol.dispose](): void {
-    this.#cancel?.()
+    this.#warning.cancel()
   }
 }

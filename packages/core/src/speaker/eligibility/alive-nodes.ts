@@ -1,6 +1,7 @@
 import type { PlanInputs } from '@carillon/model'
 import { healthyNodes, protocolVersions } from '@carillon/model/unstable'
 import type { Clock, Membership } from '@carillon/runtime'
+import { Debounce } from '@carillon/runtime/unstable'
 import type { Source } from '../../source/source.ts'
 import type { Peers } from '../peers.ts'
 import type { Rejoin } from '../rejoin/rejoin.ts'
@@ -34,13 +35,14 @@ export class AliveNodes implements Disposable {
   /** End of the hold-down of each peer whose version does not publish it. */
   readonly #legacyHoldDowns = new Map<string, number>()
   #hasSeenPeers = false
-  #cancel: (() => void) | undefined
+  readonly #expiry: Debounce
   /** Peers that started together with this node and are still in hold-down. Undefined until this node has joined. */
   #coldStartPeers: ReadonlySet<string> | undefined
-  #cancelColdStart: (() => void) | undefined
+  #coldStartEndsAt: number | undefined
 
   constructor(context: AliveNodesContext) {
     this.#context = context
+    this.#expiry = new Debounce(context.clock, context.changed)
   }
 
   /** The alive gossip members. Without gossip: the healthy Kubernetes Nodes, or all nodes of the manifests. */
@@ -79,17 +81,15 @@ export class AliveNodes implements Disposable {
    * each node would meanwhile see itself as the only eligible node and take all addresses.
    */
   #coldStartPeersAmong(peersInHoldDown: readonly string[]): ReadonlySet<string> {
-    const { clock, peers, rejoin, changed } = this.#context
+    const { clock, peers, rejoin } = this.#context
     if (!rejoin.hasJoined) return new Set()
     const starting =
       this.#coldStartPeers ?? new Set(peersInHoldDown.length === peers.others().length ? peersInHoldDown : [])
+    this.#coldStartEndsAt ??= clock.now() + coldStartMs
+    const leftMs = this.#coldStartEndsAt - clock.now()
     // The exemption ends when the peer leaves hold-down, so that a later hold-down counts.
-    this.#coldStartPeers = new Set(peersInHoldDown.filter(name => starting.has(name)))
-    if (starting.size > 0)
-      this.#cancelColdStart ??= clock.after(coldStartMs, () => {
-        this.#coldStartPeers = new Set()
-        changed()
-      })
+    this.#coldStartPeers = new Set(peersInHoldDown.filter(name => leftMs > 0 && starting.has(name)))
+    if (this.#coldStartPeers.size > 0) this.#expiry.within(leftMs)
     return this.#coldStartPeers
   }
 
@@ -98,7 +98,7 @@ export class AliveNodes implements Disposable {
    * times it locally for every node that joins, except for the nodes that it found on its own start.
    */
   #legacyPeersInHoldDown(): readonly string[] {
-    const { clock, holdDownMs, peers, changed } = this.#context
+    const { clock, holdDownMs, peers } = this.#context
     const others = peers.others()
     const now = clock.now()
     const legacyPeers = others.filter(
@@ -111,14 +111,11 @@ export class AliveNodes implements Disposable {
         this.#legacyHoldDowns.set(name, this.#hasSeenPeers ? now + holdDownMs : now)
     this.#hasSeenPeers ||= others.length > 0
     const held = [...this.#legacyHoldDowns].filter(([, until]) => until > now)
-    this.#cancel?.()
-    this.#cancel =
-      held.length > 0 ? clock.after(Math.min(...held.map(([, until]) => until)) - now, changed) : undefined
+    for (const [, until] of held) this.#expiry.within(until - now)
     return held.map(([name]) => name)
   }
 
   [Symbol.dispose](): void {
-    this.#cancel?.()
-    this.#cancelColdStart?.()
+    this.#expiry.cancel()
   }
 }

@@ -6,6 +6,7 @@ import {
   familyOf,
   type Network,
 } from '@carillon/runtime'
+import { sleep } from '@carillon/runtime/unstable'
 import type { TargetEndpoint } from '../../accept/targets.ts'
 import { tunnelPort } from '../../egress/tunnel.ts'
 import { etherTypes } from '../return-path/probe-frame.ts'
@@ -51,16 +52,13 @@ export class LocalProber implements AsyncDisposable {
     const family = familyOf(first.address)
     for (const target of [...pods, { ...first, address: probeAddresses[family].elsewhere }])
       sockets.tunnel.send({ address: node, port: tunnelPort }, encodeForwardProbe(node, target))
-    return await new Promise(resolve => {
-      let result: boolean | undefined
-      const cancel = this.#clock.after(timeoutMs, () => resolve(result))
-      this.#listeners.set(family, passed => {
-        result = passed
-        if (!passed) return
-        cancel()
-        resolve(true)
-      })
+    const reply = sleep<true>(this.#clock, timeoutMs)
+    let result: boolean | undefined
+    this.#listeners.set(family, passed => {
+      result = passed
+      if (passed) reply.wake(true)
     })
+    return (await reply) ?? result
   }
 
   /** After a failure, the next call tries again. */

@@ -1,5 +1,6 @@
 import { randomInt } from 'node:crypto'
 import { type Clock, type Family, type Frames, familyOf, type Link, type Network } from '@carillon/runtime'
+import { within } from '@carillon/runtime/unstable'
 import { tunnelMacOf } from '@carillon/sockets/unstable'
 import { type Mesh, tunnels } from '../tunnels.ts'
 import { encodeProbe, etherTypes, type Probe, probeFilter, tokenIn } from './probe-frame.ts'
@@ -66,19 +67,12 @@ export class Prober implements AsyncDisposable {
     if (!sender) return false
     const token = randomInt(2 ** 32)
     for (const probe of probes) sender.send(encodeProbe({ ...probe, kind, fromMac: link.mac, mark, token }))
-    return await new Promise(resolve => {
-      const finish = (responded: boolean): void => {
-        cancel()
-        this.#pending.delete(token)
-        resolve(responded)
-      }
-      const { clock } = this.#options
-      // After a stall of this process, the second timer lets it read a response that has already arrived.
-      let cancel = clock.after(timeoutMs, () => {
-        cancel = clock.after(1, () => finish(false))
-      })
-      this.#pending.set(token, finish)
-    })
+    const { clock } = this.#options
+    const response = new Promise<boolean>(resolve => this.#pending.set(token, resolve))
+    // After a stall of this process, the second timer lets it read a response that has already arrived.
+    const responded = (await within(clock, timeoutMs, response)) ?? (await within(clock, 1, response))
+    this.#pending.delete(token)
+    return responded ?? false
   }
 
   #socket({ index }: Link, family: Family): Promise<Frames> {

@@ -104,20 +104,16 @@ export class OwnerFaults {
     this.#unanswered.set(address, { owner, code, path, checkedAt: clock.now() })
   }
 
-  /** Resolves the `silent` or `misdirected` fault of an address, because the owner replied. */
+  /** Resolves the `silent` or `misdirected` fault of an address. */
   recovered({ address }: Pick<OwnedAddress, 'address'>): void {
-    this.#resolve(address)
+    const entry = this.#unanswered.get(address)
+    this.#unanswered.delete(address)
+    if (entry) this.#context.faults.resolve(address, entry.code)
   }
 
   /** Returns the owner's addresses that are reported as silent or misdirected. */
   unansweredOf(owner: string): readonly string[] {
     return [...this.#unanswered].flatMap(([address, entry]) => (entry.owner === owner ? [address] : []))
-  }
-
-  #resolve(address: string): void {
-    const entry = this.#unanswered.get(address)
-    this.#unanswered.delete(address)
-    if (entry) this.#context.faults.resolve(address, entry.code)
   }
 
   /** Reports a conflict with the device `mac` on interface `via`, or resolves the conflict if `mac` is undefined. */
@@ -138,7 +134,7 @@ export class OwnerFaults {
     for (const [address, { owner }] of this.#reachableFrom)
       if (!isMonitored({ address, owner })) this.#reachableFrom.delete(address)
     for (const [address, { owner }] of this.#unanswered)
-      if (!isMonitored({ address, owner })) this.#resolve(address)
+      if (!isMonitored({ address, owner })) this.recovered({ address })
     for (const [address, owner] of this.#conflicts)
       if (!isMonitored({ address, owner }) && this.#conflicts.delete(address))
         this.#context.faults.resolve(address, 'conflict', this)
