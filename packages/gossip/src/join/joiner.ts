@@ -24,7 +24,7 @@ const maxConcurrent = 8
 /** Average number of members that ping a dead member in one round. */
 const pingsPerDeadMember = 4
 
-/** Multiplier for the rejoin interval while this node is the only known member. */
+/** Multiplier for the rejoin interval while this node is the only live member. */
 const aloneFactor = 0.25
 
 /** Time after its start in which a node is expected to find its peers through its own join list, in milliseconds. */
@@ -171,7 +171,7 @@ export class Joiner {
       this.#options.ping(record, record.name, () => this.#contact(record))
     this.#joinNext()
     // Jitter keeps members that start together from staying synchronized.
-    const alone = swim.members.size === 1
+    const alone = swim.members.liveCount <= 1
     const delay = settings.rejoinIntervalMs * (0.5 + random()) * (alone ? aloneFactor : 1)
     this.#cancel = clock.after(delay, () => void this.#startRound())
   }
