@@ -263,6 +263,12 @@ export class OwnershipClaims {
     return made
   }
 
+  /** Raises the term of a provisional claim, unless it has been replaced or released. */
+  confirm(claim: OwnershipClaim): readonly OwnershipClaim[] {
+    const isCurrent = this.#claims.get(claim.address) === claim && !this.#released.has(claim)
+    return isCurrent ? [this.#set({ ...claim, term: claim.term + 1 })] : []
+  }
+
   #set(claim: OwnershipClaim): OwnershipClaim {
     if (this.#claims.get(claim.address)?.node !== claim.node) this.#incumbents = undefined
     this.#claims.set(claim.address, claim)

@@ -66,6 +66,8 @@ export class StickyOwners {
   #areLegacyPeersSticky: boolean
   #isEnabled = true
   #wasIsolated = false
+  /** Takeovers while a peer was unconfirmed. Third nodes keep the previous claim, so each is confirmed if its previous owner has failed. */
+  readonly #provisional: (readonly [claim: OwnershipClaim, from: string])[] = []
   /** The peers that have failed and not returned. */
   readonly #lost = new Set<string>()
   /** When this node was last isolated, on the smaller side, paused or down, and the addresses that it served nevertheless. */
@@ -214,7 +216,11 @@ export class StickyOwners {
     }
     this.#claims.release(node, address => !isAway && owners.get(address)?.node === node)
     const mayClaim = !isPaused && (isConverged || !lowestPriority)
-    const claims = mayClaim ? this.#claims.claim(owners, node, !isConverged) : []
+    const claims = mayClaim ? [...this.#claims.claim(owners, node, !isConverged)] : []
+    if (isConverged || isIsolated) {
+      for (const [claim, from] of this.#provisional.splice(0))
+        if (isConverged && !plan.nodes.get(from)?.alive) claims.push(...this.#claims.confirm(claim))
+    } else for (const claim of claims) this.#provisional.push([claim, before.get(claim.address) ?? node])
     // A previous owner that missed the broadcast would take the address back.
     const previous = claims.flatMap(({ address }) => before.get(address) ?? [])
     if (!isIsolated) this.#publish(this.#wasIsolated ? this.#ownClaims() : claims, previous)
