@@ -61,9 +61,12 @@ function losesMajority(situation: Situation, fault: Fault, nodes: number): boole
 }
 
 /** A node that receives nothing could not send its probes either, but can send its announcement. */
-const startsToSend = ({ faults }: Situation, { kind, node }: Fault): boolean =>
+const startsToSend = ({ faults, recent }: Situation, { kind, node, at }: Fault): boolean =>
   kind === 'dropInbound' &&
-  faults.some(other => other.kind === 'isolate' && other.node === node && other.ms < verifyMs)
+  (faults.some(other => other.kind === 'isolate' && other.node === node && other.ms < verifyMs) ||
+    recent.some(
+      other => other.kind === 'dropOutbound' && other.node === node && at < other.at + other.ms + verifyMs,
+    ))
 
 /** A node receives nothing, and its announcement reaches the client but not a peer. */
 const announcesUnseen = ({ faults }: Situation, { kind, node }: Fault, nodes: number): boolean =>
