@@ -1,7 +1,8 @@
 import { expect, it } from 'vitest'
 import { rackLossDowntimes } from '../../simulator/rack-loss.ts'
 
-const meanMs = async (size: number) => (await rackLossDowntimes(size, 30)).reduce((a, b) => a + b) / 30
+// Downtimes vary by a heartbeat interval, so fewer runs would decide the ratio by chance.
+const meanMs = async (size: number) => (await rackLossDowntimes(size, 100)).reduce((a, b) => a + b) / 100
 
 it('a pair fails over nearly as fast as three nodes', async () => {
   const threeMs = await meanMs(3)
