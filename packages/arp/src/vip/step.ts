@@ -94,6 +94,8 @@ export function vipStep(state: VipState, event: VipEvent, reception: Reception):
     }
     case 'silence':
       // Clients already send to a node that has held the VIP, so an announcement could only disturb its successor.
+      if (name === 'active' && !receives(reception))
+        return { state: { ...state, name: 'unconfirmed', cause: 'linkChanged', expectsFrames: true } }
       return { state: state.cause === 'linkChanged' ? { ...state, expectsFrames: true } : state }
     case 'request':
       return isIdle && name !== 'active'

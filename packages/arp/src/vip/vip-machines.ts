@@ -65,11 +65,11 @@ export class VipMachines {
     const link = this.#linkOf(entry.responder)
     if (request && sender)
       link.onFrame(isProbe ? undefined : [formatAddress(sender), formatMac(request.subarray(6, 12))])
+    if (!request && link.isReplyOverdue) this.handle(entry, 'silence')
     const { state, requests } = this.#machineOf(entry)
     if (isProbe && answersProbes(state)) return true
     if (request ? state.name === 'active' : mayAnnounce(state, link.reception)) return true
     if (request && requests.push(request.slice()) > maxQueuedRequests) requests.shift()
-    if (!request && link.isReplyOverdue) this.handle(entry, 'silence')
     if (!request || requests.length === 1) this.handle(entry, request ? 'request' : 'announce')
     return false
   }
