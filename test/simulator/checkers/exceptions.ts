@@ -60,14 +60,6 @@ function losesMajority(situation: Situation, fault: Fault, nodes: number): boole
   return fault.kind === 'partition' && near > 1 && near < nodes - 2 && 2 * near <= nodes
 }
 
-/** A node that receives nothing could not send its probes either, but can send its announcement. */
-const startsToSend = ({ faults, recent }: Situation, { kind, node, at }: Fault): boolean =>
-  kind === 'dropInbound' &&
-  (faults.some(other => other.kind === 'isolate' && other.node === node && other.ms < verifyMs) ||
-    recent.some(
-      other => other.kind === 'dropOutbound' && other.node === node && at < other.at + other.ms + verifyMs,
-    ))
-
 /** A node receives nothing, and its announcement reaches the client but not a peer. */
 const announcesUnseen = ({ faults }: Situation, { kind, node }: Fault, nodes: number): boolean =>
   kind === 'dropInbound' &&
@@ -144,7 +136,6 @@ export const exceptions: Readonly<Record<string, Exception>> = {
     after: moves,
     applies: (situation, { scenario }) =>
       (situation.isNoisy && situation.faults.length > 1) ||
-      (scenario.nodes === 2 && situation.faults.some(fault => startsToSend(situation, fault))) ||
       (scenario.nodes === 2 && situation.faults.some(isHeavyLoss)) ||
       (situation.has('delay') && scenario.nodes === 2 && !scenario.gateway),
   },

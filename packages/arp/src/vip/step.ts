@@ -134,8 +134,8 @@ export function vipStep(state: VipState, event: VipEvent, reception: Reception):
   }
 }
 
-const seriesOf = ({ cause }: VipState): readonly number[] =>
-  cause === 'claimed' ? timeouts.retriesMs : timeouts.probesMs
+const seriesOf = ({ name, cause }: VipState): readonly number[] =>
+  cause !== 'claimed' ? timeouts.probesMs : name === 'active' ? timeouts.defenceMs : timeouts.retriesMs
 
 const defer = (): VipStep => ({
   state: { name: 'deferring', cause: 'claimed', probes: 0, isWaiting: true, owesAnnouncement: true },

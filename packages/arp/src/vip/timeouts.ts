@@ -11,6 +11,8 @@ export const timeouts = {
    * behind a lossy link, and a takeover would break its connections.
    */
   retriesMs: [100, 100, 100, 100, 100, 100, 100, 100, 100, 100],
+  /** The same on an active node. The claim has taken its own clients, which must be back within a second. */
+  defenceMs: [100, 100, 100, 100],
   /** Switches count frames per second, so an announcement within this time of another is brief, or waits if it needs probes. */
   burstMs: 1000,
   /** From a reply until the next probe. */
