@@ -21,6 +21,8 @@ interface Standby {
 export class FastFailover {
   readonly #planned = new Map<string, Advertisement>()
   readonly #standby = new Map<string, Standby>()
+  /** Standby addresses, by current owner. */
+  readonly #byOwner = new Map<string, Set<string>>()
   /** Standby addresses whose owner is down. */
   readonly #taken = new Set<string>()
   #alive: ReadonlySet<string> | undefined
@@ -34,15 +36,37 @@ export class FastFailover {
 
   /** Applies a delta of the addresses for which this node is the standby. */
   standBy(set: readonly Standby[], removed: readonly string[]): AnnouncerChange {
-    for (const address of removed) this.#standby.delete(address)
-    for (const standby of set) this.#standby.set(standby.advertisement.address, standby)
-    return this.#reconcile([...removed, ...set.map(({ advertisement }) => advertisement.address)])
+    const touched = new Set(removed)
+    for (const address of removed) this.#forget(address)
+    for (const standby of set) {
+      const { address } = standby.advertisement
+      this.#forget(address)
+      this.#standby.set(address, standby)
+      const owned = this.#byOwner.get(standby.after) ?? new Set()
+      this.#byOwner.set(standby.after, owned.add(address))
+      touched.add(address)
+    }
+    return this.#reconcile(touched)
   }
 
   /** Updates the set of alive members. If it is undefined (unknown), no member counts as dead. */
   setAliveMembers(alive: ReadonlySet<string> | undefined): AnnouncerChange {
+    const touched = new Set<string>()
+    for (const [owner, addresses] of this.#byOwner) {
+      if ((this.#alive?.has(owner) ?? true) === (alive?.has(owner) ?? true)) continue
+      for (const address of addresses) touched.add(address)
+    }
     this.#alive = alive
-    return this.#reconcile(this.#standby.keys())
+    return this.#reconcile(touched)
+  }
+
+  #forget(address: string): void {
+    const owner = this.#standby.get(address)?.after
+    if (owner === undefined) return
+    this.#standby.delete(address)
+    const owned = this.#byOwner.get(owner)
+    owned?.delete(address)
+    if (owned?.size === 0) this.#byOwner.delete(owner)
   }
 
   #reconcile(addresses: Iterable<string>): AnnouncerChange {
