@@ -102,13 +102,11 @@ describeLab('ECMP with three nodes and two routers', routerPrograms, () => {
   })
 
   it('BFD is up between every node and every router, with the negotiated intervals', async () => {
-    for (const [kind, router] of routers) {
-      const up = await eventually(`three BFD sessions up on ${kind}`, async () => {
-        const all = await router.bfd()
-        return all.length === nodes.length && all.every(({ state }) => state === 'up') ? all : undefined
-      })
-      for (const { transmitMs, detectMs } of up) expect([transmitMs, detectMs]).toEqual([500, 1500])
-    }
+    // BIRD shows no transmit interval from a state change until its next packet.
+    for (const [kind, router] of routers)
+      await expect
+        .poll(() => router.bfd(), { message: kind, timeout: 60_000 })
+        .toMatchObject(nodes.map(() => ({ state: 'up', transmitMs: 500, detectMs: 1500 })))
     for (const speaker of speakers.values())
       for (const kind of kinds) await speaker.until(kind, 'has BFD up', status => status.bfd?.state === 'up')
   })
