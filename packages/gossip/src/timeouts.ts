@@ -16,5 +16,7 @@ export const proofTimeoutMs = 1500
 export const checkPerMemberMs = 50
 /** Interval at which a watcher notifies a dead member. */
 export const notifyDeadMs = 300
+/** A TCP handshake starts anew after this time. The kernel's back-off would find a returning peer seconds late. */
+export const handshakeMs = 2000
 /** Time after a member's rejoin in which its earlier dead messages may still be gossiped. */
 export const staleVerdictsMs = 3000

@@ -100,10 +100,14 @@ export class Joiner {
   #isReachable(at: NodeAddress): boolean {
     const { swim } = this.#options
     const key = textOf(at)
-    if (key === textOf(swim.own.address) || this.#answered.has(key)) return true
+    return key === textOf(swim.own.address) || this.#answered.has(key) || this.#liveAt(at) !== undefined
+  }
+
+  /** The name of the live member at an address. */
+  #liveAt(at: NodeAddress): string | undefined {
     const { address, port } = endpointOf(at)
-    const known = swim.members.atAddress(address, port)
-    return known !== undefined && isLive(known)
+    const known = this.#options.swim.members.atAddress(address, port)
+    return known && isLive(known) ? known.name : undefined
   }
 
   stop(): void {
@@ -185,18 +189,17 @@ export class Joiner {
   #checkAddressReuse(at: NodeAddress): void {
     const { swim, ping, log } = this.#options
     const key = textOf(at)
-    const { address, port } = endpointOf(at)
-    const known = swim.members.atAddress(address, port)
-    if (known && isLive(known)) this.#lastMembers.set(key, known.name)
+    const live = this.#liveAt(at)
+    if (live) this.#lastMembers.set(key, live)
     const lastMember = this.#lastMembers.get(key)
-    if (lastMember === undefined || (known && isLive(known)) || swim.members.size === 1) return
+    if (lastMember === undefined || live || swim.members.size === 1) return
     this.#toContact.delete(key)
     this.#answered.delete(key)
     ping(at, lastMember, () => this.#contact(at))
     ping(at, '', discoveryPayload => {
       if (sameBytes(discoveryPayload, hasClusterPayload))
         log.debug(
-          { address, member: lastMember },
+          { address: addressText(at.addr), member: lastMember },
           'the host at this address has a cluster: joining only if it is the former member',
         )
       else this.#contact(at)
@@ -213,10 +216,10 @@ export class Joiner {
     const { swim } = this.#options
     for (const [key, at] of this.#toContact) {
       if (this.#joining.size >= maxConcurrent || this.#stopped || swim.own.leaving) return
+      // The target stays due, so that the next attempt follows without a gap.
+      if (this.#joining.has(key)) continue
       this.#toContact.delete(key)
-      const { address, port } = endpointOf(at)
-      const known = swim.members.atAddress(address, port)
-      if (!this.#joining.has(key) && !(known && isLive(known))) void this.#join(key, at)
+      if (!this.#liveAt(at)) void this.#join(key, at)
     }
   }
 

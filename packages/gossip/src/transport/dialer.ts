@@ -1,6 +1,14 @@
-import { type Clock, formatEndpoint, type Logger, type Network, type Stream } from '@carillon/runtime'
+import {
+  type Clock,
+  type Endpoint,
+  formatEndpoint,
+  type Logger,
+  type Network,
+  type Stream,
+} from '@carillon/runtime'
 import type { MessageCounters } from '../message-counters.ts'
 import { endpointOf, type NodeAddress } from '../swim/node-address.ts'
+import { handshakeMs } from '../timeouts.ts'
 import {
   encodeStream,
   type Ping,
@@ -70,6 +78,17 @@ export class Dialer {
     )
   }
 
+  async #connect(peer: Endpoint, leftMs: number): Promise<Stream | undefined> {
+    const { network, stretch } = this.#options
+    const timeoutMs = Math.max(1, Math.min(leftMs, stretch?.(handshakeMs) ?? handshakeMs))
+    try {
+      return await network.connect(peer, { timeoutMs })
+    } catch (error) {
+      const isRetried = leftMs > timeoutMs && (error as NodeJS.ErrnoException).code === 'ETIMEDOUT'
+      return isRetried ? this.#connect(peer, leftMs - timeoutMs) : undefined
+    }
+  }
+
   /**
    * Resolves to the result of `accept` for the response, or to `sent` if no response is expected. Resolves to
    * undefined on timeout or error.
@@ -81,17 +100,13 @@ export class Dialer {
     accept: (response: StreamMessage) => T | undefined,
     { sent, connected, wire = this.#options.wire }: DialOptions<T>,
   ): Promise<T | undefined> {
-    const { network, clock, stretch, counters, log } = this.#options
+    const { clock, stretch, counters, log } = this.#options
     const timeoutMs = stretch?.(baseTimeoutMs) ?? baseTimeoutMs
     const peer = endpointOf(to)
-    let stream: Stream
     counters.stream()
     const request = encodeStream('dialer', message, wire)
-    try {
-      stream = await network.connect(peer, { timeoutMs: Math.max(1, timeoutMs) })
-    } catch {
-      return undefined
-    }
+    const stream = await this.#connect(peer, timeoutMs)
+    if (!stream) return undefined
     connected?.()
     return await new Promise(resolve => {
       const reader = new StreamReader('dialer', wire, streamLimits)
