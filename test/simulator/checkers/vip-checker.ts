@@ -43,6 +43,8 @@ export class VipChecker {
   #lostAt: number | undefined
   /** Since when the client's entry has been wrong, also while no node was eligible. A moment with two holders does not end that. */
   #unservedAt: number | undefined
+  /** Since when an isolated node has held the VIP, also while no other node did. */
+  #heldInIsolationAt: number | undefined
   /** The nodes that have replied to the prober's current request, and to its previous request. */
   readonly #replies = new Set<string>()
   #answering: readonly ClusterNode[] = []
@@ -136,12 +138,17 @@ export class VipChecker {
       holders.some(node => node.drained > 0 || node.isWitness),
       limitMs,
     )
+    this.#heldInIsolationAt = isolated.some(holds)
+      ? (this.#heldInIsolationAt ?? this.#cluster.site.clock.now())
+      : undefined
     lasting(
       'notSilent',
       scenario.silent &&
         isolated.some(holds) &&
         situation.running.some(node => holds(node) && !isolated.includes(node)),
       limitMs,
+      'notSilent',
+      this.#heldInIsolationAt,
     )
     const leading = situation.from(segmentOf(scenario.vips[0] ?? ''))
     lasting(
