@@ -94,8 +94,7 @@ export function vipStep(state: VipState, event: VipEvent, reception: Reception):
     }
     case 'silence':
       // Clients already send to a node that has held the VIP, so an announcement could only disturb its successor.
-      if (name === 'active' && !receives(reception))
-        return { state: { ...state, name: 'unconfirmed', cause: 'linkChanged', expectsFrames: true } }
+      if (name === 'active' && !receives(reception)) return demote(state, true)
       return { state: state.cause === 'linkChanged' ? { ...state, expectsFrames: true } : state }
     case 'request':
       return isIdle && name !== 'active'
@@ -104,14 +103,7 @@ export function vipStep(state: VipState, event: VipEvent, reception: Reception):
     case 'link':
       if (name !== 'active' || receives(reception) || (state.cause !== 'verified' && reception !== 'failed'))
         return { state: restarted }
-      return {
-        state: {
-          ...restarted,
-          name: 'unconfirmed',
-          cause: 'linkChanged',
-          expectsFrames: state.cause === 'verified',
-        },
-      }
+      return demote(restarted, state.cause === 'verified')
     case 'broadcastClaim':
       if (state.cause !== 'claimed' || probes < 2 || probes > (state.broadcastAfter ?? probes))
         return vipStep(state, 'claim', reception)
@@ -128,6 +120,8 @@ export function vipStep(state: VipState, event: VipEvent, reception: Reception):
         timerMs: timeouts.contestMs,
       }
     case 'lostTie':
+      // Occasional probes, as from a host that receives nothing, must not keep a long series from ending.
+      if (state.cause === 'claimed' && !holdsVip(state)) return { state: restarted }
       return probes > 0 && !holdsVip(state) ? defer() : { state }
     case 'timeout':
       return probe(isWaiting ? { ...state, cause: 'claimed' } : state, reception)
@@ -136,6 +130,10 @@ export function vipStep(state: VipState, event: VipEvent, reception: Reception):
 
 const seriesOf = ({ name, cause }: VipState): readonly number[] =>
   cause !== 'claimed' ? timeouts.probesMs : name === 'active' ? timeouts.defenceMs : timeouts.retriesMs
+
+const demote = (state: VipState, expectsFrames: boolean): VipStep => ({
+  state: { ...state, name: 'unconfirmed', cause: 'linkChanged', expectsFrames },
+})
 
 const defer = (): VipStep => ({
   state: { name: 'deferring', cause: 'claimed', probes: 0, isWaiting: true, owesAnnouncement: true },
