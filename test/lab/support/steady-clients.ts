@@ -21,17 +21,19 @@ interface Client {
   readonly host: string
   readonly processes: readonly ChildProcess[]
   readonly results: readonly Connection[]
-  /** The times at which the host's route to the VIP changed. A VIP on layer 2 has no route. */
-  readonly routeChanges: readonly number[]
+  /** The times at which the host's next hop to the VIP changed: its route, or on layer 2 the VIP's MAC address. */
+  readonly nextHopChanges: readonly number[]
   readonly lostBefore: number
 }
 
 /**
- * Whether a connection was reset while its ECMP route changed, which sends its next packet to a host that does not
+ * Whether a connection was reset while its next hop changed, which sends its next packet to a host that does not
  * know the connection. A refused SYN has another code.
  */
-const isRehashed = ({ result, from, until }: Connection, routeChanges: readonly number[]): boolean =>
-  result === 'ECONNRESET' && routeChanges.some(at => at >= from && at <= until + notificationDelayMs)
+const isRehashed = ({ result, from, until }: Connection, nextHopChanges: readonly number[]): boolean =>
+  result === 'ECONNRESET' && nextHopChanges.some(at => at >= from && at <= until + notificationDelayMs)
+
+const macIn = (neighbour: string): string | undefined => /lladdr (\S+)/.exec(neighbour)?.[1]
 
 function onLine({ stdout }: ChildProcess, listener: (line: string) => void): void {
   if (stdout) createInterface(stdout).on('line', listener)
@@ -67,27 +69,33 @@ export class SteadyClients implements Disposable {
         ({ code }) => code === 0,
       )
       const lostBefore = await lostSyns(net, host)
-      const routeChanges: number[] = []
-      const monitor = net.spawn(host, 'ip', ['monitor', 'route'])
-      onLine(monitor, line => line.split(' ').includes(vip) && routeChanges.push(Date.now()))
+      const nextHopChanges: number[] = []
+      let mac = macIn((await net.exec(host, 'ip', ['neighbour', 'show', vip])).stdout)
+      const monitor = net.spawn(host, 'ip', ['monitor', 'label', 'route', 'neigh'])
+      onLine(monitor, line => {
+        if (!line.split(/[ \]]/).includes(vip)) return
+        const before = mac
+        mac = macIn(line) ?? before
+        if (line.startsWith('[ROUTE]') || mac !== before) nextHopChanges.push(Date.now())
+      })
       const results: Connection[] = []
       const child = net.spawn(host, process.execPath, [program, vip, String(port)])
       onLine(child, line => results.push(JSON.parse(line)))
       await eventually(`a connection from ${host}`, () => results[0])
-      return { host, processes: [child, monitor], results, routeChanges, lostBefore }
+      return { host, processes: [child, monitor], results, nextHopChanges, lostBefore }
     })
     return new SteadyClients(net, await Promise.all(clients))
   }
 
-  /** Checks that no connection has failed, except by an ECMP change, and that no SYN was retransmitted. */
+  /** Checks that no connection has failed, except by a change of the next hop during its handshake, and that no SYN was retransmitted. */
   async expectNoLoss(step: string): Promise<void> {
-    for (const { host, lostBefore, results, routeChanges } of this.#clients) {
+    for (const { host, lostBefore, results, nextHopChanges } of this.#clients) {
       const failed = results.filter(
-        connection => connection.result !== 'ok' && !isRehashed(connection, routeChanges),
+        connection => connection.result !== 'ok' && !isRehashed(connection, nextHopChanges),
       )
       const lost = (await lostSyns(this.#net, host)) - lostBefore
       const delayed = results.filter(({ from, until }) => until - from >= 1000)
-      expect({ failed, lost }, `${host}, ${step}: ${JSON.stringify({ delayed, routeChanges })}`).toEqual({
+      expect({ failed, lost }, `${host}, ${step}: ${JSON.stringify({ delayed, nextHopChanges })}`).toEqual({
         failed: [],
         lost: 0,
       })
