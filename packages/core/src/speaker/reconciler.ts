@@ -207,13 +207,12 @@ export class Reconciler implements Disposable {
     const labels = ownNode?.metadata.labels ?? this.#hostLabels
     // MetalLB's election has no priorities, so per-address conditions are not published in compatibility
     // mode.
-    const { isCompatibilityMode } = this.#context.peers
-    const unreachable = isCompatibilityMode ? undefined : suppressed
-    const unhealthy = isCompatibilityMode
-      ? undefined
-      : this.#unhealthy.update(services, allocation, this.#toleratesBusy())
-    const isCordoned = this.#options.avoidCordoned && ownNode?.spec.unschedulable && !isCompatibilityMode
-    this.#conditions.update(config, labels, unreachable, unhealthy, health?.isDrained, isCordoned)
+    const priorities = !this.#context.peers.isCompatibilityMode && {
+      suppressed,
+      unhealthy: this.#unhealthy.update(services, allocation, this.#toleratesBusy()),
+      cordoned: this.#options.avoidCordoned && ownNode?.spec.unschedulable,
+    }
+    this.#conditions.update(config, labels, { ...priorities, drained: health?.isDrained })
     const hosts = { allocation, snapshot }
     const configInputs = { config, ignoreExcludeLb, ...(standalone && { hosts }) }
     this.#metadata.publish(configInputs, this.#conditions.published, labels, inHoldDown)

@@ -17,8 +17,16 @@ export interface LocalConditionsContext {
 
 const drainedReason = 'it is drained'
 
-const none: ReadonlySet<string> = new Set()
-const allHealthy: ReadonlyMap<string, string> = new Map()
+/** The restrictions that do not come from the announcers, the links or the rejoin state. */
+interface Restrictions {
+  /** Address ranges for which peers get no ARP or NDP replies from this node. */
+  readonly suppressed?: ReadonlySet<string>
+  /** Address ranges whose health check fails on this node, each with the reason. */
+  readonly unhealthy?: ReadonlyMap<string, string>
+  /** This node is out of service, and must hold no address. */
+  readonly drained?: boolean | undefined
+  readonly cordoned?: boolean | undefined
+}
 
 /**
  * Computes the conditions of this node from its announcers, its rejoin state, its health checks and its drain
@@ -40,12 +48,7 @@ export class LocalConditions {
   readonly #context: LocalConditionsContext
   #config: Pick<Config, 'pools'> = { pools: [] }
   #labels: LabelMap = {}
-  /** Address ranges for which peers get no ARP or NDP replies from this node. */
-  #suppressed = none
-  /** Address ranges whose health check fails on this node, each with the reason. */
-  #unhealthy = allHealthy
-  #drained = false
-  #cordoned = false
+  #restrictions: Restrictions = {}
   /** The conditions that result from the announcers alone. */
   #fromAnnouncers: NodeConditions | undefined
   /** Subnets whose link is up again, but whose neighbours are not resolved yet. */
@@ -68,24 +71,8 @@ export class LocalConditions {
     return this.#published
   }
 
-  /**
-   * @param suppressed address ranges for which peers get no replies from this node
-   * @param unhealthy address ranges whose health check fails, each with the reason
-   * @param drained whether this node is out of service and must hold no address
-   * @param cordoned whether this node has the lowest priority for every address
-   */
-  update(
-    config: Pick<Config, 'pools'>,
-    labels: LabelMap,
-    suppressed = none,
-    unhealthy = allHealthy,
-    drained = false,
-    cordoned = false,
-  ): void {
-    this.#cordoned = cordoned
-    this.#drained = drained
-    this.#suppressed = suppressed
-    this.#unhealthy = unhealthy
+  update(config: Pick<Config, 'pools'>, labels: LabelMap, restrictions: Restrictions = {}): void {
+    this.#restrictions = restrictions
     if (!this.#fromAnnouncers || config !== this.#config || labels !== this.#labels) {
       this.#config = config
       this.#labels = labels
@@ -120,7 +107,7 @@ export class LocalConditions {
       [...this.#context.links.bySubnet].filter(([, state]) => state !== 'lastResort' || !policy.isIsolated),
     )
     const fromAnnouncers = this.#fromAnnouncers ?? { unable: {}, without: {} }
-    const drained = this.#drained
+    const { suppressed = [], unhealthy = new Map<string, string>(), drained, cordoned } = this.#restrictions
     const unable = {
       ...(policy.ineligibleReason !== undefined && {
         ipv4: policy.ineligibleReason,
@@ -129,16 +116,14 @@ export class LocalConditions {
       ...fromAnnouncers.unable,
       ...(drained && { ipv4: drainedReason, ipv6: drainedReason, bgp: drainedReason }),
     }
-    const linkDown = fromAnnouncers.lost ?? none
-    const unhealthy = [...this.#unhealthy.keys()]
     const deprioritized = new Set([
-      ...linkDown,
+      ...(fromAnnouncers.lost ?? []),
       ...links.keys(),
       ...this.#resolving,
-      ...this.#suppressed,
-      ...unhealthy,
+      ...suppressed,
+      ...unhealthy.keys(),
+      ...(cordoned ? everyAddress : []),
     ])
-    if (this.#cordoned) for (const prefix of everyAddress) deprioritized.add(prefix)
     const subnets = [...(fromAnnouncers.subnets ?? [])].filter(
       prefix => !this.#resolving.has(prefix) && (links.get(prefix) ?? 'holdDown') === 'holdDown',
     )
@@ -147,7 +132,7 @@ export class LocalConditions {
       unable,
       ...(drained && { drained }),
       ...(deprioritized.size > 0 && { lost: deprioritized }),
-      ...(unhealthy.length > 0 && { unserved: this.#unhealthy }),
+      ...(unhealthy.size > 0 && { unserved: unhealthy }),
       ...(fromAnnouncers.subnets && { subnets: new Set(subnets) }),
       // Not before joining: with `last` set, this node would leave gossip in case there are MetalLB peers.
       ...(policy.lowestPriority && hasJoined && { last: true }),
