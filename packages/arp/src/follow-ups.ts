@@ -1,4 +1,5 @@
 import type { Clock } from '@carillon/runtime'
+import { Timers } from '@carillon/runtime/unstable'
 import { BurstSender } from './burst-sender.ts'
 import type { InterfaceAddress, InterfaceResponder } from './interface-responder.ts'
 
@@ -18,21 +19,20 @@ const once = { rounds: 1, intervalMs: 0, refreshMs: 0 }
  * probe. Never delays the announcement itself.
  */
 export class FollowUps {
-  readonly #clock: Clock
+  readonly #timers: Timers<object>
   readonly #announcements: BurstSender
   readonly #probes: BurstSender | undefined
-  readonly #cancels = new Map<unknown, () => void>()
 
   /** @param probe whether to probe for other hosts that use a newly announced address */
   constructor(clock: Clock, probe: boolean) {
-    this.#clock = clock
+    this.#timers = new Timers(clock)
     this.#announcements = new BurstSender(clock, once)
     if (probe) this.#probes = new BurstSender(clock, once, ({ responder, owned }) => responder.probe(owned))
   }
 
   /** Schedules one more announcement of the interface's addresses for when the switch port starts forwarding. */
   linkUp(responder: InterfaceResponder): void {
-    this.#after(portBlockedMs, responder, () => this.#announcements.trigger(responder.entries.values()))
+    this.#timers.set(responder, portBlockedMs, () => this.#announcements.trigger(responder.entries.values()))
   }
 
   /** Schedules conflict probes for newly announced addresses. */
@@ -41,23 +41,12 @@ export class FollowUps {
     const entries = probes ? [...added] : []
     if (!probes || entries.length === 0) return
     const kept = (entry: InterfaceAddress): boolean => entry.responder.entries.get(entry.owned) === entry
-    this.#after(probeAfterMs, added, () => probes.trigger(entries.filter(kept)))
+    this.#timers.set(added, probeAfterMs, () => probes.trigger(entries.filter(kept)))
   }
 
   stop(): void {
-    for (const cancel of this.#cancels.values()) cancel()
-    this.#cancels.clear()
+    this.#timers.cancelAll()
     this.#announcements.stop()
     this.#probes?.stop()
-  }
-
-  /** Schedules `run`, replacing any pending timer with the same key. */
-  #after(ms: number, key: unknown, run: () => void): void {
-    this.#cancels.get(key)?.()
-    const cancel = this.#clock.after(ms, () => {
-      this.#cancels.delete(key)
-      run()
-    })
-    this.#cancels.set(key, cancel)
   }
 }

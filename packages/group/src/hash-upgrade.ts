@@ -1,4 +1,5 @@
 import type { Clock } from '@carillon/runtime'
+import { Debounce } from '@carillon/runtime/unstable'
 
 /** Delay between the departure of the last legacy member and the switch. */
 const upgradeDelayMs = 5000
@@ -9,13 +10,12 @@ const upgradeDelayMs = 5000
  * members would reassign its tasks by the legacy hash and others by the fast hash.
  */
 export class HashUpgrade {
-  readonly #clock: Clock
+  readonly #upgrade: Debounce
   readonly #changed: (isReady: boolean) => void
   #isReady = true
-  #cancel: (() => void) | undefined
 
   constructor(clock: Clock, changed: (isReady: boolean) => void) {
-    this.#clock = clock
+    this.#upgrade = new Debounce(clock, () => this.#setReady(true))
     this.#changed = changed
   }
 
@@ -24,18 +24,16 @@ export class HashUpgrade {
     if (hasLegacyMember) {
       this.stop()
       this.#setReady(false)
-    } else if (!this.#isReady) this.#cancel ??= this.#clock.after(upgradeDelayMs, () => this.#setReady(true))
+    } else if (!this.#isReady) this.#upgrade.within(upgradeDelayMs)
   }
 
   stop(): void {
-    this.#cancel?.()
-    this.#cancel = undefined
+    this.#upgrade.cancel()
   }
 
   #setReady(isReady: boolean): void {
     if (isReady === this.#isReady) return
     this.#isReady = isReady
-    this.#cancel = undefined
     this.#changed(isReady)
   }
 }

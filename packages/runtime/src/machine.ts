@@ -1,4 +1,5 @@
 import type { Clock } from './clock.ts'
+import { Timers } from './timers.ts'
 
 /** The effects of a state machine, as data. */
 export type Effect<Output> =
@@ -33,11 +34,7 @@ export function drive<State, Event, Output>(options: {
   const { step, clock, output } = options
   let state = options.initial
   let stopped = false
-  const timers = new Map<string, () => void>()
-  const disarm = (timer: string): void => {
-    timers.get(timer)?.()
-    timers.delete(timer)
-  }
+  const timers = new Timers(clock)
   const handle = (event: Event | TimerEvent): void => {
     if (stopped) return
     const [next, ...effects] = step(state, event, clock.now())
@@ -45,15 +42,8 @@ export function drive<State, Event, Output>(options: {
     const outputs: Output[] = []
     for (const effect of effects) {
       if (effect.do === 'emit') outputs.push(effect.output)
-      else disarm(effect.timer)
-      if (effect.do === 'arm') {
-        const { timer } = effect
-        const cancel = clock.after(effect.ms, () => {
-          timers.delete(timer)
-          handle({ type: 'timer', timer })
-        })
-        timers.set(timer, cancel)
-      }
+      else if (effect.do === 'disarm') timers.cancel(effect.timer)
+      else timers.set(effect.timer, effect.ms, () => handle({ type: 'timer', timer: effect.timer }))
     }
     // Last, with the new state in place, as an output may cause the next event at once.
     for (const value of outputs) output(value)
@@ -65,7 +55,7 @@ export function drive<State, Event, Output>(options: {
     handle,
     stop() {
       stopped = true
-      for (const timer of [...timers.keys()]) disarm(timer)
+      timers.cancelAll()
     },
   }
 }

@@ -88,7 +88,7 @@ export class ConflictTracker {
     if (!known) {
       // Grace period: during a failover, the new owner announces the address before the old owner has
       // withdrawn it.
-      const cancel = this.#clock.after(this.#graceMs, () => this.#probe(owned))
+      const cancel = this.#clock.after(this.#graceMs, () => this.#probe(owned, conflict))
       const conflict: Conflict = {
         mac: mac(),
         interface: interfaceName,
@@ -154,17 +154,12 @@ export class ConflictTracker {
     this.#listener.defend(owned, conflict.interface)
   }
 
-  #probe(owned: OwnedAddress): void {
-    const conflict = this.#ongoing.get(owned)
-    if (!conflict) return
+  #probe(owned: OwnedAddress, conflict: Conflict, isRetry = false): void {
     conflict.probedAt = this.#clock.now()
     this.#listener.probe(owned, conflict.interface)
-    conflict.cancel = this.#clock.after(PROBE_RETRY_MS, () => {
-      conflict.probedAt = this.#clock.now()
-      this.#listener.probe(owned, conflict.interface)
-      const remainingMs = DEFEND_INTERVAL_MS - PROBE_RETRY_MS
-      conflict.cancel = this.#clock.after(remainingMs, () => this.#ongoing.delete(owned))
-    })
+    conflict.cancel = isRetry
+      ? this.#clock.after(DEFEND_INTERVAL_MS - PROBE_RETRY_MS, () => this.#ongoing.delete(owned))
+      : this.#clock.after(PROBE_RETRY_MS, () => this.#probe(owned, conflict, true))
   }
 
   #report(owned: OwnedAddress, conflict: Conflict): void {

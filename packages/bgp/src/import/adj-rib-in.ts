@@ -1,4 +1,5 @@
 import { type AddressBytes, type Clock, formatAddress } from '@carillon/runtime'
+import { Timers } from '@carillon/runtime/unstable'
 import type { Negotiated, PeerRestart } from '../fsm/negotiated.ts'
 import { type Decoded, endOfRibFamily } from '../wire/index.ts'
 import type { Prefix, RouteFamily, UpdateMessage } from '../wire/message.ts'
@@ -36,19 +37,18 @@ const familyOf = (prefix: string): RouteFamily => (prefix.includes(':') ? 'ipv6'
  */
 export class AdjRibIn {
   readonly #wants: (prefix: Prefix) => boolean
-  readonly #clock: Clock
   readonly #changed: () => void
   /** By prefix, then by peer. */
   readonly #paths = new Map<string, Map<string, ReceivedPath>>()
   /** For each established peer, the families whose End-of-RIB has not arrived yet. */
   readonly #awaitingEndOfRib = new Map<string, Set<RouteFamily>>()
-  /** By peer: cancels the timer that removes its stale paths. */
-  readonly #expiries = new Map<string, () => void>()
+  /** By peer: the timer that removes its stale paths. */
+  readonly #expiries: Timers
 
   /** `changed` is called after each change of the paths and after each End-of-RIB. */
   constructor(wants: (prefix: Prefix) => boolean, clock: Clock, changed: () => void) {
     this.#wants = wants
-    this.#clock = clock
+    this.#expiries = new Timers(clock)
     this.#changed = changed
   }
 
@@ -149,17 +149,12 @@ export class AdjRibIn {
   }
 
   #expireIn(ms: number, peer: string): void {
-    this.#expiries.get(peer)?.()
-    const expire = (): void => {
-      this.#expiries.delete(peer)
-      this.#remove(peer, isStale)
-    }
-    this.#expiries.set(peer, this.#clock.after(ms, expire))
+    this.#expiries.set(peer, ms, () => this.#remove(peer, isStale))
   }
 
   /** Cancels all timers and keeps the paths. */
   close(): void {
-    for (const cancel of this.#expiries.values()) cancel()
+    this.#expiries.cancelAll()
   }
 }
 

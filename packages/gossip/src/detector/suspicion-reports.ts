@@ -40,9 +40,7 @@ export class SuspicionReports {
 
   /** The highest incarnation in the reports about a member, at least `incarnation`. */
   highestIncarnation(member: string, incarnation: number): number {
-    let highestIncarnation = incarnation
-    for (const report of this.#reports.get(member)?.values() ?? [])
-      highestIncarnation = Math.max(highestIncarnation, report.incarnation)
-    return highestIncarnation
+    const reports = [...(this.#reports.get(member)?.values() ?? [])]
+    return Math.max(incarnation, ...reports.map(report => report.incarnation))
   }
 }

@@ -1,4 +1,5 @@
 import type { Clock } from '@carillon/runtime'
+import { Timers } from '@carillon/runtime/unstable'
 import type { MessageCounters } from '../message-counters.ts'
 import type { Dialer } from '../transport/dialer.ts'
 import type { PushPull as PushPullMessage } from '../wire/index.ts'
@@ -49,19 +50,14 @@ export class PushPull {
   readonly #options: PushPullOptions
   /** Size of the table after the last exchange. */
   #knownSize = 1
-  #cancelNext: (() => void) | undefined
-  #cancelRepeat: (() => void) | undefined
-  #cancelPoll: (() => void) | undefined
-  /** Cancel functions of the healing rounds. */
-  #healing: readonly (() => void)[] = []
+  readonly #timers: Timers<'periodic' | 'repeat' | 'poll' | `heal ${number}` | `rejoin ${string}`>
   /** Rejoins since the end of the last healing rounds. */
   #rejoins = 0
-  /** Cancel functions of the exchanges scheduled by `syncRejoined`, by member. */
-  readonly #scheduled = new Map<string, () => void>()
   #stopped = false
 
   constructor(options: PushPullOptions) {
     this.#options = options
+    this.#timers = new Timers(options.clock)
   }
 
   start(): void {
@@ -71,11 +67,12 @@ export class PushPull {
 
   /** Runs push/pull periodically for as long as this node is an observer. */
   pollWhileObserving(): void {
-    this.#cancelPoll?.()
-    const { swim, clock } = this.#options
+    this.#timers.cancel('poll')
+    const { swim } = this.#options
     if (this.#stopped || swim.own.isParticipating || swim.own.leaving) return
     const delay = pollMs * Math.ceil(swim.members.size / 32) * (0.5 + swim.options.random())
-    this.#cancelPoll = clock.after(
+    this.#timers.set(
+      'poll',
       delay,
       () => void this.syncWithRandom(true).then(() => this.pollWhileObserving()),
     )
@@ -83,10 +80,7 @@ export class PushPull {
 
   stop(): void {
     this.#stopped = true
-    this.#cancelNext?.()
-    this.#cancelRepeat?.()
-    this.#cancelPoll?.()
-    for (const cancel of [...this.#scheduled.values(), ...this.#healing]) cancel()
+    this.#timers.cancelAll()
   }
 
   /** Exchanges tables with the member at an address. Resolves to false if it does not respond. */
@@ -109,28 +103,30 @@ export class PushPull {
    * refutations. In a large cluster, only a random few nodes do this.
    */
   syncRejoined(member: MemberRecord): void {
-    const { swim, clock } = this.#options
+    const { swim } = this.#options
     const { random, settings } = swim.options
     if (++this.#rejoins === manyRejoins) this.#heal()
-    if (random() * swim.members.size > syncsPerRejoin || this.#scheduled.has(member.name)) return
-    const cancel = clock.after(settings.gossipIntervalMs * (1 + random()), () => {
-      this.#scheduled.delete(member.name)
+    const key = `rejoin ${member.name}` as const
+    if (random() * swim.members.size > syncsPerRejoin || this.#timers.pending.has(key)) return
+    this.#timers.set(key, settings.gossipIntervalMs * (1 + random()), () => {
       const now = swim.members.get(member.name)
       if (now && isLive(now) && !swim.own.leaving) void this.syncWith(now, false)
     })
-    this.#scheduled.set(member.name, cancel)
   }
 
   /** Schedules all rounds at once. The work of one round makes this node late, which would stretch the interval to the next. */
   #heal(): void {
-    const { swim, clock } = this.#options
+    const { swim } = this.#options
     const rounds = healingRounds(swim.members.size)
-    this.#healing = Array.from({ length: rounds }, (_, round) =>
-      clock.after(healingIntervalMs * (round + 0.75 + swim.options.random() / 2), () => {
-        if (round === rounds - 1) this.#rejoins = 0
-        void this.syncWithRandom()
-      }),
-    )
+    for (let round = 0; round < rounds; round++)
+      this.#timers.set(
+        `heal ${round}`,
+        healingIntervalMs * (round + 0.75 + swim.options.random() / 2),
+        () => {
+          if (round === rounds - 1) this.#rejoins = 0
+          void this.syncWithRandom()
+        },
+      )
   }
 
   async #exchange(
@@ -168,13 +164,13 @@ export class PushPull {
   }
 
   #schedule(first: boolean): void {
-    const { swim, clock } = this.#options
+    const { swim } = this.#options
     const { pushPullIntervalMs } = swim.options.settings
     if (pushPullIntervalMs <= 0) return
     const n = swim.members.size
     const interval = n <= 32 ? pushPullIntervalMs : pushPullIntervalMs * (Math.ceil(Math.log2(n) - 5) + 1)
     const delay = first ? swim.options.random() * interval : 0
-    this.#cancelNext = clock.after(delay + interval, () => {
+    this.#timers.set('periodic', delay + interval, () => {
       this.#schedule(false)
       void this.syncWithRandom()
     })
@@ -198,12 +194,10 @@ export class PushPull {
 
   /** Schedules another exchange, later after few new members. */
   #repeat(soon: boolean, ms = soon ? repeatMs : 2 * repeatMs, againMs = 0): void {
-    const { swim, clock } = this.#options
-    if (this.#cancelRepeat && !soon) return
-    this.#cancelRepeat?.()
+    const { swim } = this.#options
+    if (this.#timers.pending.has('repeat') && !soon) return
     const delay = ms * (0.5 + swim.options.random())
-    this.#cancelRepeat = clock.after(delay, () => {
-      this.#cancelRepeat = undefined
+    this.#timers.set('repeat', delay, () => {
       void this.syncWithRandom()
       if (againMs > 0) this.#repeat(false, againMs)
     })

@@ -413,7 +413,8 @@ export class Swim {
     if (!compatible(this.members, nodes)) return false
     // A joining node mostly learns members that the cluster already knows. Gossiping them all would delay
     // real updates.
-    const widelyKnown = this.options.settings.watch !== undefined && this.#countUnknown(nodes) >= manyUpdates
+    const unknown = nodes.filter(({ name }) => !this.members.get(name))
+    const widelyKnown = this.options.settings.watch !== undefined && unknown.length >= manyUpdates
     for (const { name, addr, port, meta, incarnation, state, vsn } of nodes) {
       if (name === this.name) this.own.entry({ addr, port }, incarnation, state)
       if (state === nodeStates.alive)
@@ -426,12 +427,6 @@ export class Swim {
     }
     if (userState.length > 0) this.options.delegate.mergeRemoteState?.(userState, join)
     return true
-  }
-
-  #countUnknown(nodes: readonly NodeEntry[]): number {
-    let count = 0
-    for (const { name } of nodes) if (!this.members.get(name)) count++
-    return count
   }
 
   /** Removes members that have been dead or left for `gossipToTheDeadMs`. */

@@ -6,6 +6,7 @@ import {
   type Network,
   type Stream,
 } from '@carillon/runtime'
+import { sleep } from '@carillon/runtime/unstable'
 import type { MessageCounters } from '../message-counters.ts'
 import { endpointOf, type NodeAddress } from '../swim/node-address.ts'
 import { handshakeMs } from '../timeouts.ts'
@@ -108,29 +109,23 @@ export class Dialer {
     const stream = await this.#connect(peer, timeoutMs)
     if (!stream) return undefined
     connected?.()
-    return await new Promise(resolve => {
-      const reader = new StreamReader('dialer', wire, streamLimits)
-      const end = (result: T | undefined): void => {
-        cancel()
-        stream.destroy()
-        resolve(result)
-      }
-      const cancel = clock.after(timeoutMs, () => end(undefined))
-      stream.on('error', () => end(undefined))
-      stream.on('close', () => end(undefined))
-      stream.on('data', (chunk: Uint8Array) => {
-        const result = reader.push(chunk)
-        if (!result) return
-        if ('dropped' in result) counters.dropped(result.dropped, peer)
-        else if (result.message.type === 'err')
-          log.debug({ peer: formatEndpoint(peer), error: result.message.error }, 'a peer refused a stream')
-        end('message' in result ? accept(result.message) : undefined)
-      })
-      stream.write(request)
-      if (sent === undefined) return
-      // The peer closes once it has read everything; a successful write alone proves little.
-      stream.on('end', () => end(sent))
-      stream.end()
+    const reader = new StreamReader('dialer', wire, streamLimits)
+    const response = sleep<T | undefined>(clock, timeoutMs)
+    const end = response.wake
+    stream.on('error', () => end(undefined))
+    stream.on('close', () => end(undefined))
+    stream.on('data', (chunk: Uint8Array) => {
+      const result = reader.push(chunk)
+      if (!result) return
+      stream.destroy()
+      if ('dropped' in result) counters.dropped(result.dropped, peer)
+      else if (result.message.type === 'err')
+        log.debug({ peer: formatEndpoint(peer), error: result.message.error }, 'a peer refused a stream')
+      end('message' in result ? accept(result.message) : undefined)
     })
+    stream.write(request)
+    // The peer closes once it has read everything; a successful write alone proves little.
+    if (sent !== undefined) stream.on('end', () => end(sent)).end()
+    return response.finally(() => stream.destroy())
   }
 }

@@ -1,6 +1,7 @@
 import type { AddressFault } from '@carillon/core'
 import { faultKey } from '@carillon/core/internal'
 import type { Clock } from '@carillon/runtime'
+import { Debounce } from '@carillon/runtime/unstable'
 import { eventReasons } from '../events/index.ts'
 
 /** A warning for every Service that has this IP. */
@@ -50,10 +51,14 @@ export class FaultEvents implements Disposable {
   /** Keys of the faults that are waiting to be reported. */
   readonly #waiting = new Set<string>()
   #cancelBatch: (() => void) | undefined
-  #cancelRepeat: (() => void) | undefined
+  readonly #repeat: Debounce
 
   constructor(options: FaultEventsOptions) {
     this.#options = options
+    this.#repeat = new Debounce(options.clock, () => {
+      for (const [key, { foundBy }] of this.#known) if (foundBy === options.node) this.#waiting.add(key)
+      this.update()
+    })
   }
 
   /** Call whenever the faults have changed. */
@@ -76,7 +81,7 @@ export class FaultEvents implements Disposable {
       if (isAnnounced && owner === node && !after.has(key)) recovered(address)
     }
     if (!this.#cancelBatch) this.#warn()
-    if (after.size > 0) this.#scheduleRepeat()
+    if (after.size > 0) this.#repeat.within(repeatMs)
   }
 
   #warn(): void {
@@ -93,17 +98,8 @@ export class FaultEvents implements Disposable {
     this.#cancelBatch = this.#options.clock.after(batchMs, () => this.#warn())
   }
 
-  #scheduleRepeat(): void {
-    this.#cancelRepeat ??= this.#options.clock.after(repeatMs, () => {
-      this.#cancelRepeat = undefined
-      for (const [key, { foundBy }] of this.#known) if (foundBy === this.#options.node) this.#waiting.add(key)
-      if (!this.#cancelBatch) this.#warn()
-      if (this.#known.size > 0) this.#scheduleRepeat()
-    })
-  }
-
   [Symbol.dispose](): void {
     this.#cancelBatch?.()
-    this.#cancelRepeat?.()
+    this.#repeat.cancel()
   }
 }

@@ -1,6 +1,6 @@
 import type { Config, LabelMap, NodeConditions, Plan, SpeakerRole } from '@carillon/model'
 import type { Clock, Gauge, Link, Logger, Member, Membership, Metrics } from '@carillon/runtime'
-import { listed } from '@carillon/runtime/unstable'
+import { Debounce, listed } from '@carillon/runtime/unstable'
 import { isEmptyConfig } from '../election/election-config.ts'
 import type { SpeakerEvent } from '../history.ts'
 import type { Peers } from '../peers.ts'
@@ -57,11 +57,12 @@ export class EligibilityReport {
   #context: PlanContext | undefined
   #roles = noRoles
   #reported: ReadonlyMap<string, IneligibleReason> = new Map()
-  #cancel: (() => void) | undefined
+  readonly #configReport: Debounce
   #differing = false
 
   constructor(options: EligibilityReportOptions) {
     this.#options = options
+    this.#configReport = new Debounce(options.clock, () => this.#reportConfigs())
     this.#eligibleGauge = options.metrics.gauge(
       'carillon_speaker_stands',
       '1 while this node is eligible for the role in the duty label, otherwise 0',
@@ -114,7 +115,8 @@ export class EligibilityReport {
     if (before?.config !== context.config || labels(before) !== labels(context))
       this.#roles = nodeRolesOf(context.config, labels(context))
     this.#reportOwn()
-    this.#compareConfigs(context.divergentNodes)
+    if (context.divergentNodes.size === 0) this.#configReport.now()
+    else if (!this.#differing) this.#configReport.within(rolloutMs)
   }
 
   #reportOwn(): void {
@@ -148,29 +150,19 @@ export class EligibilityReport {
     }
   }
 
-  #compareConfigs(divergentNodes: ReadonlySet<string>): void {
-    const { clock, log, report, standalone } = this.#options
+  #reportConfigs(): void {
+    const { node, log, report, standalone } = this.#options
     const what = standalone ? 'manifests' : 'object versions'
-    if (divergentNodes.size > 0) {
-      if (!this.#differing) this.#cancel ??= clock.after(rolloutMs, () => this.#reportDifference(what))
-      return
-    }
-    this.#cancel?.()
-    this.#cancel = undefined
-    if (!this.#differing) return
-    this.#differing = false
-    const message = `all nodes use the same ${what} again`
-    log.info({}, message)
-    report({ type: 'manifestsAgree', message })
-  }
-
-  #reportDifference(what: string): void {
-    const { node, log, report } = this.#options
     const hosts = [...(this.#context?.divergentNodes ?? [])].sort()
-    this.#cancel = undefined
-    this.#differing = true
+    if (hosts.length === 0 && this.#differing) {
+      const message = `all nodes use the same ${what} again`
+      log.info({}, message)
+      report({ type: 'manifestsAgree', message })
+    }
+    this.#differing = hosts.length > 0
+    if (!this.#differing) return
     const message = `${listed(hosts, maxHosts)} ${hosts.length === 1 ? 'uses' : 'use'} different ${what} than ${node}`
-    const advice = this.#options.standalone
+    const advice = standalone
       ? 'use the same manifests on every host'
       : 'check that all speakers can read from the API server and have the same flags'
     log.warn({ hosts: hosts.slice(0, maxHosts), count: hosts.length, advice }, message)
@@ -178,6 +170,6 @@ export class EligibilityReport {
   }
 
   [Symbol.dispose](): void {
-    this.#cancel?.()
+    this.#configReport.cancel()
   }
 }

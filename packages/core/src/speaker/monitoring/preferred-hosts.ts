@@ -1,6 +1,6 @@
 import type { Problem, Snapshot } from '@carillon/model'
 import type { Clock, Logger } from '@carillon/runtime'
-import { listed } from '@carillon/runtime/unstable'
+import { Debounce, listed } from '@carillon/runtime/unstable'
 
 const hostnameLabel = 'kubernetes.io/hostname'
 
@@ -21,16 +21,15 @@ const preferredBy = ({ spec }: Snapshot['l2Advertisements'][number]): readonly s
 
 /** Warns about preferred hosts (`--prefer`) that have never been members and have no Node object. */
 export class PreferredHosts implements Disposable {
-  readonly #clock: Clock
+  readonly #warning: Debounce
   readonly #log: Logger
   readonly #seen = new Set<string>()
   /** By host. */
   #problems: ReadonlyMap<string, Problem> = new Map()
   readonly #logged = new Set<string>()
-  #cancel: (() => void) | undefined
 
   constructor(clock: Clock, log: Logger) {
-    this.#clock = clock
+    this.#warning = new Debounce(clock, () => this.#logProblems())
     this.#log = log
   }
 
@@ -57,12 +56,10 @@ export class PreferredHosts implements Disposable {
           .map(host => [host, problemOf(ad.metadata.name, host)]),
       ),
     )
-    if ([...this.#problems.keys()].some(host => !this.#logged.has(host)))
-      this.#cancel ??= this.#clock.after(startupMs, () => this.#logProblems())
+    if ([...this.#problems.keys()].some(host => !this.#logged.has(host))) this.#warning.within(startupMs)
   }
 
   #logProblems(): void {
-    this.#cancel = undefined
     for (const [host, { message }] of this.#problems) {
       if (!this.#logged.has(host)) this.#log.warn({ host }, message)
       this.#logged.add(host)
@@ -70,6 +67,6 @@ export class PreferredHosts implements Disposable {
   }
 
   [Symbol.dispose](): void {
-    this.#cancel?.()
+    this.#warning.cancel()
   }
 }

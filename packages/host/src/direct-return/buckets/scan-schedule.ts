@@ -1,5 +1,5 @@
 import type { Clock } from '@carillon/runtime'
-import { backOffMs } from '@carillon/runtime/unstable'
+import { backOffMs, Debounce } from '@carillon/runtime/unstable'
 
 const scanBackOff = { firstMs: 1000, maxMs: 16_000 }
 /**
@@ -15,7 +15,7 @@ export class ScanSchedule implements Disposable {
   readonly #done: () => void
   #scans = 0
   #pauseEndsAt = 0
-  #next: { readonly at: number; readonly cancel: () => void } | undefined
+  readonly #next: Debounce
   #isScanning = false
 
   /**
@@ -26,20 +26,17 @@ export class ScanSchedule implements Disposable {
     this.#done = done
     this.#clock = clock
     this.#scan = scan
+    this.#next = new Debounce(clock, () => void this.#run())
   }
 
   /** Schedules a scan, unless one is running or due earlier. */
   request(hasTableChanged: boolean): void {
     if (hasTableChanged) this.#scans = 0
-    const now = this.#clock.now()
-    const at = Math.max(now + backOffMs(scanBackOff, this.#scans + 1), this.#pauseEndsAt)
-    if (this.#isScanning || (this.#next && this.#next.at <= at)) return
-    this.#next?.cancel()
-    this.#next = { at, cancel: this.#clock.after(at - now, () => void this.#run()) }
+    const ms = Math.max(backOffMs(scanBackOff, this.#scans + 1), this.#pauseEndsAt - this.#clock.now())
+    if (!this.#isScanning) this.#next.within(ms)
   }
 
   async #run(): Promise<void> {
-    this.#next = undefined
     this.#scans++
     this.#isScanning = true
     const entries = await this.#scan()
@@ -49,6 +46,6 @@ export class ScanSchedule implements Disposable {
   }
 
   [Symbol.dispose](): void {
-    this.#next?.cancel()
+    this.#next.cancel()
   }
 }

@@ -7,7 +7,7 @@ import {
   maskAddress,
   parseAddress,
 } from '@carillon/runtime'
-import { Debounce } from '@carillon/runtime/unstable'
+import { Debounce, Timers } from '@carillon/runtime/unstable'
 import type { ConflictDiagnoser } from '../conflict-diagnoser.ts'
 import type { Faults } from './faults.ts'
 
@@ -61,8 +61,8 @@ export class AnnouncementFaults {
   readonly #options: AnnouncementFaultsOptions
   /** By announcer, then by advertised address or prefix. */
   readonly #failures = new Map<RunningAnnouncer, Map<string, Failure>>()
-  /** By address, the function that cancels the conflict's expiry timer. */
-  readonly #conflicts = new Map<string, () => void>()
+  /** By address, the conflict's expiry timer. */
+  readonly #conflicts: Timers
   /** By address, the conflicting host, if it belongs to the cluster. */
   readonly #conflictingHosts = new Map<string, string>()
   readonly #checks: Debounce
@@ -71,6 +71,7 @@ export class AnnouncementFaults {
 
   constructor(options: AnnouncementFaultsOptions) {
     this.#options = options
+    this.#conflicts = new Timers(options.clock)
     this.#checks = new Debounce(options.clock, () => this.#check())
     this.#membersChangedAt = options.clock.now()
     options.membership?.events.on('membership:changed', this.#membersChanged)
@@ -93,14 +94,10 @@ export class AnnouncementFaults {
     const { node, clock, membership, faults, diagnoser } = this.#options
     const isConverging = membership !== undefined && clock.now() - this.#membersChangedAt < convergenceMs
     const { address } = conflict
-    this.#conflicts.get(address)?.()
-    this.#conflicts.set(
-      address,
-      clock.after(conflictMs, () => this.#resolveConflict(address)),
-    )
+    this.#conflicts.set(address, conflictMs, () => this.#resolveConflict(address))
     const report = await diagnoser.diagnose(conflict, node)
     const isDown = report.on !== undefined && membership?.alive()?.has(report.on) === false
-    if (!this.#conflicts.has(address) || (isConverging && !isDown)) return
+    if (!this.#conflicts.pending.has(address) || (isConverging && !isDown)) return
     if (report.on !== undefined) this.#conflictingHosts.set(address, report.on)
     faults.report({ address, code: 'conflict', node, ...report }, this)
   }
@@ -114,16 +111,17 @@ export class AnnouncementFaults {
 
   #resolveConflict(address: string): void {
     this.#conflictingHosts.delete(address)
-    this.#conflicts.get(address)?.()
-    if (this.#conflicts.delete(address)) this.#options.faults.resolve(address, 'conflict', this)
+    this.#conflicts.cancel(address)
+    this.#options.faults.resolve(address, 'conflict', this)
   }
 
   /** Call when the announcers' desired advertisements have changed. */
   update(announcers: readonly RunningAnnouncer[]): void {
     if (this.#failures.size > 0) this.#checks.within(0)
-    if (this.#conflicts.size === 0) return
+    if (this.#conflicts.pending.size === 0) return
     const desired = new Set(announcers.flatMap(runner => runner.desired.map(({ address }) => address)))
-    for (const address of this.#conflicts.keys()) if (!desired.has(address)) this.#resolveConflict(address)
+    for (const address of this.#conflicts.pending.keys())
+      if (!desired.has(address)) this.#resolveConflict(address)
   }
 
   /** Reports failures that have outlasted `graceMs`, and resolves failures that have ended. */
@@ -169,6 +167,6 @@ export class AnnouncementFaults {
   [Symbol.dispose](): void {
     this.#options.membership?.events.off('membership:changed', this.#membersChanged)
     this.#checks.cancel()
-    for (const cancel of this.#conflicts.values()) cancel()
+    this.#conflicts.cancelAll()
   }
 }
