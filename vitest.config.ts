@@ -18,7 +18,7 @@ const deterministic: Settings = {
   ...common,
   maxWorkers: '100%',
   setupFiles: 'test/support/seeds.ts',
-  // Each test runs too briefly to repay V8's inlining, which costs a tenth of the CPU time.
+  // Most tests run too briefly to repay V8's inlining, which costs a tenth of the CPU time.
   execArgv: ['--no-turbo-inlining'],
 }
 /** Labs wait more than they compute, so two run at once. */
@@ -61,7 +61,7 @@ export default defineConfig({
       project('unit', deterministic, 'packages/*/src/**', 'test/fuzz'),
       project('simulated', deterministic, 'test/simulated'),
       project('repository', deterministic, 'test/{acceptance,checks,docs,kube}/**'),
-      project('simulated-long', deterministic, 'test/simulated/long'),
+      project('simulated-long', { ...deterministic, execArgv: [] }, 'test/simulated/long'),
       project('lab', lab, 'test/lab', 'test/lab/{bgp,gossip,sockets,tools}'),
       project('lab-apiserver', realApiServer, 'test/lab/apiserver'),
       project('hosts', lab, 'test/hosts/**'),

@@ -4,10 +4,10 @@ import { setTimeout as pause } from 'node:timers/promises'
 import { expect, it } from 'vitest'
 import { waitForRoutes } from '../interop/support/routers/learnt.ts'
 import { Routers } from '../interop/support/routers/routers.ts'
+import { embed, servedBy, waitForServer } from '../lab/support/embedded.ts'
+import { describeLab } from '../lab/support/needs.ts'
+import { SpeakerLab } from '../lab/support/speaker-lab.ts'
 import { eventually } from '../support/eventually.ts'
-import { embed, servedBy, waitForServer } from './support/embedded.ts'
-import { describeLab } from './support/needs.ts'
-import { SpeakerLab } from './support/speaker-lab.ts'
 
 const nodes = ['node-a', 'node-b']
 const vip = '10.77.0.100'

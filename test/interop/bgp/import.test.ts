@@ -1,11 +1,11 @@
 import { fileURLToPath } from 'node:url'
 import { afterAll, beforeAll, expect, it } from 'vitest'
-import type { OurSpeaker } from '../../interop/support/our-speaker.ts'
-import { RouterLab } from '../../interop/support/routers/router-lab.ts'
-import { type RouterKind, routerPrograms } from '../../interop/support/routers/routers.ts'
 import { embed } from '../../lab/support/embedded.ts'
 import { describeLab } from '../../lab/support/needs.ts'
 import { eventually } from '../../support/eventually.ts'
+import type { OurSpeaker } from '../support/our-speaker.ts'
+import { RouterLab } from '../support/routers/router-lab.ts'
+import { type RouterKind, routerPrograms } from '../support/routers/routers.ts'
 
 const ourAs = 65_010
 const routerAs = 65_020

@@ -1,11 +1,11 @@
 import { afterAll, beforeAll, describe, expect, it } from 'vitest'
-import type { OurSpeaker } from '../../interop/support/our-speaker.ts'
-import { waitForRoutes } from '../../interop/support/routers/learnt.ts'
-import type { Router } from '../../interop/support/routers/router.ts'
-import { RouterLab } from '../../interop/support/routers/router-lab.ts'
-import { type RouterKind, routerKinds, routerPrograms } from '../../interop/support/routers/routers.ts'
 import { describeLab } from '../../lab/support/needs.ts'
 import type { WaitOptions } from '../../support/eventually.ts'
+import type { OurSpeaker } from '../support/our-speaker.ts'
+import { waitForRoutes } from '../support/routers/learnt.ts'
+import type { Router } from '../support/routers/router.ts'
+import { RouterLab } from '../support/routers/router-lab.ts'
+import { type RouterKind, routerKinds, routerPrograms } from '../support/routers/routers.ts'
 
 const ourAs = 65_010
 const routerAs = 65_020
