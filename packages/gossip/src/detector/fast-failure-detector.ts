@@ -169,12 +169,14 @@ export class FastFailureDetector {
    * Called for each packet from a member.
    * @param heartbeat the raw packet, if it contains only a heartbeat
    */
-  received({ name }: MemberRecord, sign: LifeSign, heartbeat?: Uint8Array): void {
+  received({ name, liveness }: MemberRecord, sign: LifeSign, heartbeat?: Uint8Array): void {
     this.syncOffload()
     const target = this.#list.get(name)
     if (heartbeat) target?.onHeartbeat(heartbeat)
-    if (sign !== 'other') this.#lastSignAt = this.#now()
-    if (target?.isTrusted(this.#now(), sign)) this.#onLifeSign(target, sign, heartbeat && this.#list.quietMs)
+    const isTrusted = target?.isTrusted(this.#now(), sign) ?? liveness !== 'dead'
+    // Replayed heartbeats must not hide an isolation.
+    if (sign === 'ack' || (sign === 'heartbeat' && isTrusted)) this.#lastSignAt = this.#now()
+    if (target && isTrusted) this.#onLifeSign(target, sign, heartbeat && this.#list.quietMs)
     else this.#onPacket(this.#now())
   }
 
