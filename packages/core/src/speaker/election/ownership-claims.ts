@@ -138,6 +138,7 @@ export class OwnershipClaims {
     claims: readonly OwnershipClaim[],
     self: string,
     alive: ReadonlySet<string>,
+    isUnconfirmed?: (peer: string) => boolean,
   ): readonly OwnershipClaim[] {
     const replies: OwnershipClaim[] = []
     for (const claim of claims) {
@@ -154,8 +155,8 @@ export class OwnershipClaims {
         const isTakeover = this.#released.has(known) && claim.since > known.since
         replies.push(isTakeover ? this.#set({ ...claim, term: known.term + 1 }) : known)
       } else if (known.node !== self && node === self) {
-        // The sender leaves the address to `self`, and would ignore the claim of a node that is down.
-        if (alive.has(known.node)) replies.push(known)
+        // The sender leaves the address to `self`, and would ignore the claim of a node that is down or unconfirmed.
+        if (alive.has(known.node) && !isUnconfirmed?.(known.node)) replies.push(known)
         else if (claim.since > known.since) this.#set(claim)
       }
     }

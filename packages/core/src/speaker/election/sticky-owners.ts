@@ -92,11 +92,8 @@ export class StickyOwners {
     for (const { node } of claims) this.#claimants.add(node)
     if (!this.#isEnabled || claims.length === 0) return
     const before = this.byAddress
-    const replies = this.#claims.merge(
-      claims.filter(claim => !this.#isPremature(claim)),
-      self,
-      this.#alive,
-    )
+    const timely = claims.filter(claim => !this.#isPremature(claim))
+    const replies = this.#claims.merge(timely, self, this.#alive, this.#context.isUnconfirmed)
     // A longer list is a peer's push/pull state. That peer receives this node's claims in the same exchange.
     const news = replies.filter(({ node }) => claims.length <= maxClaims || node !== self)
     const claimants = news.map(({ node }) => node)
