@@ -43,6 +43,17 @@ it('the last live member accepts a replaced node at its new address', async () =
   expect([...b.alive()].sort()).toEqual(['a', 'b'])
 })
 
+it('a member that closes during its join does not appear when the network heals', async () => {
+  const a = await member('a', '10.0.0.1')
+  const heal = network.impair({ loss: 1 }, () => true)
+  const b = await member('b', '10.0.0.2')
+  await b[Symbol.asyncDispose]()
+  await clock.advanceAsync(2000)
+  heal()
+  await clock.advanceAsync(10_000)
+  expect(a.members().map(({ name }) => name)).toEqual(['a'])
+})
+
 it('a member keeps running when it is suspected at the maximum incarnation', async () => {
   const a = await member('a', '10.0.0.1')
   const b = await member('b', '10.0.0.2')

@@ -237,6 +237,7 @@ export class LocalMember implements GossipMember {
     this.#stallWatchdog?.stop()
     const components = this.#components
     components.transport.close()
+    components.dialer.close()
     components.notifier.close()
     components.joiner.stop()
     components.duplicateName.stop()

@@ -43,6 +43,7 @@ interface DialOptions<T> {
  */
 export class Dialer {
   readonly #options: DialerOptions
+  #isClosed = false
 
   constructor(options: DialerOptions) {
     this.#options = options
@@ -79,6 +80,11 @@ export class Dialer {
     )
   }
 
+  /** Stops repeating handshakes. Messages in flight are still delivered. */
+  close(): void {
+    this.#isClosed = true
+  }
+
   async #connect(peer: Endpoint, leftMs: number): Promise<Stream | undefined> {
     const { network, stretch } = this.#options
     const timeoutMs = Math.max(1, Math.min(leftMs, stretch?.(handshakeMs) ?? handshakeMs))
@@ -86,7 +92,7 @@ export class Dialer {
       return await network.connect(peer, { timeoutMs })
     } catch (error) {
       const isRetried = leftMs > timeoutMs && (error as NodeJS.ErrnoException).code === 'ETIMEDOUT'
-      return isRetried ? this.#connect(peer, leftMs - timeoutMs) : undefined
+      return isRetried && !this.#isClosed ? this.#connect(peer, leftMs - timeoutMs) : undefined
     }
   }
 
