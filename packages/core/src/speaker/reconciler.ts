@@ -127,10 +127,10 @@ export class Reconciler implements Disposable {
     })
     const agreement = { node, clock, log, membership, peers, report }
     this.#spreadFlag = spread ? new SharedFlag(spreadFlag, agreement) : undefined
-    const isUnconfirmed = (name: string): boolean =>
-      peers.others().some(peer => peer.name === name && isUnconfirmedPeer(peers.metadataOf(peer)))
+    const unconfirmed = (): readonly string[] =>
+      peers.others().flatMap(peer => (isUnconfirmedPeer(peers.metadataOf(peer)) ? [peer.name] : []))
     const stickyOwners =
-      sticky && new StickyOwners({ node, clock, membership, channel: sticky, rejoin, isUnconfirmed, changed })
+      sticky && new StickyOwners({ node, clock, membership, channel: sticky, rejoin, unconfirmed, changed })
     this.#stickyOwners = stickyOwners
     this.#stickyFlag =
       stickyOwners &&

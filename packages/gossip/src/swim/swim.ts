@@ -413,8 +413,9 @@ export class Swim {
     if (!compatible(this.members, nodes)) return false
     // A joining node mostly learns members that the cluster already knows. Gossiping them all would delay
     // real updates.
-    const unknown = nodes.filter(({ name }) => !this.members.get(name))
-    const widelyKnown = this.options.settings.watch !== undefined && unknown.length >= manyUpdates
+    const widelyKnown =
+      this.options.settings.watch !== undefined &&
+      nodes.filter(({ name }) => !this.members.get(name)).length >= manyUpdates
     for (const { name, addr, port, meta, incarnation, state, vsn } of nodes) {
       if (name === this.name) this.own.entry({ addr, port }, incarnation, state)
       if (state === nodeStates.alive)

@@ -138,7 +138,7 @@ export class OwnershipClaims {
     claims: readonly OwnershipClaim[],
     self: string,
     alive: ReadonlySet<string>,
-    isUnconfirmed?: (peer: string) => boolean,
+    unconfirmed?: ReadonlySet<string>,
   ): readonly OwnershipClaim[] {
     const replies: OwnershipClaim[] = []
     for (const claim of claims) {
@@ -156,7 +156,7 @@ export class OwnershipClaims {
         replies.push(isTakeover ? this.#set({ ...claim, term: known.term + 1 }) : known)
       } else if (known.node !== self && node === self) {
         // The sender leaves the address to `self`, and would ignore the claim of a node that is down or unconfirmed.
-        if (alive.has(known.node) && !isUnconfirmed?.(known.node)) replies.push(known)
+        if (alive.has(known.node) && !unconfirmed?.has(known.node)) replies.push(known)
         else if (claim.since > known.since) this.#set(claim)
       }
     }

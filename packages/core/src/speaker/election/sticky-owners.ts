@@ -21,7 +21,8 @@ interface StickyOwnersContext {
   readonly membership: Membership | undefined
   readonly channel: ClusterChannel | Blackboard
   readonly rejoin: Pick<Rejoin, 'policy' | 'contestedAt' | 'contested'>
-  readonly isUnconfirmed?: (peer: string) => boolean
+  /** The names of the unconfirmed peers. */
+  readonly unconfirmed?: () => readonly string[]
   /** Called when a peer's claim changes the owner of an address. */
   readonly changed: () => void
 }
@@ -92,8 +93,11 @@ export class StickyOwners {
     for (const { node } of claims) this.#claimants.add(node)
     if (!this.#isEnabled || claims.length === 0) return
     const before = this.byAddress
-    const timely = claims.filter(claim => !this.#isPremature(claim))
-    const replies = this.#claims.merge(timely, self, this.#alive, this.#context.isUnconfirmed)
+    const unconfirmed = new Set(this.#context.unconfirmed?.())
+    // An unconfirmed peer has the lowest priority, so its claim against another live peer would elect a third node. It publishes the
+    // claims that still apply once it is confirmed.
+    const timely = claims.filter(claim => !(unconfirmed.has(claim.node) && this.#challengesPeer(claim)))
+    const replies = this.#claims.merge(timely, self, this.#alive, unconfirmed)
     // A longer list is a peer's push/pull state. That peer receives this node's claims in the same exchange.
     const news = replies.filter(({ node }) => claims.length <= maxClaims || node !== self)
     const claimants = news.map(({ node }) => node)
@@ -120,14 +124,9 @@ export class StickyOwners {
     changed()
   }
 
-  /**
-   * An unconfirmed peer has the lowest priority, so its claim against another live peer would elect a third node. It publishes the
-   * claims that still apply once it is confirmed.
-   */
-  #isPremature({ address, node }: OwnershipClaim): boolean {
-    const { node: self, isUnconfirmed } = this.#context
+  #challengesPeer({ address, node }: OwnershipClaim): boolean {
     const owner = this.byAddress.get(address) ?? node
-    return ![node, self].includes(owner) && this.#alive.has(owner) && isUnconfirmed?.(node) === true
+    return ![node, this.#context.node].includes(owner) && this.#alive.has(owner)
   }
 
   /** After an outage, both sides decide before a rejoining node announces. */

@@ -62,7 +62,7 @@ export class EligibilityReport {
 
   constructor(options: EligibilityReportOptions) {
     this.#options = options
-    this.#configReport = new Debounce(options.clock, () => this.#reportConfigs())
+    this.#configReport = new Debounce(options.clock, () => this.#reportDivergence())
     this.#eligibleGauge = options.metrics.gauge(
       'carillon_speaker_stands',
       '1 while this node is eligible for the role in the duty label, otherwise 0',
@@ -115,7 +115,7 @@ export class EligibilityReport {
     if (before?.config !== context.config || labels(before) !== labels(context))
       this.#roles = nodeRolesOf(context.config, labels(context))
     this.#reportOwn()
-    if (context.divergentNodes.size === 0) this.#configReport.now()
+    if (context.divergentNodes.size === 0) this.#reportAgreement()
     else if (!this.#differing) this.#configReport.within(rolloutMs)
   }
 
@@ -150,18 +150,24 @@ export class EligibilityReport {
     }
   }
 
-  #reportConfigs(): void {
-    const { node, log, report, standalone } = this.#options
-    const what = standalone ? 'manifests' : 'object versions'
-    const hosts = [...(this.#context?.divergentNodes ?? [])].sort()
-    if (hosts.length === 0 && this.#differing) {
-      const message = `all nodes use the same ${what} again`
-      log.info({}, message)
-      report({ type: 'manifestsAgree', message })
-    }
-    this.#differing = hosts.length > 0
+  get #configNoun(): string {
+    return this.#options.standalone ? 'manifests' : 'object versions'
+  }
+
+  #reportAgreement(): void {
+    this.#configReport.cancel()
     if (!this.#differing) return
-    const message = `${listed(hosts, maxHosts)} ${hosts.length === 1 ? 'uses' : 'use'} different ${what} than ${node}`
+    this.#differing = false
+    const message = `all nodes use the same ${this.#configNoun} again`
+    this.#options.log.info({}, message)
+    this.#options.report({ type: 'manifestsAgree', message })
+  }
+
+  #reportDivergence(): void {
+    const { node, log, report, standalone } = this.#options
+    const hosts = [...(this.#context?.divergentNodes ?? [])].sort()
+    this.#differing = true
+    const message = `${listed(hosts, maxHosts)} ${hosts.length === 1 ? 'uses' : 'use'} different ${this.#configNoun} than ${node}`
     const advice = standalone
       ? 'use the same manifests on every host'
       : 'check that all speakers can read from the API server and have the same flags'
