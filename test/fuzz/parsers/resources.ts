@@ -1,5 +1,5 @@
 import { collect, parseConfig, parseResource, type ServiceStatus } from '@carillon/core'
-import { parseRecord } from '@carillon/core/internal'
+import { locate, parseRecord } from '@carillon/core/internal'
 import { FakeClock } from '@carillon/core/testing'
 import { ManifestReader } from '@carillon/core/unstable'
 import { readElectionConfig } from '../../../packages/core/src/speaker/election/election-config.ts'
@@ -72,16 +72,17 @@ function speakerMessage(bytes: Uint8Array): string {
   return [read, readMonitorMessage(record)?.kind, readFaults(record)?.faults.length].join(' ')
 }
 
-/** Parses the input as a manifest file, through to a configuration. */
+/** Parses the input as a manifest file, through to a configuration and the lines of its problems. */
 function manifests(path: string, bytes: Uint8Array): string {
-  const documents = new ManifestReader().read([{ path, text: textOf(bytes) }])
+  const files = [{ path, text: textOf(bytes) }]
+  const documents = new ManifestReader().read(files)
   const snapshot = collect(
     documents.flatMap(({ resources }) => resources),
     documents.flatMap(({ problems }) => problems),
   )
   const { problems } = parseConfig(snapshot)
   assertUnpolluted()
-  const fields = [...snapshot.problems, ...problems].map(
+  const fields = locate([...snapshot.problems, ...problems], files).map(
     ({ kind, field }) => `${kind} ${field.replace(/\d+/g, 'n')}`,
   )
   return `${documents.length > 3 ? 'many' : documents.length} documents: ${kindsOf(fields).slice(0, 500)}`

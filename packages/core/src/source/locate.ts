@@ -31,9 +31,9 @@ function findObjects(
   const find = (document: DocumentText): void => {
     for (const [position, value] of readDocument(document).values.entries())
       for (const [object, path] of unpack(value)) {
-        if (!isRecord(object)) continue
+        if (!isRecord(object) || typeof object.kind !== 'string') continue
         const { name, namespace } = identify(object)
-        const identity = identityOf(String(object.kind), name, namespace)
+        const identity = identityOf(object.kind, name, namespace)
         if (wanted.has(identity) && !found.has(identity)) found.set(identity, { document, position, path })
       }
   }

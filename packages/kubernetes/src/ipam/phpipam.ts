@@ -134,7 +134,7 @@ export class PhpIpam implements IpamBackend {
   /** Whether a record is in the subnet, or in a parent or child subnet. Other sections and VRFs are other networks. */
   async #occupies({ subnetId }: Fields, subnet: Fields): Promise<boolean> {
     if (idOf(subnetId ?? subnet.id) === idOf(subnet.id)) return true
-    const { sectionId, vrfId } = fieldsOf(await this.#get(`/subnets/${subnetId}/`))
+    const { sectionId, vrfId } = fieldsOf(await this.#get(`/subnets/${idOf(subnetId)}/`))
     return (
       sectionId !== undefined &&
       idOf(sectionId) === idOf(subnet.sectionId) &&

@@ -1,7 +1,7 @@
 import { Buffer } from 'node:buffer'
 import { isAbsolute, join } from 'node:path'
 import { CarillonError } from '@carillon/runtime'
-import { type Fields, isFields } from '../../fields.ts'
+import { type Fields, isFields, scalarOf } from '../../fields.ts'
 
 export const badKubeconfig = (path: string, why: string, cause?: unknown): CarillonError =>
   new CarillonError('BAD_KUBECONFIG', `kubeconfig ${path}: ${why}`, { path }, { cause })
@@ -49,7 +49,7 @@ export class KubeconfigEntry {
 
   /** YAML 1.1, which kubectl reads, has more words for true than 1.2. */
   flag(key: string): boolean {
-    return /^(true|yes|on|y)$/i.test(String(this.#fields[key]))
+    return /^(true|yes|on|y)$/i.test(scalarOf(this.#fields[key]))
   }
 
   /** Absolute path of a file, which the kubeconfig may give relative to itself. */

@@ -13,7 +13,9 @@ interface NeighbourVoteContext {
 const attempts = 3
 
 const addressesIn = (list: unknown): readonly string[] =>
-  Array.isArray(list) ? list.slice(0, maxTargets).flatMap(text => canonicalAddress(String(text)) ?? []) : []
+  Array.isArray(list)
+    ? list.slice(0, maxTargets).flatMap(text => (typeof text === 'string' && canonicalAddress(text)) || [])
+    : []
 
 /**
  * Breaks the tie if only one peer reports that an owner is silent, as in a pair: either node's link may have failed. If the owner
@@ -27,11 +29,8 @@ export class NeighbourVote {
     const messages = SpeakerMessages.of(context.membership)
     messages.on('neighboursSilent', async ({ from, silent, neighbours }) => {
       const addresses = addressesIn(silent)
-      if (await this.#reaches(addresses[0], addressesIn(neighbours)))
-        void context.membership.send?.(
-          String(from),
-          encodeMessage({ says: 'neighbourReplies', silent: addresses }),
-        )
+      if (typeof from === 'string' && (await this.#reaches(addresses[0], addressesIn(neighbours))))
+        void context.membership.send?.(from, encodeMessage({ says: 'neighbourReplies', silent: addresses }))
     })
     messages.on('neighbourReplies', ({ silent }) =>
       context.onVote({ from: 'a neighbour', heard: [], silent: addressesIn(silent) }),
