@@ -166,8 +166,9 @@ export class KubeSource implements SoakSource {
         return undoSteps(() => this.#startController(number))
       }
       case 'brokenEdit':
+        // The edit changes no announcement, so the round does not wait for a node whose watch is still in TCP's back-off.
         for (const process of lab.programs)
-          process.allowErrors(/the configuration has invalid objects|pools are wrong/)
+          process.allowErrors(/"kind":"IPAddressPool","name":"overlapping"/, { rounds: 2 })
         await this.#send({ apply: inSystem(overlapping) })
         return undoSteps(() => this.#send({ delete: [overlappingKey] }))
       case 'diskFull':

@@ -35,7 +35,7 @@ export class SoakProcess implements AsyncDisposable {
   readonly #clock: string
   readonly #log: LogFile
   readonly #recentLines: string[] = []
-  #allowedErrors: RegExp[] = []
+  #allowedErrors: { readonly pattern: RegExp; rounds: number }[] = []
   #process: ChildProcess | undefined
   #exit: Promise<void> = Promise.resolve()
   #startedAt = 0
@@ -140,13 +140,13 @@ export class SoakProcess implements AsyncDisposable {
   }
 
   /** Allows error log lines that match `pattern`, because the current faults explain them. */
-  allowErrors(pattern: RegExp): void {
-    this.#allowedErrors.push(pattern)
+  allowErrors(pattern: RegExp, { rounds = 1 } = {}): void {
+    this.#allowedErrors.push({ pattern, rounds })
   }
 
-  /** Clears the allowed error patterns. */
-  clearAllowedErrors(): void {
-    this.#allowedErrors = []
+  /** Call at the start of each round. */
+  expireAllowedErrors(): void {
+    this.#allowedErrors = this.#allowedErrors.filter(allowed => --allowed.rounds > 0)
   }
 
   /** Reads and checks the new log lines. */
@@ -181,7 +181,7 @@ export class SoakProcess implements AsyncDisposable {
       level = 'none'
     }
     const bad = level === 'error' || level === 'fatal' || level === 'none'
-    if (bad && !this.#allowedErrors.some(pattern => pattern.test(line)))
+    if (bad && !this.#allowedErrors.some(({ pattern }) => pattern.test(line)))
       this.unexpectedErrors.push(`${this.name}: ${line}`)
   }
 

@@ -81,7 +81,7 @@ export class Soak {
     const lab = this.#lab
     const text = round.map(faultText).join(', ')
     this.#history.push(`${this.#second()}: ${text}`)
-    for (const process of lab.programs) process.clearAllowedErrors()
+    for (const process of lab.programs) process.expireAllowedErrors()
     const from = performance.now()
     let undo: Undo[] = []
     for (const fault of round) undo.push(await injectFault(lab, fault))
