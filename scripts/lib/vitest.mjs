@@ -1,6 +1,5 @@
 import { existsSync, mkdirSync, mkdtempSync, rmSync } from 'node:fs'
 import { join, relative } from 'node:path'
-import { withLabCleanup } from './abandoned-labs.mjs'
 import { at, cache, readJson } from './project.mjs'
 import { run, Stop } from './run.mjs'
 
@@ -30,12 +29,10 @@ export async function vitest(node, args, env = {}) {
   mkdirSync(cache(), { recursive: true })
   const folder = mkdtempSync(cache('tally-'))
   const file = join(folder, 'tally.json')
-  const { code } = await withLabCleanup(() =>
-    run(
-      node,
-      [program, 'run', '--reporter=minimal', `--reporter=${at('scripts/lib/tally-reporter.mjs')}`, ...args],
-      { env: { ...env, CARILLON_TALLY: file } },
-    ),
+  const { code } = await run(
+    node,
+    [program, 'run', '--reporter=minimal', `--reporter=${at('scripts/lib/tally-reporter.mjs')}`, ...args],
+    { env: { ...env, CARILLON_TALLY: file } },
   )
   /** @type {Tally} */
   const tally = existsSync(file) ? readJson(file) : { files: [], failed: [] }

@@ -18,7 +18,7 @@ export class SmallDisk implements AsyncDisposable {
 
   static async mount(path: string, megabytes: number): Promise<SmallDisk> {
     await mkdir(path)
-    const words = ['-t', 'tmpfs', '-o', `size=${megabytes}m`, `carillon-soak-${process.pid}-disk`, path]
+    const words = ['-t', 'tmpfs', '-o', `size=${megabytes}m`, 'carillon-soak', path]
     const { code, stderr } = await execute('mount', words)
     if (code !== 0) throw new Error(`mount ${words.join(' ')}: ${stderr}`)
     return new SmallDisk(path)

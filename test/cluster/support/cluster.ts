@@ -50,8 +50,7 @@ export class KubernetesCluster extends ScenarioCluster implements AsyncDisposabl
     this.nodes = modes.map((_, index) => `n${index + 1}`)
     this.#folder = env.CARILLON_E2E_FOLDER ?? this.#lab.folder
     // A tmpfs makes start-up and teardown faster.
-    if (env.CARILLON_E2E_FOLDER === undefined)
-      execFileSync('mount', ['-t', 'tmpfs', `carillon-e2e-${process.pid}-disk`, this.#folder])
+    if (env.CARILLON_E2E_FOLDER === undefined) execFileSync('mount', ['-t', 'tmpfs', 'tmpfs', this.#folder])
     const folder = join(this.#folder, 'control-plane')
     this.#plane = new ControlPlane(folder, this.addressOf('n1'), this.nodes, monitorGracePeriod)
   }

@@ -35,7 +35,7 @@ export class KubeadmHosts implements AsyncDisposable {
   private constructor(names: readonly string[]) {
     this.names = names
     // A tmpfs makes start-up and teardown faster.
-    execFileSync('mount', ['-t', 'tmpfs', `carillon-kubeadm-${process.pid}-disk`, this.#folder])
+    execFileSync('mount', ['-t', 'tmpfs', 'tmpfs', this.#folder])
   }
 
   static async start(names: readonly string[]): Promise<KubeadmHosts> {
