@@ -11,6 +11,8 @@ interface OwnedService {
 
 /** A cluster of any distribution, with Carillon and an external client, as the shared scenarios use it. */
 export abstract class ScenarioCluster {
+  /** Makes Service names unique. A failed test leaves its Service behind, and `kubectl apply` would merge into it. */
+  #services = 0
   abstract readonly net: LabNet
   /** The nodes that run speakers and other Pods. */
   abstract readonly nodes: readonly string[]
@@ -96,7 +98,7 @@ export abstract class ScenarioCluster {
     await this.waitForHoldDown()
     const rejected: string[] = []
     for (;;) {
-      const name = `${prefix}-${rejected.length}`
+      const name = `${prefix}-${this.#services++}`
       await this.apply(make(name))
       const owner = await this.ownerOfService(name)
       if (accept(owner)) {
