@@ -400,6 +400,19 @@ describe('KubernetesSource', () => {
     expect(await answers).toBe(expected)
   })
 
+  it.each(['hangs', 'fails'])(
+    'does not count an API server that has only its cache, while etcd %s',
+    async etcd => {
+      const { peer, clock, source } = await watching()
+      const answers = source.answers()
+      const request = await peer.next('/nodes')
+      if (request.query.has('resourceVersion')) await request.list('10', [])
+      else if (etcd === 'fails') await request.reply(500, 'etcdserver: no leader')
+      await clock.advanceAsync(500)
+      expect(await answers).toBe(false)
+    },
+  )
+
   it('resolves refresh despite a missing kind, and lists that kind again', async () => {
     const { peer, source } = setUp({ kinds: ['services', 'communities'] })
     const started = source.start()

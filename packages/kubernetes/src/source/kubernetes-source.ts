@@ -183,13 +183,16 @@ export class KubernetesSource implements Source {
     return () => void this.#restoreListeners.delete(listener)
   }
 
-  /** Probes the API server. Resolves to true if it responds within half a second, even with an error. */
+  /**
+   * Probes the API server. Resolves to true if it serves or rejects a request within half a second. The read is consistent, so it
+   * needs etcd's quorum: an API server on an isolated host still answers other reads from its cache.
+   */
   async answers(): Promise<boolean> {
     const { client } = this.#options
-    const probe = { limit: 1, resourceVersion: '0', timeoutMs: probeTimeoutMs }
+    const probe = { limit: 1, timeoutMs: probeTimeoutMs }
     return client.list(watchedKinds.nodes.type, probe).then(
       () => true,
-      ({ code }: CarillonError) => causeOf(code) !== 'connection',
+      ({ code }: CarillonError) => causeOf(code) !== 'connection' && causeOf(code) !== 'server',
     )
   }
 
