@@ -32,37 +32,23 @@ describe.each(['fast', 'lan'] as const)('metadata and participation (%s)', profi
     expect([...counts]).toEqual(cluster.all.map(({ name }) => [name, name === 'node-3' ? 0 : 1]))
   })
 
-  /** A node is declared dead, publishes metadata, and returns `afterMs` later. Returns its events. */
-  async function rejoinWithMetadata(cluster: Cluster, afterMs: number): Promise<string[]> {
-    await cluster.form(4)
-    await cluster.run(5000)
-    const lone = cluster.node('node-2')
-    const events: string[] = []
-    lone.gossip.events.on('refuted', () => events.push('refuted'))
-    lone.gossip.events.on('standing:changed', state => events.push(state))
-    cluster.cut(lone)
-    const gone = (): boolean => cluster.all.every(node => node === lone || node.gossip.alive().size === 3)
-    await cluster.until('the peers declare the node dead', 60_000, gone)
-    lone.gossip.publish(utf8.encode('alone'))
-    await cluster.run(afterMs)
-    expect(events).not.toContain('refuted')
-    cluster.heal()
-    await cluster.until('membership converges', 60_000, () => cluster.hasConverged())
-    return events
-  }
-
   clusterTest(
     'an isolated node refutes its death on rejoining, even if it published metadata meanwhile',
     { profile, seeds: [1, 230_930] },
-    async cluster => expect(await rejoinWithMetadata(cluster, 2000)).toContain('refuted'),
-  )
-
-  // The metadata has a higher incarnation, so it can revive the node at all peers before any of them reports the death.
-  clusterTest(
-    'a node that returns while it gossips new metadata learns of its outage',
-    { profile, seeds: [1, 230_930] },
     async cluster => {
-      expect(await rejoinWithMetadata(cluster, 0)).toContain(profile === 'lan' ? 'isolated' : 'refuted')
+      await cluster.form(4)
+      await cluster.run(5000)
+      const lone = cluster.node('node-2')
+      let refuted = 0
+      lone.gossip.events.on('refuted', () => refuted++)
+      cluster.cut(lone)
+      const gone = (): boolean => cluster.all.every(node => node === lone || node.gossip.alive().size === 3)
+      await cluster.until('the peers declare the node dead', 60_000, gone)
+      lone.gossip.publish(utf8.encode('alone'))
+      expect(refuted).toBe(0)
+      cluster.heal()
+      await cluster.until('membership converges', 60_000, () => cluster.hasConverged())
+      expect(refuted).toBeGreaterThan(0)
     },
   )
 

@@ -205,6 +205,7 @@ export class Swim {
     )
       return
     this.#cancelSuspicion(message.node)
+    if (!reclaim) this.#reportDeath(known)
     const next: MemberRecord = {
       name: known.name,
       ...address,
@@ -233,6 +234,26 @@ export class Swim {
         this.#listener?.rejoined(next)
       }
     } else if (!sameBytes(known.meta, next.meta)) this.#emit('update', next)
+  }
+
+  /**
+   * New metadata can revive a member that has not heard of its death, and so does not know that it was replaced. With heartbeats,
+   * `DeadMemberNotifier` tells it.
+   */
+  #reportDeath(record: MemberRecord): void {
+    const { name: node, liveness, incarnation } = record
+    if (
+      this.options.settings.watch ||
+      liveness !== 'dead' ||
+      incarnation === 0 ||
+      this.isUnconfirmedDead(node)
+    )
+      return
+    this.dissemination.sendRaw(
+      record,
+      [encodeMessage({ type: 'dead', incarnation, node, from: this.name })],
+      record,
+    )
   }
 
   /**
