@@ -21,7 +21,7 @@ interface StickyOwnersContext {
   readonly membership: Membership | undefined
   readonly channel: ClusterChannel | Blackboard
   readonly rejoin: Pick<Rejoin, 'policy' | 'contestedAt' | 'contested'>
-  /** The names of the unconfirmed peers. */
+  /** The names of the unconfirmed peers. Scans all peers. */
   readonly unconfirmed?: () => readonly string[]
   /** Called when a peer's claim changes the owner of an address. */
   readonly changed: () => void
@@ -93,7 +93,8 @@ export class StickyOwners {
     for (const { node } of claims) this.#claimants.add(node)
     if (!this.#isEnabled || claims.length === 0) return
     const before = this.byAddress
-    const unconfirmed = new Set(this.#context.unconfirmed?.())
+    const isContested = claims.some(({ address, node }) => (before.get(address) ?? node) !== node)
+    const unconfirmed = new Set(isContested ? this.#context.unconfirmed?.() : [])
     // An unconfirmed peer has the lowest priority, so its claim against another live peer would elect a third node. It publishes the
     // claims that still apply once it is confirmed.
     const timely = claims.filter(claim => !(unconfirmed.has(claim.node) && this.#challengesPeer(claim)))
