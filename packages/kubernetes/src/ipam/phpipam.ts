@@ -133,8 +133,10 @@ export class PhpIpam implements IpamBackend {
 
   /** Whether a record is in the subnet, or in a parent or child subnet. Other sections and VRFs are other networks. */
   async #occupies({ subnetId }: Fields, subnet: Fields): Promise<boolean> {
-    if (idOf(subnetId ?? subnet.id) === idOf(subnet.id)) return true
-    const { sectionId, vrfId } = fieldsOf(await this.#get(`/subnets/${idOf(subnetId)}/`))
+    const id = idOf(subnetId ?? subnet.id)
+    // A record with a malformed subnet ID may be in any network.
+    if (id === idOf(subnet.id) || !/^\d+$/.test(id)) return true
+    const { sectionId, vrfId } = fieldsOf(await this.#get(`/subnets/${id}/`))
     return (
       sectionId !== undefined &&
       idOf(sectionId) === idOf(subnet.sectionId) &&
