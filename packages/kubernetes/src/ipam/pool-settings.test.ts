@@ -100,6 +100,16 @@ it('phpIPAM refuses a requested IP that the parent subnet has recorded', async (
   expect(cluster.why('web')).toContain('10.0.0.9 is recorded for printer')
 })
 
+it('phpIPAM refuses a requested IP whose record has a malformed subnet ID', async () => {
+  const { mock, cluster } = setUp('phpipam')
+  mock.addNetwork(block)
+  const data = [{ id: '7', ip: '10.0.0.9', hostname: 'printer', subnetId: {} }]
+  mock.proxy = ({ path }, forward) =>
+    path.includes('/addresses/search/') ? [200, { code: 200, success: true, data }] : forward()
+  expect(await cluster.put({ web: requests('10.0.0.9') })).toEqual({ web: '' })
+  expect(cluster.why('web')).toContain('10.0.0.9 is recorded for printer')
+})
+
 it('phpIPAM repeats an allocation at once if another client took the same IP', async () => {
   const { mock, cluster } = setUp('phpipam')
   mock.addNetwork(block)
