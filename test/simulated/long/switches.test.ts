@@ -195,6 +195,34 @@ it('a node whose port has dropped all frames waits for its hold-down', async () 
   await movesTo('n1', 3000)
 })
 
+it.each([
+  [14, 9182, 900],
+  [27, 3351, 150],
+])(
+  'a node that its metadata revives behind a lossy port waits for its hold-down: seed %i',
+  async (seed, isolatedMs, lossyMs) => {
+    const cluster = new Cluster(
+      { seed, nodes: 3, vips: manyVips(1), faults: [], gateway: true, preferredNode: 1, holdDownMs: 5000 },
+      false,
+    )
+    const { site } = cluster
+    await cluster.form()
+    await site.run(1500)
+    for (const [kind, ms] of [
+      ['isolate', isolatedMs],
+      ['loss', lossyMs],
+    ] as const) {
+      const end = inject(cluster, { kind, node: 1, at: 0, ms, level: 0.3 })
+      await site.run(ms)
+      end?.()
+    }
+    await site.run(3500)
+    expect(site.holders('10.9.1.1')).toEqual(['n3'])
+    await site.run(3000)
+    expect(site.holders('10.9.1.1')).toEqual(['n1'])
+  },
+)
+
 it('only one of two isolated standbys takes over, although they probe at the same time', async () => {
   const { site, begin } = await formed({ nodes: 3, vips: manyVips(20) })
   for (const node of [2, 3]) begin('blockGossip', { node })

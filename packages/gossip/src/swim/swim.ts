@@ -237,23 +237,15 @@ export class Swim {
   }
 
   /**
-   * New metadata can revive a member that has not heard of its death, and so does not know that it was replaced. With heartbeats,
-   * `DeadMemberNotifier` tells it.
+   * New metadata can revive a member that has not heard of its death, and so does not know that it was replaced. A large cluster
+   * would flood it with these messages, and learns of the metadata slowly enough for some peer to report the death.
    */
   #reportDeath(record: MemberRecord): void {
     const { name: node, liveness, incarnation } = record
-    if (
-      this.options.settings.watch ||
-      liveness !== 'dead' ||
-      incarnation === 0 ||
-      this.isUnconfirmedDead(node)
-    )
-      return
-    this.dissemination.sendRaw(
-      record,
-      [encodeMessage({ type: 'dead', incarnation, node, from: this.name })],
-      record,
-    )
+    const wasDead = liveness === 'dead' && incarnation > 0 && !this.isUnconfirmedDead(node)
+    if (!wasDead || !this.dissemination.isSmallCluster) return
+    const verdict = encodeMessage({ type: 'dead', incarnation, node, from: this.name })
+    this.dissemination.sendRaw(record, [verdict], record)
   }
 
   /**
