@@ -63,6 +63,9 @@ export function testNodeFailure(running: () => ScenarioCluster): void {
     await pause(3000)
     await cluster.cut(owner, false)
     const backSince = Date.now()
+    // Until the node has rejoined, its status object from before the outage may name it as the owner.
+    await pause(proxyMs)
+    await cluster.waitForHoldDown()
     await eventually(
       'the IP to return to its original owner',
       async () => (await cluster.ownerOfService(name)) === owner || undefined,
