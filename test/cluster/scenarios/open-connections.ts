@@ -55,25 +55,25 @@ export function testOpenConnections(running: () => ScenarioCluster, { cutsApiSer
       expect(lost.length).toBeLessThan(streams.length)
       return owner
     }
+    /** @param source the client IP that the Pods must see */
+    const reachesAllPods = (to: string, protocol: 'tcp' | 'udp', source?: string): Promise<true> =>
+      eventually(`clients to reach all Pods by ${protocol} at ${to} from ${source ?? 'any IP'}`, async () => {
+        const seen = await streamsWhile(cluster.net, { to, port, protocol }, async () => {})
+        const all = new Set(seen.flatMap(({ servers }) => servers)).size === cluster.nodes.length
+        return (all && seen.every(({ client }) => source === undefined || client === source)) || undefined
+      })
+    const [first = ''] = addresses
+    // Until kube-proxy knows the new Service, a SYN is lost, and its retransmission would connect after the failover.
+    await reachesAllPods(first, 'tcp')
     const usual = await whileDead()
     const unbroken = usual.streams.filter(stream => broken([stream]).length === 0)
     expect(unbroken, `without direct return, ${usual.owner} cut off`).toEqual([])
 
     await enableDirectReturn(cluster)
     await cluster.kubectl('annotate', 'service', name, 'carillon.io/direct-return=true')
-    const reachesAllPods = (to: string, protocol: 'tcp' | 'udp', source?: string): Promise<true> =>
-      eventually(
-        `clients to reach all Pods by ${protocol} at ${to} with their source IP preserved`,
-        async () => {
-          const seen = await streamsWhile(cluster.net, { to, port, protocol }, async () => {})
-          const all = new Set(seen.flatMap(({ servers }) => servers)).size === cluster.nodes.length
-          return (all && seen.every(({ client }) => client === source)) || undefined
-        },
-      )
     for (const [i, to] of addresses.entries())
       for (const protocol of ['tcp', 'udp'] as const) await reachesAllPods(to, protocol, clientAddresses[i])
     // Connections from nodes and Pods work as before.
-    const [first = ''] = addresses
     for (const from of cluster.nodes)
       expect(
         broken(await streamsWhile(cluster.net, { to: first, port, from }, async () => {})),
