@@ -105,7 +105,7 @@ export function assemble(
     swim,
     dialer,
     counters,
-    clock: slowClock,
+    clock,
     ...(prepareState && { prepareState }),
   })
   const duplicateName: DuplicateNameHandler = new DuplicateNameHandler({

@@ -1,6 +1,7 @@
 import { noMetrics } from '@carillon/runtime'
 import { FakeClock, RecordingLogger, seededRandom, settle } from '@carillon/runtime/testing'
 import { expect, it } from 'vitest'
+import { LocalLag } from '../local-lag.ts'
 import { MessageCounters } from '../message-counters.ts'
 import { profiles } from '../profile.ts'
 import type { NodeAddress } from './node-address.ts'
@@ -12,8 +13,9 @@ const none = new Uint8Array()
 const settings = { ...profiles.lan, pushPullIntervalMs: 0 }
 
 /** A node with `others` peers, and the targets of its push/pulls. */
-function lab(others: number, seed = 1) {
+function lab(others: number, seed = 1, lagMs = () => 0) {
   const clock = new FakeClock()
+  const lag = new LocalLag(clock, () => others + 1, lagMs)
   const newMembers: number[] = []
   const swim = new Swim({
     name: 'self',
@@ -21,7 +23,8 @@ function lab(others: number, seed = 1) {
     meta: none,
     vsn,
     settings,
-    clock,
+    clock: lag.stretched(clock),
+    slowdown: () => lag.stretch(1),
     random: seededRandom(seed),
     transport: { packet: () => {}, repeat: () => {}, room: () => 1400, streamPing: async () => false },
     delegate: {},
@@ -127,3 +130,21 @@ it.each([
     expect(newMembers).toHaveLength(exchanges)
   },
 )
+
+it.each([
+  { lag: 'begins after', earlierLagMs: 0, exchanges: 3 },
+  { lag: 'precedes', earlierLagMs: 50, exchanges: 0 },
+])('runs $exchanges of these in 5 s if a lag $lag the rejoins', async ({ earlierLagMs, exchanges }) => {
+  let lagMs = earlierLagMs
+  const { newMembers, alive, dead, pass } = lab(399, 1, () => lagMs)
+  for (let host = 1; host <= 16; host++) {
+    dead(host, 1)
+    alive(host, 2)
+    dead(host, 2)
+  }
+  lagMs = 50
+  await pass(5000)
+  expect(newMembers).toHaveLength(exchanges)
+  await pass(80_000)
+  expect(newMembers).toHaveLength(3)
+})

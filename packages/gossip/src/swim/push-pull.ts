@@ -11,6 +11,7 @@ interface PushPullOptions {
   readonly swim: Swim
   readonly dialer: Pick<Dialer, 'pushPull'>
   readonly counters: MessageCounters
+  /** The real clock. The timers of SWIM's clock are stretched during an overload. */
   readonly clock: Clock
   /** See `MemberOptions`. */
   readonly prepareState?: (join: boolean) => Promise<void>
@@ -50,14 +51,16 @@ export class PushPull {
   readonly #options: PushPullOptions
   /** Size of the table after the last exchange. */
   #knownSize = 1
-  readonly #timers: Timers<'periodic' | 'repeat' | 'poll' | `heal ${number}` | `rejoin ${string}`>
+  readonly #timers: Timers<'periodic' | 'repeat' | 'poll' | `rejoin ${string}`>
+  readonly #healing: Timers<number>
   /** Rejoins since the end of the last healing rounds. */
   #rejoins = 0
   #stopped = false
 
   constructor(options: PushPullOptions) {
     this.#options = options
-    this.#timers = new Timers(options.clock)
+    this.#timers = new Timers(options.swim.options.clock)
+    this.#healing = new Timers(options.clock)
   }
 
   start(): void {
@@ -81,6 +84,7 @@ export class PushPull {
   stop(): void {
     this.#stopped = true
     this.#timers.cancelAll()
+    this.#healing.cancelAll()
   }
 
   /** Exchanges tables with the member at an address. Resolves to false if it does not respond. */
@@ -114,19 +118,19 @@ export class PushPull {
     })
   }
 
-  /** Schedules all rounds at once. The work of one round makes this node late, which would stretch the interval to the next. */
+  /**
+   * Fixes the times of all rounds at once. The work of one round makes this node late for a few seconds. On SWIM's clock, that would
+   * postpone the other rounds until the suspicions have expired.
+   */
   #heal(): void {
-    const { swim } = this.#options
-    const rounds = healingRounds(swim.members.size)
+    const { members, options } = this.#options.swim
+    const rounds = healingRounds(members.size)
+    const intervalMs = healingIntervalMs * (options.slowdown?.() ?? 1)
     for (let round = 0; round < rounds; round++)
-      this.#timers.set(
-        `heal ${round}`,
-        healingIntervalMs * (round + 0.75 + swim.options.random() / 2),
-        () => {
-          if (round === rounds - 1) this.#rejoins = 0
-          void this.syncWithRandom()
-        },
-      )
+      this.#healing.set(round, intervalMs * (round + 0.75 + options.random() / 2), () => {
+        if (round === rounds - 1) this.#rejoins = 0
+        void this.syncWithRandom()
+      })
   }
 
   async #exchange(
