@@ -114,6 +114,8 @@ async function measure(kind: Kind, rounds: number, etcd?: string): Promise<Recor
       const since = now()
       times[fault].push((await termAfter(since, leader)) - since)
       await lab.stop(leader, 'SIGKILL')
+      // A shorter outage would count as packet loss, and raise the suspicion timeout of the next rounds.
+      await pause(700)
       await lab.reconnect(leader)
       start(leader)
     }
