@@ -52,7 +52,8 @@ connection is lost if it ends or stalls for 3.5 s. Direct server return (DSR) is
     title: 'Pod failover',
     topic: 'clients',
     method: `Time from a link cut until new connections, one every 20 ms, stop failing. Three nodes with a Pod each, policy \`Cluster\`. Without Pod
-failover (\`--pod-failover=none\`), Kubernetes waits for its default grace period of 50 s.`,
+failover (\`--pod-failover=none\`), Kubernetes waits for its default grace period of 50 s. Each cut follows the
+return of the previous node by seconds.`,
     products: [...withDsr, 'without Pod failover'],
     rows: [
       { name: '1 Service', only: ['Carillon', 'without Pod failover'] },
@@ -131,7 +132,7 @@ thread from the call until 1.5 s after the announcement, so it includes the row 
     title: 'Leader failover',
     topic: 'leaders',
     method:
-      'Three hosts. etcd has a 500 ms election timeout and a 1 s lease, the shortest that this allows. The leased VIP is `examples/primary`, with\na 500 ms lease, until a remote client commits to the next PostgreSQL server, which needs no promotion. The other columns end with the\nelection. Busy cores have two endless loops each.',
+      'Three hosts. etcd has a 500 ms election timeout and a 1 s lease, the shortest that this allows. The leased VIP is `examples/primary`, with\na 500 ms lease, until a remote client commits to the next PostgreSQL server, which needs no promotion. The other columns end with the\nelection, and a failed host returns 0.7 s later. Busy cores have two endless loops each.',
     products: ['Carillon', 'Carillon with a quorum', 'leased VIP', 'etcd'],
     rows: [
       { name: 'kill -9' },
@@ -167,7 +168,7 @@ a new process, so Carillon's times include the warm-up of V8's compiler.`,
     title: 'Scale',
     topic: 'fleet',
     method: `All hosts share the machine's cores, and 20 VIPs. A rack is a quarter of the hosts. serf has its LAN profile and no VIPs.
-With 100 Carillon hosts, the CPU time of the two cores limits every figure.`,
+With 100 Carillon hosts, the CPU time of the two cores limits every figure. Single runs vary widely, also those of serf.`,
     products: ['Carillon', 'serf'],
     rows: [
       { name: '20 hosts, idle: CPU per host' },
@@ -181,6 +182,7 @@ With 100 Carillon hosts, the CPU time of the two cores limits every figure.`,
       { name: '100 hosts, start: false failures' },
       { name: '100 hosts, rack lost: downtime of the worst VIP', only: carillon },
       { name: '100 hosts, rack lost: until converged' },
+      { name: '100 hosts, rack lost: false failures' },
       { name: '100 hosts, rack returns: until converged' },
       { name: '100 hosts, rack returns: false failures' },
     ],
