@@ -69,7 +69,15 @@ function lab(others: number, seed = 1, lagMs = () => 0) {
     clock.advance(ms)
     await settle()
   }
-  return { newMembers, alive, dead, pass }
+  const rejoinBriefly = (count: number): void => {
+    for (let host = 1; host <= count; host++) {
+      dead(host, 1)
+      alive(host, 2)
+      // Dead again, so that the exchange with a rejoined member is skipped.
+      dead(host, 2)
+    }
+  }
+  return { newMembers, alive, dead, rejoinBriefly, pass }
 }
 
 it('runs one delayed push/pull with a dead member that rejoins', async () => {
@@ -117,13 +125,8 @@ it.each([
 ])(
   'after %i members have rejoined a cluster of 400, runs %i push/pulls with random members',
   async (count, exchanges) => {
-    const { newMembers, alive, dead, pass } = lab(399)
-    for (let host = 1; host <= count; host++) {
-      dead(host, 1)
-      alive(host, 2)
-      // Dead again, so that the exchange with a rejoined member is skipped.
-      dead(host, 2)
-    }
+    const { newMembers, rejoinBriefly, pass } = lab(399)
+    rejoinBriefly(count)
     await pass(5000)
     expect(newMembers).toHaveLength(exchanges)
     await pass(60_000)
@@ -134,14 +137,10 @@ it.each([
 it.each([
   { lag: 'begins after', earlierLagMs: 0, exchanges: 3 },
   { lag: 'precedes', earlierLagMs: 50, exchanges: 0 },
-])('runs $exchanges of these in 5 s if a lag $lag the rejoins', async ({ earlierLagMs, exchanges }) => {
+])('runs $exchanges push/pulls in 5 s if a lag $lag 16 rejoins', async ({ earlierLagMs, exchanges }) => {
   let lagMs = earlierLagMs
-  const { newMembers, alive, dead, pass } = lab(399, 1, () => lagMs)
-  for (let host = 1; host <= 16; host++) {
-    dead(host, 1)
-    alive(host, 2)
-    dead(host, 2)
-  }
+  const { newMembers, rejoinBriefly, pass } = lab(399, 1, () => lagMs)
+  rejoinBriefly(16)
   lagMs = 50
   await pass(5000)
   expect(newMembers).toHaveLength(exchanges)
