@@ -66,6 +66,7 @@ export default defineConfig({
       project('lab-apiserver', realApiServer, 'test/lab/apiserver'),
       project('hosts', lab, 'test/hosts/**'),
       project('dataplane', serialLab, 'test/dataplane'),
+      project('kernels', { ...common, maxWorkers: 1 }, 'test/kernels'),
       project('interop', lab, 'test/interop/**'),
       project('load', serialLab, 'test/load'),
       project('apiserver', realApiServer, 'test/apiserver', 'test/kube/conformance'),

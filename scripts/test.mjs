@@ -2,9 +2,12 @@
 // npm test -- PATTERN...                        the test files of any suite whose path contains a pattern
 // npm run test:part -- PART... [PATTERN...]     parts of the full suite, or `all`; installs what they need
 //   --newest-kubernetes                         compiles the newest Kubernetes instead of installing a prebuilt one
+//   --kernel=SUITE|FILE                         the kernel of the part `kernels`: that of a Debian suite, or a linux-image package
 import './lib/node-version.mjs'
 import { randomInt } from 'node:crypto'
 import { build } from './lib/build.mjs'
+import { unpackKernel } from './lib/distribution-kernel.mjs'
+import { guestRunner } from './lib/guest.mjs'
 import { installedKubernetes, installKubernetes } from './lib/kubernetes.mjs'
 import { nodeBinary, otherReleases } from './lib/node-binaries.mjs'
 import { main, run, Stop } from './lib/run.mjs'
@@ -16,7 +19,7 @@ import { testFiles, vitest } from './lib/vitest.mjs'
 /** @import { Suite } from './lib/suites.mjs' */
 
 await main(async () => {
-  const { suites, patterns, isPart, newestKubernetes } = parseSelection(process.argv.slice(2))
+  const { suites, patterns, isPart, kernel, newestKubernetes } = parseSelection(process.argv.slice(2))
   const needs = isPart ? suites.flatMap(suite => suite.needs ?? []) : []
   await stage('set-up', () => setUp(['build', ...needs], { fatal: needs }))
   const selected = patterns.length === 0 ? suites : narrowed(suites, patterns, await testFiles())
@@ -27,7 +30,10 @@ await main(async () => {
     const distribution = suite.kubernetes && newestKubernetes ? 'newest' : suite.kubernetes
     if (distribution && isPart) await stage('Kubernetes', () => installKubernetes(distribution))
     const env = { KUBEBUILDER_ASSETS: distribution && installedKubernetes(distribution) }
-    await runSuite(suite, patterns, env, results)
+    // Outside a part, which installs nothing, the tests run on the kernel of this machine.
+    const runner =
+      suite.isInGuest && isPart ? guestRunner(await stage('kernel', () => unpackKernel(kernel))) : run
+    await runSuite(suite, patterns, env, runner, results)
   }
   const skippedIsFailed = isPart || process.env.CARILLON_TEST_ALL === '1'
   const { lines, hasPassed } = results.summary({ skippedIsFailed })
@@ -39,16 +45,19 @@ await main(async () => {
  * @param {Suite} suite
  * @param {readonly string[]} patterns
  * @param {NodeJS.ProcessEnv} env
+ * @param {import('./lib/guest.mjs').Runner} runner
  * @param {Results} results
  */
-async function runSuite({ scripts = {}, runs, isRandom }, patterns, env, results) {
+async function runSuite({ scripts = {}, runs, isRandom }, patterns, env, runner, results) {
   await Promise.all(Object.entries(scripts).map(([name, args]) => stage(name, () => check(name, args))))
   const seed = process.env.CARILLON_SEED ?? (isRandom ? String(randomInt(1_000_000)) : undefined)
   if (seed !== undefined) console.log(`CARILLON_SEED=${seed}`)
   for (const projects of runs) {
     const node = isRandom && projects.includes('unit') ? await newestNode() : process.execPath
     const args = [...projects.flatMap(project => ['--project', project]), ...patterns]
-    results.add(await stage(projects.join(', '), () => vitest(node, args, { ...env, CARILLON_SEED: seed })))
+    results.add(
+      await stage(projects.join(', '), () => vitest(node, args, { ...env, CARILLON_SEED: seed }, runner)),
+    )
   }
 }
 

@@ -19,6 +19,7 @@ jobs:
             lab,
             hosts,
             dataplane,
+            kernels,
             interop,
             load,
             apiserver,

@@ -1,52 +1,19 @@
-import { existsSync, mkdirSync, readdirSync, writeFileSync } from 'node:fs'
+import { mkdirSync, readdirSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
-import { cache } from '../lib/project.mjs'
-import { Stop } from '../lib/run.mjs'
+import { openDebianArchive } from '../lib/debian-archive.mjs'
 import { must } from './must.mjs'
 
-const keyring = '/usr/share/keyrings/debian-archive-keyring.gpg'
 /** Installed along with their dependencies. Node needs libstdc++. */
 const packages = ['base-files', 'base-passwd', 'coreutils', 'dash', 'findutils', 'libstdc++6', 'nftables']
 
 /**
- * Unpacks a minimal Debian root file system for any architecture into `root`. apt uses a private state
- * folder, so the packages of this machine are not affected.
+ * Unpacks a minimal Debian root file system for any architecture into `root`.
  *
  * @param {{ suite: string, architecture: string, root: string }} options
  */
 export async function unpackDebian({ suite, architecture, root }) {
-  if (!existsSync(keyring))
-    throw new Stop(
-      'Without docker, podman or buildah this needs Debian or Ubuntu with debian-archive-keyring.',
-    )
-  const folder = cache(`debian-${suite}-${architecture}`)
-  for (const name of ['lists/partial', 'archives/partial']) mkdirSync(join(folder, name), { recursive: true })
-  writeFileSync(join(folder, 'status'), '')
-  writeFileSync(
-    join(folder, 'sources.list'),
-    `deb [signed-by=${keyring}] http://deb.debian.org/debian ${suite} main\n`,
-  )
-  const settings = {
-    'APT::Architecture': architecture,
-    'APT::Architectures::': architecture,
-    'APT::Sandbox::User': 'root',
-    'Acquire::Languages': 'none',
-    'Dir::State::status': join(folder, 'status'),
-    'Dir::State::lists': join(folder, 'lists'),
-    'Dir::Cache::archives': join(folder, 'archives'),
-    'Dir::Cache::pkgcache': '',
-    'Dir::Cache::srcpkgcache': '',
-    'Dir::Etc::sourcelist': join(folder, 'sources.list'),
-    'Dir::Etc::sourceparts': '/dev/null',
-    'Dir::Etc::preferences': '/dev/null',
-    'Dir::Etc::preferencesparts': '/dev/null',
-  }
-  const options = Object.entries(settings).flatMap(([name, value]) => ['-o', `${name}=${value}`])
+  const { apt, folder } = await openDebianArchive(suite, architecture)
   const quietly = { capture: true }
-  // apt fails if another apt process is using the same folder, so serialize with flock.
-  /** @param {string[]} args */
-  const apt = args => must('flock', [join(folder, 'status'), 'apt-get', ...options, ...args], quietly)
-  await apt(['update'])
   // Remove older package versions from the cache.
   await apt(['autoclean'])
   await apt(['install', '--yes', '--no-install-recommends', '--download-only', ...packages])

@@ -6,6 +6,7 @@
  * @property {readonly string[]} [needs] purposes in system-packages.mjs
  * @property {import('./kubernetes.mjs').Distribution} [kubernetes]
  * @property {Readonly<Record<string, readonly string[]>>} [scripts] further checks by name: a script and its arguments
+ * @property {boolean} [isInGuest] runs on a distribution's kernel, in an emulated machine
  * @property {boolean} [isRandom] runs with a fresh seed, and the unit tests under the newest supported Node
  */
 
@@ -29,6 +30,7 @@ export const parts = {
   lab: { runs: [['lab'], ['lab-apiserver']], needs: ['lab'], kubernetes: 'prebuilt' },
   hosts: { runs: [['hosts']], needs: ['lab', 'hosts', 'browser'] },
   dataplane: { runs: [['dataplane']], needs: ['lab'], kubernetes: 'prebuilt' },
+  kernels: { runs: [['kernels']], needs: ['lab', 'kernels'], isInGuest: true },
   interop: { runs: [['interop']], needs: ['lab', 'interop'] },
   load: { runs: [['load']], needs: ['lab', 'browser'] },
   apiserver: { runs: [['apiserver']], kubernetes: 'current-etcd' },

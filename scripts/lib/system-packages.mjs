@@ -162,8 +162,8 @@ export const programs = [
   {
     command: 'zstd',
     debian: 'zstd',
-    for: ['release', 'cluster'],
-    why: 'compresses image layers',
+    for: ['release', 'cluster', 'kernels'],
+    why: 'compresses image layers, and unpacks kernel modules',
   },
   { command: 'containerd', debian: 'containerd', for: ['cluster'], why: 'runs the pods of a cluster' },
   {
@@ -198,6 +198,10 @@ export const programs = [
     for: ['packaging'],
     why: 'is needed by ARM binaries',
   },
+  { command: 'qemu-system-x86_64', debian: 'qemu-system-x86', for: ['kernels'], why: 'boots other kernels' },
+  { command: 'depmod', debian: 'kmod', for: ['kernels'], why: 'loads the modules of other kernels' },
+  { command: 'cpio', debian: 'cpio', for: ['kernels'], why: 'packs the initramfs of other kernels' },
+  { command: 'xz', debian: 'xz-utils', for: ['kernels'], why: 'unpacks the modules of other kernels' },
   { command: 'chromium', debian: 'chromium', for: ['browser'], why: 'runs the dashboard tests' },
 ]
 

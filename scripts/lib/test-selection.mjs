@@ -4,17 +4,19 @@ import { deterministic, parts } from './suites.mjs'
 /** @import { Suite } from './suites.mjs' */
 
 const flags = ['--part', '--newest-kubernetes']
+const kernelOption = '--kernel='
 
 /**
  * Parses the arguments of scripts/test.mjs.
  * @param {readonly string[]} args
  */
 export function parseSelection(args) {
-  const words = args.filter(arg => !flags.includes(arg))
+  const words = args.filter(arg => !flags.includes(arg) && !arg.startsWith(kernelOption))
   const unknown = words.find(word => word.startsWith('-'))
   if (unknown !== undefined) throw new Stop(`Unknown option ${unknown}.`, 2)
   const isPart = args.includes('--part')
-  const options = { isPart, newestKubernetes: args.includes('--newest-kubernetes') }
+  const kernel = args.findLast(arg => arg.startsWith(kernelOption))?.slice(kernelOption.length) ?? 'bookworm'
+  const options = { isPart, kernel, newestKubernetes: args.includes('--newest-kubernetes') }
   if (!isPart)
     return { ...options, patterns: words, suites: words.length === 0 ? [deterministic] : eachProjectOnce() }
   /** @param {string} word */

@@ -23,13 +23,14 @@ export async function testFiles() {
  * @param {string} node
  * @param {readonly string[]} args
  * @param {NodeJS.ProcessEnv} [env]
+ * @param {import('./guest.mjs').Runner} [runner] starts the process, by default on this machine
  * @returns {Promise<Tally>}
  */
-export async function vitest(node, args, env = {}) {
+export async function vitest(node, args, env = {}, runner = run) {
   mkdirSync(cache(), { recursive: true })
   const folder = mkdtempSync(cache('tally-'))
   const file = join(folder, 'tally.json')
-  const { code } = await run(
+  const { code } = await runner(
     node,
     [program, 'run', '--reporter=minimal', `--reporter=${at('scripts/lib/tally-reporter.mjs')}`, ...args],
     { env: { ...env, CARILLON_TALLY: file } },
