@@ -67,9 +67,13 @@ export function guestRunner(kernel) {
     const folder = mkdtempSync(cache('guest-'))
     const script = join(folder, 'init.sh')
     const exitFile = join(folder, 'exit')
-    const variables = Object.entries({ HOME: '/tmp', NO_COLOR: '1', CI: 'true', ...env }).flatMap(
-      ([name, value]) => (value === undefined ? [] : `${name}=${value}`),
-    )
+    const variables = Object.entries({
+      HOME: '/tmp',
+      NO_COLOR: '1',
+      CI: 'true',
+      CARILLON_GUEST: '1',
+      ...env,
+    }).flatMap(([name, value]) => (value === undefined ? [] : `${name}=${value}`))
     writeFileSync(script, scriptOf(kernel, ['env', ...variables, command, ...args], exitFile))
     /** @type {(tag: string, path: string) => string} */
     const share = (tag, path) =>

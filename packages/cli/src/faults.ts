@@ -14,15 +14,16 @@ export const leftTo = (
 /** Maximum number of faults to print. */
 const maxLines = 20
 
-/** One line for each address that clients may be unable to reach. */
+/** One line for each reason why clients may be unable to reach an address. A cause that affects many addresses is printed once. */
 export function faultLines(
   { faults = [], moreFaults = 0 }: Pick<SpeakerStatus, 'faults' | 'moreFaults'>,
   terminal: Printer,
 ): readonly string[] {
   const label = paint(terminal, 'red', 'fault')
-  const more = moreFaults + Math.max(0, faults.length - maxLines)
+  const texts = [...new Set(faults.map(faultText))]
+  const more = moreFaults + Math.max(0, texts.length - maxLines)
   return [
-    ...faults.slice(0, maxLines).map(fault => `${label}: ${faultText(fault)}`),
+    ...texts.slice(0, maxLines).map(text => `${label}: ${text}`),
     ...(more === 0 ? [] : [`${label}: and ${more} more`]),
   ]
 }

@@ -25,6 +25,7 @@ export class CoalescingTask implements Disposable {
   #next: Promise<void> | undefined
   #cooldownEndsAt = 0
   #error: CarillonError | undefined
+  #failures = 0
   #closed = false
   readonly #retry: Debounce
   #cooldown: Sleep | undefined
@@ -37,6 +38,11 @@ export class CoalescingTask implements Disposable {
   /** The error of the last run, if it failed. */
   get error(): CarillonError | undefined {
     return this.#error
+  }
+
+  /** The error of the last run, if the run before it failed too. A single failure is usually a race with a firewall reload. */
+  get lastingError(): CarillonError | undefined {
+    return this.#failures > 1 ? this.#error : undefined
   }
 
   /** Whether a further run has been requested. */
@@ -75,10 +81,12 @@ export class CoalescingTask implements Disposable {
     try {
       await work()
       this.#error = undefined
+      this.#failures = 0
     } catch (error) {
       const failure = toHostError(error)
       if (failure.message !== this.#error?.message) log.error({ err: failure }, failureMessage)
       this.#error = failure
+      this.#failures++
       if (!this.#closed) this.#retry.within(retryMs)
     }
     done?.()

@@ -19,10 +19,6 @@ export {
   LocalDelivery as Acceptance,
 } from './accept/local-delivery.ts'
 export {
-  /** @deprecated Internal to Carillon; has no public replacement. */
-  runNft,
-} from './accept/nft-loader.ts'
-export {
   /** @deprecated Use `LocalDeliveryOptions`. */
   type LocalDeliveryOptions as AcceptanceOptions,
   /** @deprecated Use `openLocalDelivery`. */
@@ -56,6 +52,10 @@ export {
   /** @deprecated Use `notifyMoves`. */
   notifyMoves as tellMoves,
 } from './hooks/vip-hooks.ts'
+export {
+  /** @deprecated Internal to Carillon; has no public replacement. */
+  runNft,
+} from './nft/run-nft.ts'
 export {
   /** @deprecated Use `Drift`. */
   type Drift as Loss,

@@ -37,3 +37,4 @@ export { type Drift, KernelReconciler, type KernelReconcilerOptions } from './re
 export type { ManagedResource } from './reconciler/managed-resource.ts'
 export { openKernelReconciler } from './reconciler/open-kernel-reconciler.ts'
 export { reconcileRoutes } from './reconciler/reconcile-routes.ts'
+export type { KernelRefusal } from './refusals/kernel-refusal.ts'

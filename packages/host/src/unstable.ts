@@ -8,7 +8,6 @@ export { usualGossipPort } from './accept/delivery-backend.ts'
 export { firewallsIn, isOpen, isUnknown } from './accept/firewall.ts'
 export { unreadableMatch } from './accept/iptables-matches.ts'
 export { kernelLoopback } from './accept/kernel-loopback.ts'
-export { runNft } from './accept/nft-loader.ts'
 export {
   type KernelDeliveryOptions,
   openKernelDelivery,
@@ -24,6 +23,9 @@ export { trackInterface } from './health/tracked-interface.ts'
 export { parseReleaseHook } from './hooks/notifiers.ts'
 export { type Notifiers, VipHooks } from './hooks/vip-hooks.ts'
 export { LeasedAddresses } from './leases/leased-addresses.ts'
+export { runNft } from './nft/run-nft.ts'
 export { oftenRemoved } from './reconciler/kernel-reconciler.ts'
+export { KernelFaults } from './refusals/kernel-faults.ts'
+export type { ReportRefusals } from './refusals/kernel-refusal.ts'
 export { readSocketTable, type SocketEntry } from './socket-table.ts'
 export { stateFolder } from './state-folder.ts'

@@ -6,7 +6,7 @@ export const codes = {
   SOCKETS_UNAVAILABLE:
     'this needs the native addon, which is missing: this is not Node on Linux, or it was not built',
   FILTER_TOO_LARGE: 'the packet filter is larger than net.core.optmem_max allows',
-  EACCES: 'a capability is missing; the message names it',
+  EACCES: 'a capability is missing, or the kernel denies access; the message has the cause',
   EPERM: 'a capability is missing; the message names it',
   EADDRINUSE: 'another socket has this address and port',
   EEXIST: 'the host already has this address, route or interface',

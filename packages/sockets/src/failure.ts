@@ -5,8 +5,10 @@ import { CarillonError, type ErrorDetails } from '@carillon/runtime'
 export interface ErrorContext {
   /** For example "UDP on 10.0.0.1:7946". */
   readonly operation: string
-  /** The capability to recommend on EPERM or EACCES. */
+  /** The capability to recommend if permission is denied. */
   readonly needs?: 'CAP_NET_RAW' | 'CAP_NET_ADMIN' | 'CAP_NET_BIND_SERVICE'
+  /** The kernel's own text for the error, which replaces the usual hint. */
+  readonly explanation?: string | undefined
   readonly details?: ErrorDetails
 }
 
@@ -25,6 +27,8 @@ export function errnoOf(name: keyof typeof constants.errno): number {
 }
 
 const hints: Readonly<Record<string, string>> = {
+  EACCES: 'a security module denies access, or IPv6 is disabled on the interface (disable_ipv6)',
+  ENOTSUP: 'this kernel lacks the feature, or its module',
   EADDRINUSE: 'another socket has this address and port',
   EADDRNOTAVAIL: 'the address is not assigned to this host',
   ENODEV: 'there is no such interface',
@@ -39,8 +43,14 @@ const hints: Readonly<Record<string, string>> = {
   ETIMEDOUT: 'no response before the timeout',
 }
 
+/** The capability whose absence explains an error. Without CAP_NET_ADMIN, netlink fails with EPERM, never with EACCES. */
+function missingCapability(errno: string, { needs, explanation }: ErrorContext): ErrorContext['needs'] {
+  if (explanation !== undefined) return undefined
+  return errno === 'EPERM' || (errno === 'EACCES' && needs !== 'CAP_NET_ADMIN') ? needs : undefined
+}
+
 function hint(errno: string, needs: ErrorContext['needs']): string {
-  if ((errno === 'EPERM' || errno === 'EACCES') && needs) {
+  if (needs) {
     const bit = needs.toLowerCase()
     return (
       `${needs} is missing; run as root, add the capability to the pod or unit ` +
@@ -52,13 +62,14 @@ function hint(errno: string, needs: ErrorContext['needs']): string {
 
 /** Builds the error for an errno name. */
 export function failureNamed(errno: string, step: string, context: ErrorContext): CarillonError {
-  const refused = errno === 'EPERM' || errno === 'EACCES'
-  return new CarillonError(errno, `${context.operation}: ${step}: ${errno}, ${hint(errno, context.needs)}`, {
+  const missing = missingCapability(errno, context)
+  const cause = context.explanation ?? hint(errno, missing)
+  return new CarillonError(errno, `${context.operation}: ${step}: ${errno}, ${cause}`, {
     ...context.details,
     errno,
     step,
     opening: context.operation,
-    ...(refused && context.needs && { missing: context.needs }),
+    ...(missing && { missing }),
   })
 }
 

@@ -1,9 +1,9 @@
-import { type ErrorContext, failure } from './failure.ts'
+import type { ErrorContext } from './failure.ts'
 import { linux, littleEndian } from './linux.ts'
 import { native } from './native.ts'
 import { flags, request, writeAttributes } from './netlink/attributes.ts'
-import { exchange } from './netlink/exchange.ts'
-import { kinds, readErrno } from './netlink/message.ts'
+import { dump } from './netlink/dump.ts'
+import { kinds } from './netlink/message.ts'
 
 const context: ErrorContext = { operation: 'settings of an interface (rtnetlink)', needs: 'CAP_NET_ADMIN' }
 
@@ -34,10 +34,5 @@ export async function setLinkArp({ link, ignore, announce }: LinkArp): Promise<v
   const inet = writeAttributes([[IFLA_INET_CONF, values]])
   const spec = writeAttributes([[linux.AF_INET, inet]])
   const message = request(kinds.setLink, flags.command, head, [[IFLA_AF_SPEC, spec]])
-  let errno = 0
-  await exchange(sockets, { protocol: 0, request: message, context }, response => {
-    errno = readErrno(response)
-    return response.kind === kinds.error
-  })
-  if (errno < 0) throw failure(errno, `set ARP of ${link}`, context)
+  await dump(sockets, { protocol: 0, request: message, context, step: `set ARP of ${link}`, each: () => {} })
 }

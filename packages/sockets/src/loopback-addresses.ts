@@ -1,10 +1,11 @@
 import { type CarillonError, formatAddress, parseAddress } from '@carillon/runtime'
 import type { LoopbackChange, MarkedAddress } from '@carillon/runtime/unstable'
-import { check, type ErrorContext, failure } from './failure.ts'
+import { check, type ErrorContext } from './failure.ts'
 import { littleEndian } from './linux.ts'
 import { native } from './native.ts'
 import { addressRequest } from './netlink/address-request.ts'
 import { dumpRequest } from './netlink/dump-request.ts'
+import { errorIn } from './netlink/error.ts'
 import { exchange } from './netlink/exchange.ts'
 import {
   copyOf,
@@ -85,10 +86,9 @@ export async function changeLoopback(
     await exchange(sockets, { protocol: 0, request: Buffer.concat(requests), context }, message => {
       if (message.kind !== kinds.error) return false
       const change = changes[message.sequence - 1]
-      const errno = readErrno(message)
-      if (errno < 0 && change)
-        errors[message.sequence - 1] = failure(
-          errno,
+      if (change)
+        errors[message.sequence - 1] = errorIn(
+          message,
           `${change.add ? 'add' : 'remove'} ${change.address}`,
           context,
         )

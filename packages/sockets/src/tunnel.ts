@@ -98,11 +98,11 @@ export interface Tunnel extends AsyncDisposable {
   renew?(): Promise<number>
 }
 
-/** Errors meaning that an object already exists, is already removed, or that IPv6 is unsupported. */
-const tolerated: ReadonlySet<string> = new Set(['EEXIST', 'ENOENT', 'ESRCH', 'EAFNOSUPPORT', 'EOPNOTSUPP'])
+/** Errors meaning that an object already exists, or is already removed. */
+const alreadyDone: ReadonlySet<string> = new Set(['EEXIST', 'ENOENT', 'ESRCH'])
 
-/** Errors of IPv6 requests when IPv6 is disabled. Real errors with these codes would also fail the IPv4 requests. */
-const ipv6Disabled: ReadonlySet<string> = new Set(['EACCES', 'EINVAL', 'ENODEV'])
+/** Errors of IPv6 requests when IPv6 is disabled or unsupported. Real errors with these codes would also fail the IPv4 requests. */
+const ipv6Disabled: ReadonlySet<string> = new Set(['EACCES', 'EINVAL', 'ENODEV', 'EAFNOSUPPORT', 'ENOTSUP'])
 
 /** Derives the MAC and IPv6 link-local address of a host's device from its underlay address, so that all hosts agree on them. */
 function deviceOf(address: string): { readonly mac: Uint8Array; readonly linkLocal: Uint8Array } {
@@ -132,14 +132,18 @@ function vtepOf({ address, mark }: TunnelPeer, tunnel?: number): RemoteVtep {
 export const nextHopTo = (peer: TunnelPeer, family: 4 | 6, tunnel: number): string =>
   formatAddress(vtepOf(peer, tunnel).nextHops[family === 4 ? 0 : 1])
 
-function send(request: Uint8Array, each: (message: NetlinkMessage) => void = () => {}): Promise<void> {
-  return dump(native(), { protocol: 0, request, context, each })
+function send(
+  step: string,
+  request: Uint8Array,
+  each: (message: NetlinkMessage) => void = () => {},
+): Promise<void> {
+  return dump(native(), { protocol: 0, request, context, step, each })
 }
 
 /** Sends a request and ignores the tolerated errors. Resolves to whether the request succeeded. */
-async function sendTolerantly(request: Uint8Array, family: 4 | 6 = 4): Promise<boolean> {
-  const error = await errorOf(send(request))
-  if (error && !tolerated.has(error.code) && !(family === 6 && ipv6Disabled.has(error.code))) throw error
+async function sendTolerantly(step: string, request: Uint8Array, family: 4 | 6 = 4): Promise<boolean> {
+  const error = await errorOf(send(step, request))
+  if (error && !alreadyDone.has(error.code) && !(family === 6 && ipv6Disabled.has(error.code))) throw error
   return !error
 }
 
@@ -155,7 +159,7 @@ interface ExistingDevice {
 
 async function inspectDevice(index: number): Promise<ExistingDevice> {
   let vxlan: ReturnType<typeof readVxlan>
-  await send(linkRequest(index), message => {
+  await send('read the device', linkRequest(index), message => {
     vxlan ??= readVxlan(message)
   })
   const isOwn = vxlan !== undefined && sameBytes(vxlan.mac, deviceOf(formatAddress(vxlan.local)).mac)
@@ -184,7 +188,7 @@ class KernelTunnel implements Tunnel {
     await this.#putDevice()
     if (this.#options.unmarked) return
     for (const family of families)
-      await send(rulesRequest(family), message => {
+      await send('list the policy rules', rulesRequest(family), message => {
         const mark = readMark(message, priority, tunnelMask)
         if (mark !== undefined) this.#peers.set(mark, undefined)
       })
@@ -195,13 +199,14 @@ class KernelTunnel implements Tunnel {
     const { name, address } = this.#options
     const { mac, linkLocal } = deviceOf(address)
     const device = addVxlan({ ...this.#options, local: parseAddress(address), mac })
-    let isNew = await sendTolerantly(device)
-    if (!isNew && (await this.#removeOutdatedDevice(mac))) isNew = await sendTolerantly(device)
+    const create = (): Promise<boolean> => sendTolerantly(`create the VXLAN device ${name}`, device)
+    let isNew = await create()
+    if (!isNew && (await this.#removeOutdatedDevice(mac))) isNew = await create()
     this.#link = native().interfaceIndex(name)
-    await sendTolerantly(setUp(this.#link, this.#options.mtu))
+    await sendTolerantly(`bring ${name} up`, setUp(this.#link, this.#options.mtu))
     const added = [
-      await sendTolerantly(this.#ownAddress()),
-      await sendTolerantly(addLinkAddress(this.#link, linkLocal, 64), 6),
+      await sendTolerantly(`add an address to ${name}`, this.#ownAddress()),
+      await sendTolerantly(`add an address to ${name}`, addLinkAddress(this.#link, linkLocal, 64), 6),
       await this.#ensureLooseRpFilter(),
     ]
     return isNew ? 1 : added.filter(Boolean).length
@@ -222,7 +227,7 @@ class KernelTunnel implements Tunnel {
         `the interface ${name} exists, and Carillon did not create it: rename or remove the interface`,
         { interface: name },
       )
-    await sendTolerantly(removeLink(index))
+    await sendTolerantly('remove the device', removeLink(index))
     return true
   }
 
@@ -238,7 +243,7 @@ class KernelTunnel implements Tunnel {
   async #ensureLooseRpFilter(): Promise<boolean> {
     const path = `/proc/sys/net/ipv4/conf/${this.#options.name}/rp_filter`
     if (readFileSync(path, 'utf8').trim() === '2') return false
-    await send(setLooseRpFilter(this.#link))
+    await send(`set rp_filter of ${this.#options.name}`, setLooseRpFilter(this.#link))
     return true
   }
 
@@ -294,12 +299,13 @@ class KernelTunnel implements Tunnel {
     let added = 0
     for (const { mark, table } of tables)
       for (const rule of rulesOf(mark, table))
-        if (await sendTolerantly(addMarkRule(rule), rule.family)) added++
+        if (await sendTolerantly('add a policy rule', addMarkRule(rule), rule.family)) added++
     return added
   }
 
   async #removeRules(mark: number): Promise<void> {
-    for (const rule of rulesOf(mark)) await sendTolerantly(removeMarkRule(rule), rule.family)
+    for (const rule of rulesOf(mark))
+      await sendTolerantly('remove a policy rule', removeMarkRule(rule), rule.family)
   }
 
   /** Installs a peer, and resolves to the number of rules and routes that were written. */
@@ -307,17 +313,25 @@ class KernelTunnel implements Tunnel {
     const { mark } = peer
     const vtep = vtepOf(peer, this.#options.unmarked)
     const [host, ...neighbours] = putVtep(this.#link, vtep)
-    if (host) await sendTolerantly(host)
-    for (const [i, neighbour] of neighbours.entries()) await sendTolerantly(neighbour, families[i])
+    if (host) await sendTolerantly('add an FDB entry', host)
+    for (const [i, neighbour] of neighbours.entries())
+      await sendTolerantly('add a neighbour', neighbour, families[i])
     this.#peers.set(mark, peer)
     if (this.#options.unmarked) return 0
     const added: boolean[] = []
     for (const [i, family] of families.entries()) {
       const nextHops = [{ address: formatAddress(vtep.nextHops[i as 0 | 1]), link: this.#link }]
       const table = firstTable + mark
-      added.push(await sendTolerantly(route(table, { prefix: defaultPrefix[family], nextHops }), family))
+      added.push(
+        await sendTolerantly(
+          'add a route',
+          route(table, { prefix: defaultPrefix[family], nextHops }),
+          family,
+        ),
+      )
     }
-    for (const rule of rulesOf(mark)) added.push(await sendTolerantly(addMarkRule(rule), rule.family))
+    for (const rule of rulesOf(mark))
+      added.push(await sendTolerantly('add a policy rule', addMarkRule(rule), rule.family))
     return added.filter(Boolean).length
   }
 
@@ -327,7 +341,7 @@ class KernelTunnel implements Tunnel {
     if (this.#options.unmarked) return
     await this.#removeRules(mark)
     for (const family of families)
-      await sendTolerantly(removeRoute(firstTable + mark, defaultPrefix[family]), family)
+      await sendTolerantly('remove a route', removeRoute(firstTable + mark, defaultPrefix[family]), family)
   }
 
   #enqueue<T>(work: () => Promise<T>): Promise<T> {
@@ -339,14 +353,15 @@ class KernelTunnel implements Tunnel {
   async [Symbol.asyncDispose](): Promise<void> {
     await this.setTables([])
     await this.set([])
-    await sendTolerantly(removeLink(this.#link))
+    await sendTolerantly('remove the device', removeLink(this.#link))
   }
 }
 
 /** Removes a tunnel that a previous process left. An interface of another program with this name stays. Needs CAP_NET_ADMIN. */
 export async function removeTunnel(name: string): Promise<void> {
   const index = native().interfaceIndex(name)
-  if (index > 0 && (await inspectDevice(index)).isOwn) await sendTolerantly(removeLink(index))
+  if (index > 0 && (await inspectDevice(index)).isOwn)
+    await sendTolerantly('remove the device', removeLink(index))
 }
 
 /**

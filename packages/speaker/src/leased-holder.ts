@@ -59,8 +59,8 @@ export class LeasedHolder {
       accept: {
         how: 'local',
         lifetimeSeconds,
-        openFence: (loopback, mark) =>
-          fenceTerm(this.#term, addresses, () => loopback.fence(addresses, mark), environment),
+        openFence: report => (loopback, mark) =>
+          fenceTerm(this.#term, addresses, () => loopback.fence(addresses, mark), environment, report),
       },
     }
   }

@@ -1,3 +1,4 @@
+import type { ReportRefusals } from '@carillon/host/unstable'
 import type { AnnouncerContext } from '@carillon/model'
 import { CarillonError, type TermLease } from '@carillon/runtime'
 import { type Fence, shareDeadlines } from '@carillon/runtime/unstable'
@@ -20,6 +21,7 @@ export async function fenceTerm(
   addresses: readonly string[],
   open: () => Fence,
   context: AnnouncerContext,
+  report: ReportRefusals,
 ): Promise<AsyncDisposable> {
   const { clock, log } = context
   const [address] = addresses
@@ -39,13 +41,15 @@ export async function fenceTerm(
     fence ??= open()
     await Promise.all([fence.set(deadline), thread.set(deadline)])
     hasFailed = false
+    report([])
   }
 
   const renew = (): void =>
-    void apply().catch(error => {
-      if (!hasFailed && !isClosed)
-        log.error({ err: error, address }, 'cannot renew the lease of the address in the kernel')
+    void apply().catch((error: Error) => {
+      if (hasFailed || isClosed) return
       hasFailed = true
+      log.error({ err: error, address }, 'cannot renew the lease of the address in the kernel')
+      report([{ feature: 'the leased VIP', cause: error.message, addresses }])
     })
   const unwatch = lease.watch(renew)
   signal.addEventListener('abort', renew)

@@ -8,6 +8,7 @@ import { readConntrackEntry } from '../../../packages/sockets/src/netlink/conntr
 import {
   type NetlinkMessage,
   readErrno,
+  readErrorText,
   readMessages,
 } from '../../../packages/sockets/src/netlink/message.ts'
 import { readNeighbour } from '../../../packages/sockets/src/netlink/neighbour.ts'
@@ -47,7 +48,7 @@ const linkTable = (bytes: Uint8Array): Promise<string> =>
 export const kernelParsers: readonly Parser[] = [
   { name: 'netlink-link-table', read: linkTable },
   netlink('address', message => readMarkedAddress(message, 1)),
-  netlink('route', tableOf, linkOf, message => readReplaceableRoute(message, 100), readErrno),
+  netlink('route', tableOf, linkOf, message => readReplaceableRoute(message, 100), readErrno, readErrorText),
   netlink('rule', message => readMark(message, 100, 0xff00)),
   netlink('vxlan', readVxlan),
   netlink('neighbour', readNeighbour),

@@ -1,3 +1,4 @@
+import type { SpawnOptions } from 'node:child_process'
 import { once } from 'node:events'
 import { fileURLToPath } from 'node:url'
 import { setUp } from '../../harness/lab.ts'
@@ -150,9 +151,9 @@ export class DsrLab implements AsyncDisposable {
   }
 
   /** Starts the speaker of a node again. */
-  start(host: string): Promise<void> {
+  start(host: string, options: SpawnOptions = {}): Promise<void> {
     const join = ['10.77.0.11', '10.77.0.12', '10.77.0.13'].flatMap(address => ['--gossip-join', address])
-    return this.speakers.start([host], [...speakerFlags, ...join])
+    return this.speakers.start([host], [...speakerFlags, ...join], options)
   }
 
   /** Counts, at the switch, the packets from the router to the IPv4 VIP of `direct`, and those in the tunnels that lead to Pods. */

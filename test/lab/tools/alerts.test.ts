@@ -152,6 +152,7 @@ describe('Prometheus alerts', () => {
       { series: `carillon_address_faults{code="${code}"}`, values: '0 1x10' },
     ]
     fires('CarillonAddressUnreachable', 5, true, faults('silent'))
+    fires('CarillonKernelRefused', 5, true, faults('kernel'))
     fires('CarillonDSRPathFailed', 5, true, faults('dsrPath'))
     fires('CarillonAddressUnreachable', 5, false, faults('unannounced'))
     fires('CarillonAddressConflict', 5, true, [

@@ -23,11 +23,13 @@ import { probePublishedPorts } from '../doctor/probe/published-ports.ts'
 import { probeRealTime } from '../doctor/probe/real-time.ts'
 import { probeResponders } from '../doctor/probe/responders.ts'
 import { probeRoutes } from '../doctor/probe/routes.ts'
+import { probeSavedRuleset } from '../doctor/probe/saved-ruleset.ts'
 import { probeServiceLB } from '../doctor/probe/service-lb.ts'
 import { checkPublishedPort } from '../doctor/published-ports.ts'
 import { checkRealTime } from '../doctor/real-time.ts'
 import { checkResponders } from '../doctor/responders.ts'
 import { checkRoutes } from '../doctor/routes.ts'
+import { checkSavedRuleset } from '../doctor/saved-ruleset.ts'
 import { checkServiceLB } from '../doctor/service-lb.ts'
 import { checkSpeaker } from '../doctor/speaker.ts'
 import { checkStrictArp } from '../doctor/strict-arp.ts'
@@ -86,6 +88,7 @@ export async function doctor(options: DoctorOptions, terminal: Printer): Promise
       checkRealTime(realTime),
       ...checkKernel(kernel),
       ...checkFirewall({ rules, gossipPort: bind.port }),
+      ...checkSavedRuleset(env.KUBERNETES_SERVICE_HOST ? undefined : await probeSavedRuleset()),
       checkRoutes(await probeRoutes(all)),
       ...gossip,
       ...(lacksKey && members.length > 0

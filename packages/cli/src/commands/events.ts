@@ -24,6 +24,7 @@ const idleTimeoutMs = 15_000
 const alarming: readonly SpeakerEvent['type'][] = [
   'addressConflict',
   'addressMisdirected',
+  'kernelRefused',
   'dsrPathFailed',
   'hookFailed',
   'addressSilent',

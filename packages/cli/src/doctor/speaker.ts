@@ -10,21 +10,25 @@ const resultOf = (because: string): Result =>
 
 /**
  * Findings from the running speaker, which may have fewer privileges than this process: why it is ineligible,
- * hook, egress and DSR failures, and kernel state that other programs keep removing.
+ * hook, egress and DSR failures, and kernel state that the kernel refuses or other programs keep removing.
  */
 export function checkSpeaker(status: SpeakerStatus | undefined): readonly Finding[] {
   if (!status) return [finding('', 'skipped', 'no speaker is reachable at --http')]
   const { obstacles = [] } = status.members.find(({ name }) => name === status.node) ?? {}
   const { egress = [], directReturn = [], restored = [], faults = [] } = status
+  // By message, because one cause can affect many addresses.
+  const local = new Map(
+    faults
+      .filter(({ code, node }) => (code === 'hook' || code === 'kernel') && node === status.node)
+      .map(fault => [fault.message, fault]),
+  )
   return [
     ...(obstacles.length === 0
       ? [finding('', 'ok', 'eligible for all of its roles')]
       : obstacles.map(({ because, duty = '', message, advice }) =>
           finding(duty, resultOf(because), message, advice),
         )),
-    ...faults.flatMap(({ code, node, message, advice }) =>
-      code === 'hook' && node === status.node ? finding('hook', 'error', message, advice) : [],
-    ),
+    ...[...local.values()].map(({ code, message, advice }) => finding(code, 'error', message, advice)),
     ...egress.flatMap(({ service, because }) =>
       because === undefined ? [] : [finding(`egress of ${service}`, 'warning', because)],
     ),

@@ -36,6 +36,7 @@ export interface SpeakerEvent {
     | 'addressUnannounced'
     | 'addressSilent'
     | 'addressMisdirected'
+    | 'kernelRefused'
     | 'dsrPathFailed'
     | 'hookFailed'
     | 'faultResolved'

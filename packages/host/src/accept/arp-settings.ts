@@ -39,7 +39,7 @@ export class KernelArpSettings implements ArpSettingsFile {
     } catch (error) {
       throw new CarillonError(
         'HOST_REFUSES',
-        `the kernel would answer ARP for addresses of other hosts: ${advice}`,
+        `the kernel would answer ARP for addresses of other hosts (${(error as Error).message}): ${advice}`,
         {},
         { cause: error },
       )

@@ -1,5 +1,6 @@
 import type { Plan } from '@carillon/model'
 import type { CarillonError } from '@carillon/runtime'
+import type { KernelRefusal } from '../refusals/kernel-refusal.ts'
 import type { TargetEndpoint } from './targets.ts'
 
 /**
@@ -30,6 +31,8 @@ export interface DeliveryBackend extends AsyncDisposable {
    * @default whether its state is `accepted`
    */
   isSetUp?(address: string): boolean
+  /** The kernel state that this host cannot apply, also for VIPs that it does not hold. `onChange` follows each change. */
+  refusals?(): readonly KernelRefusal[]
   /** A partial failure of an accepted address, such as an unhealthy endpoint. */
   warningOf?(address: string): CarillonError | undefined
   /** Whether an endpoint fails its health check. Absent if the backend does not probe endpoints. */

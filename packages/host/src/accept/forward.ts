@@ -2,12 +2,15 @@ import type { Plan, Snapshot } from '@carillon/model'
 import { CarillonError, type Clock, type Logger } from '@carillon/runtime'
 import { sleep } from '@carillon/runtime/unstable'
 import type { TrackedConnection } from '@carillon/sockets/unstable'
+import { toHostError } from '../host-error.ts'
+import { type RunNft, runNft } from '../nft/run-nft.ts'
 import type { KernelReconciler } from '../reconciler/kernel-reconciler.ts'
+import type { KernelRefusal } from '../refusals/kernel-refusal.ts'
 import type { DeliveryBackend } from './delivery-backend.ts'
 import { EndpointWatch, type EndpointWatchOptions } from './endpoint-watch.ts'
 import { type Firewall, firewallsIn, isOpen } from './firewall.ts'
 import { missingSettings } from './forwarding-settings.ts'
-import { NftLoader, type RunNft, runNft } from './nft-loader.ts'
+import { NftLoader } from './nft-loader.ts'
 import { counters, type ForwardingRules, forwardingRules } from './rules.ts'
 import { staleEntryFilter } from './stale-conntrack.ts'
 import {
@@ -69,6 +72,8 @@ export class ForwardBackend implements DeliveryBackend {
   #rules: ForwardingRules | undefined
   /** The rules that the conntrack entries were last reconciled with. */
   #conntrackRules: ForwardingRules | undefined
+  /** Why the last deletion of conntrack entries failed. */
+  #conntrackError: CarillonError | undefined
   #sysctlError: CarillonError | undefined
   /** For each hook at which a host firewall drops connections, the message to report. */
   readonly #dropped = new Map<Hook, string>()
@@ -162,14 +167,18 @@ export class ForwardBackend implements DeliveryBackend {
     this.#conntrackRules = rules
     const outdated = staleEntryFilter(rules.destinations, before)
     if (!outdated) return
+    const errorBefore = this.#conntrackError
     try {
       await this.#options.deleteConnections(outdated)
+      this.#conntrackError = undefined
     } catch (error) {
+      this.#conntrackError = toHostError(error)
       this.#options.log.warn(
         { err: error },
         'cannot delete stale conntrack entries; clients may stay on a removed endpoint',
       )
     }
+    if (this.#conntrackError !== errorBefore) this.#notify()
   }
 
   /** Detects a blocking host firewall by comparing the counters before and after the filter chains. */
@@ -208,6 +217,14 @@ export class ForwardBackend implements DeliveryBackend {
   stateOf(): 'pending' | 'accepted' | CarillonError {
     const { state } = this.#table
     return this.#sysctlError ?? this.#firewallError ?? (state === 'loaded' ? 'accepted' : state)
+  }
+
+  refusals(): readonly KernelRefusal[] {
+    const { state } = this.#table
+    const error = state instanceof CarillonError ? state : this.#conntrackError
+    if (!error) return []
+    const addresses = this.#addresses.map(({ address }) => address)
+    return [{ feature: 'forwarding (--accept forward)', cause: error.message, addresses }]
   }
 
   isSetUp(address: string): boolean {

@@ -10,6 +10,7 @@ import type {
 } from '@carillon/model'
 import { CarillonError, familyOf } from '@carillon/runtime'
 import { EventEmitter } from 'eventemitter3'
+import type { KernelRefusal } from '../refusals/kernel-refusal.ts'
 import type { DeliveryBackend } from './delivery-backend.ts'
 import type { TargetEndpoint } from './targets.ts'
 
@@ -70,10 +71,7 @@ export class LocalDelivery implements Delivery {
 
   /** Whether this host accepts the traffic that a BGP route attracts. For an aggregate, one of its VIPs is enough. */
   accepts(route: Advertisement): boolean {
-    const backend = this.#backend
-    return this.#addressesOfPrefix(route).some(
-      address => backend.isSetUp?.(address) ?? backend.stateOf(address) === 'accepted',
-    )
+    return this.#addressesOfPrefix(route).some(address => this.isSetUp(address))
   }
 
   /** Keeps accepting the VIPs of the current BGP routes, regardless of later plans, until the result is disposed. */
@@ -90,6 +88,16 @@ export class LocalDelivery implements Delivery {
   /** Removes the kernel state. Needed only if no speaker has taken over `announcers`. */
   async close(): Promise<void> {
     await Promise.all(this.#announcers.map(announcer => announcer.close()))
+  }
+
+  /** The kernel state that this host cannot apply. `acceptance:changed` follows each change. */
+  refusals(): readonly KernelRefusal[] {
+    return this.#backend.refusals?.() ?? []
+  }
+
+  /** Whether the kernel is set up to accept an address, even if a later change has failed. */
+  isSetUp(address: string): boolean {
+    return this.#backend.isSetUp?.(address) ?? this.#backend.stateOf(address) === 'accepted'
   }
 
   /** Whether an endpoint fails its TCP health check. */

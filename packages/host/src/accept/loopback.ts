@@ -1,3 +1,4 @@
+import type { Plan } from '@carillon/model'
 import { CarillonError, type Clock, type Logger } from '@carillon/runtime'
 import {
   type ArpSettings,
@@ -7,9 +8,11 @@ import {
   sleep,
 } from '@carillon/runtime/unstable'
 import type { KernelReconciler } from '../reconciler/kernel-reconciler.ts'
+import type { KernelRefusal } from '../refusals/kernel-refusal.ts'
 import { decodeMark, encodeMark, type Mark, markedPort, settingsToRestore, strict } from './arp-settings.ts'
 import type { DeliveryBackend } from './delivery-backend.ts'
 import { AddressRenewal, type OpenRenewal, type Renewal } from './renewal.ts'
+import { servedAddresses } from './targets.ts'
 
 export interface LoopbackOptions {
   readonly loopback: Loopback
@@ -61,6 +64,7 @@ export class LoopbackBackend implements DeliveryBackend {
   /** Desired addresses that another program had already added. */
   readonly #foreign = new Set<string>()
   readonly #adding = new Set<string>()
+  /** Addresses that the kernel refused. They are retried while the plan has them, so that this host can become eligible again. */
   readonly #errors = new Map<string, CarillonError>()
   #wanted: ReadonlySet<string> = new Set()
   #originalArp: ArpSettings = { ignore: 0, announce: 0 }
@@ -140,9 +144,24 @@ export class LoopbackBackend implements DeliveryBackend {
     }
     this.#wanted = addresses
     for (const address of this.#foreign) if (!this.#wanted.has(address)) this.#foreign.delete(address)
-    for (const address of this.#errors.keys()) if (!this.#wanted.has(address)) this.#errors.delete(address)
     this.#addMissing()
     this.#removeLater()
+  }
+
+  async planned(plan: Plan): Promise<void> {
+    if (this.#errors.size === 0) return
+    const served = new Set(servedAddresses(plan).map(({ address }) => address))
+    const removed = [...this.#errors.keys()].filter(address => !served.has(address))
+    for (const address of removed) this.#errors.delete(address)
+    if (removed.length > 0) this.onChange(removed)
+  }
+
+  refusals(): readonly KernelRefusal[] {
+    return [...this.#errors].map(([address, { message }]) => ({
+      feature: 'local delivery (--accept local)',
+      cause: message,
+      addresses: [address],
+    }))
   }
 
   stateOf(address: string): 'pending' | 'accepted' | CarillonError {
@@ -150,9 +169,9 @@ export class LoopbackBackend implements DeliveryBackend {
     return this.#errors.get(address) ?? 'pending'
   }
 
-  #addMissing(): void {
+  #addMissing(addresses: Iterable<string> = this.#wanted): void {
     const present = [this.#held, this.#foreign, this.#adding]
-    const missing = [...this.#wanted].filter(address => !present.some(set => set.has(address)))
+    const missing = [...addresses].filter(address => !present.some(set => set.has(address)))
     if (missing.length === 0) return
     for (const address of missing) this.#adding.add(address)
     this.#track(this.#add(missing))
@@ -161,36 +180,40 @@ export class LoopbackBackend implements DeliveryBackend {
   async #add(addresses: readonly string[]): Promise<void> {
     const errors = await this.#change(addresses.map(address => this.#addition(address)))
     const ours = errors.some(error => error?.code === 'EEXIST') ? await this.#listOurs() : new Set()
-    const changed: string[] = []
+    const [logged] = this.#errors.values()
     for (const [i, address] of addresses.entries()) {
       const error = errors[i]
       this.#adding.delete(address)
-      this.#errors.delete(address)
-      if (error === undefined || ours.has(address)) this.#held.add(address)
-      else if (!this.#wanted.has(address)) continue
-      else if (error.code !== 'EEXIST') this.#errors.set(address, error)
-      else if (!this.#fence) this.#foreign.add(address)
-      else
-        this.#errors.set(
-          address,
-          new CarillonError(
-            'EEXIST',
-            'another holder or program has added it to lo, where it would outlast the lease',
-          ),
-        )
-      changed.push(address)
+      if (error === undefined || ours.has(address)) {
+        this.#errors.delete(address)
+        this.#held.add(address)
+      } else this.#recordFailure(address, error)
     }
-    this.onChange(changed)
+    this.onChange(addresses)
     const [first] = this.#errors.values()
-    if (first) {
+    if (first && first.message !== logged?.message)
       this.#options.log.error(
         { err: first, addresses: this.#errors.size },
         'cannot add addresses to lo; retrying',
       )
-      this.#cancelRetry?.()
-      this.#cancelRetry = this.#options.clock.after(retryMs, () => this.#addMissing())
-    }
+    this.#cancelRetry?.()
+    if (first)
+      this.#cancelRetry = this.#options.clock.after(retryMs, () => this.#addMissing(this.#errors.keys()))
     this.#removeLater()
+  }
+
+  #recordFailure(address: string, error: CarillonError): void {
+    const isWanted = this.#wanted.has(address)
+    if (error.code !== 'EEXIST') {
+      // The address may have been released, or have left the plan, during the request.
+      if (isWanted || this.#errors.has(address)) this.#errors.set(address, error)
+    } else if (this.#fence) {
+      const message = 'another holder or program has added it to lo, where it would outlast the lease'
+      this.#errors.set(address, new CarillonError('EEXIST', message))
+    } else {
+      this.#errors.delete(address)
+      if (isWanted) this.#foreign.add(address)
+    }
   }
 
   #addition(address: string): LoopbackChange {
@@ -302,6 +325,7 @@ export class LoopbackBackend implements DeliveryBackend {
     this.#cancelRetry?.()
     this.#renewal?.close()
     this.#wanted = new Set()
+    this.#errors.clear()
     await this.#changes
     const { clock, loopback } = this.#options
     if (this.#held.size > 0) {

@@ -1,11 +1,7 @@
-import { spawn } from 'node:child_process'
-import { mkdtemp, rm, writeFile } from 'node:fs/promises'
-import { tmpdir } from 'node:os'
-import { join } from 'node:path'
-import { CarillonError, type Clock, type Logger } from '@carillon/runtime'
+import type { CarillonError, Clock, Logger } from '@carillon/runtime'
+import { type RunNft, runNft } from '../nft/run-nft.ts'
 import type { KernelReconciler } from '../reconciler/kernel-reconciler.ts'
 import { resourceIds } from '../reconciler/managed-resource.ts'
-import { markUnreadableMatches } from './iptables-matches.ts'
 import {
   countersIn,
   inTableOf,
@@ -15,9 +11,6 @@ import {
   removalOf,
   tableNameOf,
 } from './nft-table.ts'
-
-/** Runs `nft -f -` with this input, and resolves to its output. */
-export type RunNft = (input: string) => Promise<string>
 
 export interface NftLoaderOptions {
   readonly clock: Clock
@@ -34,56 +27,6 @@ export interface NftLoaderOptions {
 }
 
 const retryMs = 5000
-
-const capabilityAdvice =
-  'CAP_NET_ADMIN is missing; run as root, or use AmbientCapabilities=CAP_NET_ADMIN or capabilities.add: ' +
-  '["NET_ADMIN"] (nft does not inherit a capability from setcap on the node binary)'
-
-/** Runs `nft` on a file, or on `input` if the file is `-`. */
-function run(file: string, input = ''): Promise<string> {
-  return new Promise((resolve, reject) => {
-    const fail = (why: string): void => {
-      const message = `nftables (nft, CAP_NET_ADMIN) cannot load the rules: ${why}`
-      reject(
-        why.includes('Operation not permitted')
-          ? new CarillonError('HOST_REFUSES', `${message}; ${capabilityAdvice}`, { missing: 'CAP_NET_ADMIN' })
-          : new CarillonError('HOST_REFUSES', message),
-      )
-    }
-    const child = spawn('nft', ['-f', file], { stdio: 'pipe' })
-    let printed = ''
-    let stderr = ''
-    child.stdout.on('data', (chunk: Buffer) => {
-      printed += chunk.toString()
-    })
-    child.stderr.on('data', (chunk: Buffer) => {
-      stderr += chunk.toString()
-    })
-    child.once('error', error => fail(error.message))
-    child.once('close', code =>
-      code === 0 ? resolve(markUnreadableMatches(printed, stderr)) : fail(stderr.trim().split('\n')[0] ?? ''),
-    )
-    child.stdin.on('error', () => {})
-    child.stdin.end(input)
-  })
-}
-
-/** Runs `nft` with this input, and resolves to its output. */
-export async function runNft(input: string): Promise<string> {
-  try {
-    return await run('-', input)
-  } catch (error) {
-    // Node passes stdin as a socket, which nft before 1.0 cannot open as /dev/stdin.
-    if (!(error as CarillonError).message.includes('Could not open file')) throw error
-    const folder = await mkdtemp(join(tmpdir(), 'carillon-'))
-    try {
-      await writeFile(join(folder, 'rules'), input, { mode: 0o600 })
-      return await run(join(folder, 'rules'))
-    } finally {
-      await rm(folder, { recursive: true })
-    }
-  }
-}
 
 /** Keeps Carillon's nftables table in sync with the latest rules, and retries failed loads. */
 export class NftLoader implements AsyncDisposable {

@@ -1,8 +1,10 @@
 import type { Plan, Snapshot } from '@carillon/model'
 import { CarillonError, type Clock, type Logger } from '@carillon/runtime'
+import type { RunNft } from '../nft/run-nft.ts'
 import type { KernelReconciler } from '../reconciler/kernel-reconciler.ts'
+import type { KernelRefusal } from '../refusals/kernel-refusal.ts'
 import type { DeliveryBackend } from './delivery-backend.ts'
-import { NftLoader, type RunNft } from './nft-loader.ts'
+import { NftLoader } from './nft-loader.ts'
 import { limitingRules } from './rules.ts'
 import { hasSourceRanges, limitsOf } from './source-ranges.ts'
 import { servedAddresses } from './targets.ts'
@@ -68,6 +70,16 @@ export class SourceRangeBackend implements DeliveryBackend {
     const loaded = this.#table.replace(limitingRules(snapshot, addresses))
     // Without limits, nft only removes leftovers, and the first announcement need not wait for that.
     await Promise.all([this.#limited.size > 0 && loaded, this.#inner.planned?.(plan)])
+  }
+
+  refusals(): readonly KernelRefusal[] {
+    const { state } = this.#table
+    const inner = this.#inner.refusals?.() ?? []
+    if (!(state instanceof CarillonError)) return inner
+    return [
+      ...inner,
+      { feature: 'loadBalancerSourceRanges', cause: state.message, addresses: [...this.#limited] },
+    ]
   }
 
   isSetUp(address: string): boolean {

@@ -1,11 +1,12 @@
 import { type Logger, systemClock } from '@carillon/runtime'
 import { removeDirectReturn } from '../direct-return/remove-direct-return.ts'
+import { runNft } from '../nft/run-nft.ts'
 import { decodeMark, markedPort } from './arp-settings.ts'
 import { usualGossipPort } from './delivery-backend.ts'
 import { lockHostState } from './host-lock.ts'
 import { kernelLoopback } from './kernel-loopback.ts'
 import { LoopbackBackend } from './loopback.ts'
-import { NftLoader, runNft } from './nft-loader.ts'
+import { NftLoader } from './nft-loader.ts'
 import type { LocalDeliveryOptions } from './open-local-delivery.ts'
 import { guardTable } from './table-guard.ts'
 

@@ -1,7 +1,7 @@
 import { type Counter, familyOf, type Link, type Metrics, noMetrics } from '@carillon/runtime'
 import type { Tunnel, TunnelOptions } from '@carillon/sockets'
-import { type RunNft, runNft } from '../accept/nft-loader.ts'
 import { tunnelPort } from '../egress/tunnel.ts'
+import { type RunNft, runNft } from '../nft/run-nft.ts'
 import { tunnelOverhead } from '../peer-endpoints.ts'
 import type { KernelReconciler } from '../reconciler/kernel-reconciler.ts'
 import { resourceIds } from '../reconciler/managed-resource.ts'

@@ -13,6 +13,7 @@ import {
 import { sameMap } from '@carillon/runtime/unstable'
 import type { TargetEndpoint } from '../accept/targets.ts'
 import { CoalescingTask } from '../coalescing-task.ts'
+import type { RefusalOptions } from '../refusals/kernel-refusal.ts'
 import { addressOfPort } from './buckets/own-claims.ts'
 import { ScanSchedule } from './buckets/scan-schedule.ts'
 import { clientLinks } from './client-links.ts'
@@ -33,7 +34,7 @@ const maxCooldownMs = 50
 const vipsOf = (ports: readonly string[]): ReadonlySet<string> => new Set(ports.map(addressOfPort))
 
 /** Options of `DirectReturn`. */
-export interface DirectReturnOptions extends DataPlaneOptions {
+export interface DirectReturnOptions extends DataPlaneOptions, RefusalOptions {
   readonly node: string
   readonly snapshot: () => Snapshot
   /** The tunnel address of each node, by name. */
@@ -74,6 +75,7 @@ export interface DirectReturnOptions extends DataPlaneOptions {
  * - A node keeps its claim to a bucket that it has lost until the new owner claims the bucket.
  * - A node takes no new connections until it knows the claims of its peers.
  * - A node resets a connection only if it knows the claims of all nodes whose kernels respond.
+ * - A node whose kernel refuses an update takes no new connections, and its outdated rules leave them to kube-proxy.
  */
 export class DirectReturn implements Disposable {
   readonly #options: DirectReturnOptions
@@ -110,6 +112,7 @@ export class DirectReturn implements Disposable {
       retryMs,
       maxCooldownMs,
       work: () => this.#apply(),
+      done: () => this.#followRefusal(),
       log,
       failureMessage:
         'cannot set up direct server return, so connections go through the node that holds the VIP; retrying',
@@ -129,7 +132,17 @@ export class DirectReturn implements Disposable {
       changed,
     })
     const peers = (): readonly string[] => this.#peers.claimants
-    this.#checks = new PathChecks({ node, clock, log, inspector, faults: cluster?.faults, peers, changed })
+    const isRefused = (): boolean => this.#task.lastingError !== undefined
+    this.#checks = new PathChecks({
+      node,
+      clock,
+      log,
+      inspector,
+      faults: cluster?.faults,
+      peers,
+      changed,
+      isRefused,
+    })
     this.#paths = new ReturnPaths({
       clock,
       probe: async (vip, link, timeoutMs) => await inspector?.canReply(vip, link, timeoutMs),
@@ -240,6 +253,24 @@ export class DirectReturn implements Disposable {
     const { needsScan, changes } = this.#routing.claims
     if (needsScan) this.#scans.request(changes !== this.#tableChanges)
     this.#tableChanges = changes
+  }
+
+  /** Reports a refusal of the kernel, and falls back to kube-proxy until an update succeeds. */
+  #followRefusal(): void {
+    const { snapshot, which, reportRefusals } = this.#options
+    const cause = this.#task.lastingError?.message
+    if (cause === undefined || this.#closed) {
+      reportRefusals?.([])
+      return
+    }
+    this.#isReady = false
+    this.#publish()
+    this.#inspector?.expireRules?.()
+    const wanted = snapshot().services.filter(service => isWanted(service, which))
+    const addresses = wanted.flatMap(
+      service => this.#plan?.services.get(serviceKey(service))?.addresses ?? [],
+    )
+    reportRefusals?.([{ feature: 'direct server return (DSR)', cause, addresses: [...new Set(addresses)] }])
   }
 
   /** Resolves to what it has loaded: all rules, or only the bucket tables after a node failure. */

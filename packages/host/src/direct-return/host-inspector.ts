@@ -5,6 +5,7 @@ import type { ScanConnections } from './buckets/own-claims.ts'
 import { LocalProber } from './paths/local-prober.ts'
 import { Prober } from './return-path/prober.ts'
 import { witnessesOf } from './return-path/witnesses.ts'
+import { expireDirectRules } from './rules/expiry.ts'
 import type { Mesh } from './tunnels.ts'
 
 /** What DSR finds out about this host and its network. */
@@ -18,6 +19,8 @@ export interface HostInspector extends AsyncDisposable {
   forwards?(pods: readonly TargetEndpoint[], timeoutMs: number): Promise<boolean | undefined>
   /** Postpones the expiry of the rules. Absent: the rules do not expire. */
   renewRules?(): void
+  /** Makes the rules expire now. */
+  expireRules?(): void
   hasDefaultRoute(link: string, family: Family): boolean
   /** The addresses to which this host has no route. */
   withoutRoute(addresses: readonly string[]): Promise<readonly string[]>
@@ -63,6 +66,8 @@ export function inspectHost(
       const own = mesh()
       if (own) void local.renewRules(own.address)
     },
+    // After a failure, the rules expire with their lifetime.
+    expireRules: () => void expireDirectRules(network).catch(() => undefined),
     hasDefaultRoute: (link, family) => defaultGateways(family).some(gateway => gateway.link === link),
     async withoutRoute(addresses) {
       const found = await Promise.all(addresses.map(hasRoute))

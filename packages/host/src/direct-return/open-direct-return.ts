@@ -12,7 +12,8 @@ import { DirectReturn, type DirectReturnOptions } from './direct-return.ts'
 import { inspectHost } from './host-inspector.ts'
 
 /** Options of `openDirectReturn`. */
-export interface OpenDirectReturnOptions extends Pick<DirectReturnOptions, 'node' | 'which' | 'metrics'> {
+export interface OpenDirectReturnOptions
+  extends Pick<DirectReturnOptions, 'node' | 'which' | 'metrics' | 'reportRefusals'> {
   readonly network: Network
   readonly log: Logger
   readonly source: Source

@@ -1,5 +1,5 @@
 import { removeTunnel } from '@carillon/sockets/unstable'
-import { runNft } from '../accept/nft-loader.ts'
+import { runNft } from '../nft/run-nft.ts'
 import { noDirectRules } from './rules/syntax.ts'
 import { tunnels } from './tunnels.ts'
 

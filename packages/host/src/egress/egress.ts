@@ -12,11 +12,12 @@ import {
 import type { MarkedTable, Tunnel, TunnelOptions } from '@carillon/sockets'
 import { tunnelMask } from '@carillon/sockets/unstable'
 import { EventEmitter } from 'eventemitter3'
-import { type RunNft, runNft } from '../accept/nft-loader.ts'
 import { slicesByService } from '../accept/targets.ts'
 import { CoalescingTask } from '../coalescing-task.ts'
+import { type RunNft, runNft } from '../nft/run-nft.ts'
 import { addressesOf, peerEndpoints, tunnelOverhead } from '../peer-endpoints.ts'
 import type { KernelReconciler } from '../reconciler/kernel-reconciler.ts'
+import type { RefusalOptions } from '../refusals/kernel-refusal.ts'
 import { type EgressPods, type EgressState, egressPods } from './egress-pods.ts'
 import {
   closedTunnel,
@@ -40,7 +41,7 @@ const maxMark = 4000
 const silentMs = 60_000
 
 /** Options of `Egress`. */
-export interface EgressOptions {
+export interface EgressOptions extends RefusalOptions {
   readonly node: string
   readonly snapshot: () => Snapshot
   readonly clock: Clock
@@ -164,6 +165,11 @@ export class Egress implements Disposable {
     this.#cancel?.()
     if (this.#closed) return
     if (this.#loaded) this.#cancel = this.#options.clock.after(refreshMs, () => void this.#refresh())
+    const cause = this.#task.lastingError?.message
+    const addresses = (): readonly string[] => [...new Set(this.#wanted.pods.map(({ source }) => source))]
+    this.#options.reportRefusals?.(
+      cause === undefined ? [] : [{ feature: 'egress IPs', cause, addresses: addresses() }],
+    )
     this.events.emit('egress:settled')
   }
 

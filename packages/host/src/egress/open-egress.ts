@@ -3,10 +3,11 @@ import { type Logger, type Metrics, type Network, systemClock } from '@carillon/
 import { openTunnel } from '@carillon/sockets/unstable'
 import type { KernelReconciler } from '../reconciler/kernel-reconciler.ts'
 import { openKernelReconciler } from '../reconciler/open-kernel-reconciler.ts'
+import type { RefusalOptions } from '../refusals/kernel-refusal.ts'
 import { Egress } from './egress.ts'
 
 /** Options of `openEgress`. */
-export interface OpenEgressOptions {
+export interface OpenEgressOptions extends RefusalOptions {
   readonly node: string
   readonly network: Network
   readonly log: Logger

@@ -8,10 +8,12 @@ import {
 } from '@carillon/runtime'
 import { Debounce, msUntilAligned } from '@carillon/runtime/unstable'
 import type { KernelChange } from '@carillon/sockets'
+import { toHostError } from '../host-error.ts'
+import type { RefusalOptions } from '../refusals/kernel-refusal.ts'
 import type { ManagedResource } from './managed-resource.ts'
 
 /** Options of `KernelReconciler`. */
-export interface KernelReconcilerOptions {
+export interface KernelReconcilerOptions extends RefusalOptions {
   readonly clock: Clock
   readonly log?: Logger
   readonly metrics?: Metrics
@@ -54,6 +56,8 @@ interface Entry {
   cancelResync?: () => void
   by?: string | undefined
   reconciling?: Promise<void>
+  /** Why the last reconciliation failed. */
+  failure?: string | undefined
 }
 
 /**
@@ -100,6 +104,7 @@ export class KernelReconciler implements AsyncDisposable {
         entry.cancel?.()
         entry.cancelResync?.()
         this.#entries.delete(entry)
+        this.#setFailure(entry, undefined)
         if (this.#entries.size === 0) void this[Symbol.asyncDispose]()
       },
     }
@@ -158,13 +163,27 @@ export class KernelReconciler implements AsyncDisposable {
       try {
         const restored = await resource.look()
         if (restored > 0) this.#recordDrift(entry, by, restored)
+        this.#setFailure(entry, undefined)
       } catch (error) {
+        const { message } = toHostError(error)
+        if (message === entry.failure) return
         this.#log.error(
           { err: error, what: resource.name },
           'cannot restore kernel state that another program removed',
         )
+        this.#setFailure(entry, message)
       }
     })
+  }
+
+  #setFailure(entry: Entry, failure: string | undefined): void {
+    if (failure === entry.failure) return
+    entry.failure = failure
+    this.#options.reportRefusals?.(
+      [...this.#entries].flatMap(({ resource, failure: cause }) =>
+        cause === undefined ? [] : { feature: resource.name, cause },
+      ),
+    )
   }
 
   /** Runs any pending reconciliation of the resources with this ID or name, and waits for it. */

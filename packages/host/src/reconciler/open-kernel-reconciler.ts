@@ -2,6 +2,7 @@ import { readFileSync } from 'node:fs'
 import { basename } from 'node:path'
 import { type Logger, type Metrics, systemClock } from '@carillon/runtime'
 import { watchKernelChanges } from '@carillon/sockets'
+import type { RefusalOptions } from '../refusals/kernel-refusal.ts'
 import { KernelReconciler } from './kernel-reconciler.ts'
 
 /** The kernel truncates /proc/PID/comm to this many bytes. */
@@ -21,6 +22,6 @@ function nameOf(pid: number): string | undefined {
 
 /** Creates a reconciler for this host's kernel. */
 export const openKernelReconciler = (
-  options: { readonly log?: Logger; readonly metrics?: Metrics } = {},
+  options: { readonly log?: Logger; readonly metrics?: Metrics } & RefusalOptions = {},
 ): KernelReconciler =>
   new KernelReconciler({ ...options, clock: systemClock, watch: watchKernelChanges, nameOf })

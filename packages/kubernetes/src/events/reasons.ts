@@ -15,6 +15,7 @@ export const eventReasons = {
   addressConflict: 'addressConflict',
   addressSilent: 'addressSilent',
   addressMisdirected: 'addressMisdirected',
+  kernelRefused: 'kernelRefused',
   dsrPathFailed: 'dsrPathFailed',
   hookFailed: 'hookFailed',
   hostDead: 'hostDead',

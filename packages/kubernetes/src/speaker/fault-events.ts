@@ -40,6 +40,7 @@ const reasons: Readonly<Record<AddressFault['code'], string>> = {
   conflict: eventReasons.addressConflict,
   silent: eventReasons.addressSilent,
   misdirected: eventReasons.addressMisdirected,
+  kernel: eventReasons.kernelRefused,
   dsrPath: eventReasons.dsrPathFailed,
   hook: eventReasons.hookFailed,
 }

@@ -1,9 +1,10 @@
 import { CarillonError } from '@carillon/runtime'
 import type { Deadline, Fence } from '@carillon/runtime/unstable'
-import { check, type ErrorContext, failure } from '../failure.ts'
+import { check, type ErrorContext } from '../failure.ts'
 import { type NativeSocket, native } from '../native.ts'
+import { errorIn } from '../netlink/error.ts'
 import { openNetlink } from '../netlink/exchange.ts'
-import { kinds, type NetlinkMessage, readErrno } from '../netlink/message.ts'
+import { kinds, type NetlinkMessage } from '../netlink/message.ts'
 import { type Command, transaction } from '../netlink/nftables.ts'
 import { FenceRules } from './fence-rules.ts'
 
@@ -78,7 +79,6 @@ export class KernelFence implements Fence {
 
   #receive(message: NetlinkMessage): void {
     if (message.kind !== kinds.error) return
-    const errno = readErrno(message)
-    this.#pending.get(message.sequence)?.(errno < 0 ? failure(errno, 'commit', this.#context) : undefined)
+    this.#pending.get(message.sequence)?.(errorIn(message, 'commit', this.#context))
   }
 }

@@ -7,6 +7,7 @@ import { netlinkName } from '../sockaddr.ts'
 import { type NetlinkMessage, readMessages } from './message.ts'
 
 const SOL_NETLINK = 270
+const NETLINK_EXT_ACK = 11
 const NETLINK_GET_STRICT_CHK = 12
 
 /** A request to the kernel. */
@@ -47,6 +48,7 @@ export function openNetlink(
   try {
     check(socket.open(linux.AF_NETLINK, linux.SOCK_RAW, protocol), 'socket', context)
     growReceiveBuffer(socket, 1024 * 1024)
+    socket.setInt(SOL_NETLINK, NETLINK_EXT_ACK, 1)
     if (isStrict) socket.setInt(SOL_NETLINK, NETLINK_GET_STRICT_CHK, 1)
     check(socket.bind(netlinkName(0)), 'bind', context)
     // Connecting to the kernel blocks messages from other processes.

@@ -103,6 +103,19 @@ export function readErrno(message: NetlinkMessage): number {
   return message.body.byteLength < 4 ? 0 : message.body.getInt32(0, littleEndian)
 }
 
+/** Flags of an error message: the request is quoted without its body, and attributes follow it. */
+const NLM_F_CAPPED = 0x100
+const NLM_F_ACK_TLVS = 0x200
+const NLMSGERR_ATTR_MSG = 1
+
+/** The kernel's explanation in an error message (extended ACK), such as "Unknown device type". Throws `BAD_LENGTH`, `SHORT_READ`. */
+export function readErrorText({ kind, flags, body }: NetlinkMessage): string | undefined {
+  if (kind !== kinds.error || (flags & NLM_F_ACK_TLVS) === 0) return undefined
+  const requestLength = flags & NLM_F_CAPPED ? HEADER : sized(body, 8).getUint32(4, littleEndian)
+  const text = readAttributes(body, 4 + (align(requestLength) >>> 0)).get(NLMSGERR_ATTR_MSG)
+  return text && new TextDecoder().decode(text).replace(/\0.*/s, '')
+}
+
 function part(view: DataView, offset: number, length: number): DataView {
   return new DataView(view.buffer, view.byteOffset + offset, length)
 }

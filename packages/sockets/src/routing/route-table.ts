@@ -14,7 +14,7 @@ import { addRules, removeRules } from '../netlink/rule.ts'
 
 const families = [4, 6] as const
 /** Errors meaning that the object does not exist or that the kernel lacks the address family. */
-const absent: ReadonlySet<string> = new Set(['ENOENT', 'ESRCH', 'EAFNOSUPPORT', 'EOPNOTSUPP'])
+const absent: ReadonlySet<string> = new Set(['ENOENT', 'ESRCH', 'EAFNOSUPPORT', 'ENOTSUP'])
 
 /** Callbacks for the index of each changed interface. They run before the listeners of `Links`. */
 export type LinkWatchers = Set<(link: number) => void>
@@ -100,7 +100,7 @@ class KernelRouteTable implements RouteTable {
   async #addRulesOf(family: 4 | 6, rules: readonly Uint8Array[]): Promise<number> {
     let added = 0
     for (const rule of rules) {
-      const error = await errorOf(this.#send(rule))
+      const error = await errorOf(this.#send(rule, 'add a policy rule'))
       // Tolerate a kernel without IPv6.
       if (error && error.code !== 'EEXIST' && (family === 4 || !absent.has(error.code))) throw error
       if (!error) added++
@@ -114,7 +114,7 @@ class KernelRouteTable implements RouteTable {
       let added = await this.#addRules()
       // Errors are ignored here and reported by the next `set`.
       for (const route of this.#desired)
-        if (!(await errorOf(this.#send(addRoute(this.#table, route))))) added++
+        if (!(await errorOf(this.#send(addRoute(this.#table, route), `add ${route.prefix}`)))) added++
       return added
     })
     this.#queue = renewed.then(
@@ -150,13 +150,13 @@ class KernelRouteTable implements RouteTable {
       // Recorded before the request, so that a link change during the request can invalidate the entry.
       this.#present.set(prefix, nextHops)
       try {
-        const error = await errorOf(this.#send(addRoute(this.#table, route)))
+        const error = await errorOf(this.#send(addRoute(this.#table, route), `add ${prefix}`))
         if (!error) continue
         if (error.code !== 'EEXIST') throw error
         // The kernel replaces a route whatever its protocol is, so the owner is checked first.
         foreign ??= await this.#foreignPrefixes()
         if (foreign.has(prefix)) throw routeConflict(this.#table, prefix)
-        await this.#send(putRoute(this.#table, route))
+        await this.#send(putRoute(this.#table, route), `replace ${prefix}`)
       } catch (error) {
         this.#present.set(prefix, [])
         // Continue with the remaining routes, and throw the first error at the end.
@@ -171,12 +171,12 @@ class KernelRouteTable implements RouteTable {
     if (failed) throw failed
   }
 
-  #send(request: Uint8Array): Promise<void> {
-    return dump(this.#native, { protocol: 0, request, context: this.#context, each: () => {} })
+  #send(request: Uint8Array, step: string): Promise<void> {
+    return dump(this.#native, { protocol: 0, request, step, context: this.#context, each: () => {} })
   }
 
   async #remove(request: Uint8Array): Promise<void> {
-    const error = await errorOf(this.#send(request))
+    const error = await errorOf(this.#send(request, 'remove'))
     if (error && !absent.has(error.code)) throw error
   }
 

@@ -3,6 +3,7 @@ import { type KernelReconciler, openKernelReconciler, reconcileRoutes } from '@c
 import type { LocalDelivery } from '@carillon/host/accept'
 import type { DirectReturn } from '@carillon/host/direct-return'
 import {
+  KernelFaults,
   openKernelDelivery,
   openSimulatedDelivery,
   renewalInThread,
@@ -37,7 +38,8 @@ export interface SpeakerNode extends NodeParts, Lifecycle {
  */
 export async function openNode(options: NodeOptions): Promise<SpeakerNode> {
   const { node, log, metrics, network = systemNetwork(), clock = systemClock, random = Math.random } = options
-  const reconciler = openKernelReconciler({ log, metrics })
+  const faults = new KernelFaults()
+  const reconciler = openKernelReconciler({ log, metrics, reportRefusals: faults.reporter() })
   const isSystem = network.threadModule !== undefined
   const context = {
     node,
@@ -45,14 +47,14 @@ export async function openNode(options: NodeOptions): Promise<SpeakerNode> {
     metrics,
     clock,
     random,
-    network: isSystem ? reconcileRoutes(network, reconciler) : network,
+    network: isSystem ? reconcileRoutes(network, reconciler, { reportRefusals: faults.reporter() }) : network,
   }
   const cluster = options.gossip && (await prepareGossip(options.gossip, context, options.stallTimeoutMs))
   let delivery: LocalDelivery | undefined
   let parts: NodeParts
   try {
-    delivery = await openDelivery(options, context, reconciler)
-    parts = await openParts(options, context, cluster, delivery, reconciler)
+    delivery = await openDelivery(options, context, reconciler, faults)
+    parts = await openParts(options, context, cluster, delivery, reconciler, faults)
   } catch (error) {
     await Promise.allSettled([cluster?.[Symbol.asyncDispose](), delivery?.close()])
     throw error
@@ -86,13 +88,14 @@ async function openParts(
   cluster: GossipMembership | undefined,
   delivery: LocalDelivery | undefined,
   keeper: KernelReconciler,
+  faults: KernelFaults,
 ): Promise<NodeParts> {
   const { sticky, directReturn: which, hooks = { onMove: [], onRelease: [] }, ...rest } = options
   const { stallTimeoutMs } = options
   const announcers = options.announcers.map(create =>
     stallTimeoutMs ? limitHoldTime(create, stallTimeoutMs) : create,
   )
-  const health = nodeHealth(options, context.clock)
+  const health = nodeHealth(options, context.clock, delivery, faults.reporter())
   const speaker = new Speaker({
     ...rest,
     ...context,
@@ -105,10 +108,16 @@ async function openParts(
     ...(cluster && sticky && { sticky: cluster }),
   })
   delivery?.follow(speaker)
+  faults.follow(speaker)
   const { node, network, clock, log, metrics } = context
   const host = { node, network, log, metrics, keeper, source: options.source }
   const egress =
-    options.egress && (await import('@carillon/host/egress')).openEgress({ ...host, ...options.egress })
+    options.egress &&
+    (await import('@carillon/host/egress')).openEgress({
+      ...host,
+      ...options.egress,
+      reportRefusals: faults.reporter(),
+    })
   egress?.follow(speaker)
   const direct: DirectReturn | undefined =
     which &&
@@ -117,6 +126,7 @@ async function openParts(
     ).openDirectReturn(speaker, {
       ...host,
       which,
+      reportRefusals: faults.reporter(),
       ...(cluster && { membership: cluster }),
       ...(delivery && { acceptance: delivery }),
     }))
@@ -127,6 +137,7 @@ async function openDelivery(
   { accept, gossip, source }: NodeOptions,
   context: AnnouncerContext,
   keeper: KernelReconciler,
+  faults: KernelFaults,
 ): Promise<LocalDelivery | undefined> {
   if (!accept) return undefined
   const { node, network, clock, log } = context
@@ -137,6 +148,7 @@ async function openDelivery(
     checksEndpoints: false,
     log,
     ...accept,
+    openFence: accept.openFence?.(faults.reporter()),
   }
   const loopback = platformOf(network)?.loopback
   return loopback

@@ -1,5 +1,5 @@
 import type { SpeakerOptions } from '@carillon/core'
-import type { KernelDeliveryOptions, Notifiers } from '@carillon/host/unstable'
+import type { KernelDeliveryOptions, Notifiers, ReportRefusals } from '@carillon/host/unstable'
 import type { ServiceHealth } from '@carillon/model'
 import type { GossipMembershipOptions } from './gossip-membership.ts'
 
@@ -33,7 +33,9 @@ export interface NodeOptions
    * `gossipPort` marks the kernel state, and defaults to the port of `gossip`.
    */
   readonly accept?: Pick<KernelDeliveryOptions, 'how'> &
-    Partial<Pick<KernelDeliveryOptions, 'checksEndpoints' | 'lifetimeSeconds' | 'gossipPort' | 'openFence'>>
+    Partial<Pick<KernelDeliveryOptions, 'checksEndpoints' | 'lifetimeSeconds' | 'gossipPort'>> & {
+      readonly openFence?: (report: ReportRefusals) => KernelDeliveryOptions['openFence']
+    }
   /** The Services that use direct server return. */
   readonly directReturn?: 'all' | 'annotated'
   /** Enables egress IPs, except for these destinations. */

@@ -21,6 +21,7 @@ const classByType: Readonly<Record<string, string>> = {
   announcerFailed: 'bad',
   addressConflict: 'bad',
   addressMisdirected: 'bad',
+  kernelRefused: 'bad',
   dsrPathFailed: 'bad',
   hookFailed: 'bad',
   addressSilent: 'bad',

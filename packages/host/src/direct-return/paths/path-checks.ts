@@ -15,6 +15,8 @@ interface PathChecksOptions {
   readonly faults: Pick<Faults, 'report' | 'resolve'> | undefined
   /** The running peers that may get packets from this node. */
   readonly peers: () => readonly string[]
+  /** Whether the kernel refuses updates. The outdated rules are then not renewed. */
+  readonly isRefused: () => boolean
   readonly changed: () => void
 }
 
@@ -90,9 +92,10 @@ export class PathChecks implements Disposable {
   }
 
   #startRound(): ReadonlyMap<string, PathProbe> {
-    const { inspector, peers } = this.#options
+    const { inspector, peers, isRefused } = this.#options
     const probes = new Map<string, PathProbe>()
-    if (!inspector) return probes
+    // Without current rules, a failed probe says nothing about its path.
+    if (!inspector || isRefused()) return probes
     inspector.renewRules?.()
     for (const peer of peers()) probes.set(peer, ms => inspector.reaches(peer, ms))
     for (const [path, pods] of this.#pods)

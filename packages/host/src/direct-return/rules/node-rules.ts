@@ -71,6 +71,8 @@ export const declarations: readonly (readonly [TableFamily, kind: string, name: 
   ['netdev', 'map', 'next-hop', 'type mark : classid;'],
   ['netdev', 'set', 'kept', 'type mark;'],
   ['netdev', 'set', 'unscanned', 'type mark;'],
+  // The keys of `as-last`. Before Linux 6.5, a rule cannot test a key against a map.
+  ['netdev', 'set', 'peers', 'type classid;'],
   ['netdev', 'map', 'as-last', 'type classid : classid;'],
   ['netdev', 'map', 'as-detour', 'type classid : classid;'],
   ['netdev', 'set', 'senders', 'type classid . ether_addr;'],
@@ -109,7 +111,7 @@ function routingChains({ search, expires }: NodeRulesOptions): readonly Chain[] 
     [routeChain]: [
       ...tunnelKinds.map(kind => `iifname ${device(kind)} goto from-${kind}`),
       ...ifExpired('', 'goto receive'),
-      'meta priority != @as-last goto from-chosen',
+      'meta priority != @peers goto from-chosen',
       // Fragments need reassembly, and this node may have the connection itself.
       ...families.map(({ fragment }) => `${fragment} goto receive`),
       'meta mark @kept goto receive',
@@ -124,7 +126,7 @@ function routingChains({ search, expires }: NodeRulesOptions): readonly Chain[] 
     'from-chosen': [
       ...whileUnsure('flood'),
       // Accept it if all nodes know this node's claim. They may not know the new choice yet.
-      `${isSyn} meta priority @as-last meta mark @kept ${decide('end')}`,
+      `${isSyn} meta priority @peers meta mark @kept ${decide('end')}`,
       `${isSyn} meta priority set meta priority map @as-last`,
       `${isSyn} goto receive`,
       'meta priority set meta priority map @as-detour',
@@ -293,6 +295,7 @@ export function peerElements(mesh: Mesh): readonly Elements[] {
   const addresses = new Set([mesh.address, ...peers.map(({ address }) => address)])
   return [
     { table: 'netdev', set: 'renewed', entries: [[0]] },
+    { table: 'netdev', set: 'peers', entries: peers.map(({ mark }) => [actionOf('chosen', mark)]) },
     { table: 'netdev', set: 'as-last', entries: converted('last') },
     { table: 'netdev', set: 'as-detour', entries: converted('detour') },
     { table: 'netdev', set: 'senders', entries: senders },

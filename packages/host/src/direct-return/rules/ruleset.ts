@@ -1,5 +1,5 @@
 import { sameList } from '@carillon/runtime/unstable'
-import type { RunNft } from '../../accept/nft-loader.ts'
+import type { RunNft } from '../../nft/run-nft.ts'
 import { changeDetours, type DetourRules } from './detour-rules.ts'
 import { type CounterName, countedChain, counterNames, declarations, routeChain } from './node-rules.ts'
 import { type Chain, directTable, noDirectRules, type RulesPart, syntaxes, tableFamilies } from './syntax.ts'

@@ -11,10 +11,19 @@ export interface AddressFault {
    * - `conflict`: another device uses it too.
    * - `silent`: the owner's ARP or NDP replies do not arrive.
    * - `misdirected`: the network delivers frames for the owner's MAC address elsewhere.
+   * - `kernel`: the kernel of a node refuses rules, routes, addresses or sysctls that a feature needs.
    * - `dsrPath`: a path of direct server return fails, so new connections avoid it.
    * - `hook`: a move hook or release hook fails, or its script is missing.
    */
-  readonly code: 'unannounced' | 'failed' | 'conflict' | 'silent' | 'misdirected' | 'dsrPath' | 'hook'
+  readonly code:
+    | 'unannounced'
+    | 'failed'
+    | 'conflict'
+    | 'silent'
+    | 'misdirected'
+    | 'kernel'
+    | 'dsrPath'
+    | 'hook'
   /** The node that announces the address, or should announce it. */
   readonly node?: string
   /** For a `conflict`: the other node that uses the address. Absent if the device is not a known node. */
@@ -58,6 +67,7 @@ export const faultCodes: readonly AddressFault['code'][] = [
   'silent',
   'conflict',
   'misdirected',
+  'kernel',
   'dsrPath',
   'hook',
 ]

@@ -50,6 +50,7 @@ const eventTypes = {
   conflict: 'addressConflict',
   silent: 'addressSilent',
   misdirected: 'addressMisdirected',
+  kernel: 'kernelRefused',
   dsrPath: 'dsrPathFailed',
   hook: 'hookFailed',
 } as const
