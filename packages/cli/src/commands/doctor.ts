@@ -50,8 +50,8 @@ export async function doctor(options: DoctorOptions, terminal: Printer): Promise
   const context = await collectContext(options, terminal)
   const flags = await probeSpeakerFlags(bind.port)
   const keyFile = options.gossipKeyFile ?? mountedKeyFile()
-  const keyring = await (keyFile === undefined
-    ? keysOf(flags.keyFile).catch(() => new Keyring())
+  const { keyring, warning: keyWarning } = await (keyFile === undefined
+    ? keysOf(flags.keyFile).catch(() => keysOf(undefined))
     : keysOf(keyFile))
   // Members reject a probe without their key, and log it.
   const lacksKey =
@@ -90,6 +90,7 @@ export async function doctor(options: DoctorOptions, terminal: Printer): Promise
       ...checkFirewall({ rules, gossipPort: bind.port }),
       ...checkSavedRuleset(env.KUBERNETES_SERVICE_HOST ? undefined : await probeSavedRuleset()),
       checkRoutes(await probeRoutes(all)),
+      ...(keyWarning === undefined ? [] : [findingsOf('gossip')('key', 'warning', keyWarning)]),
       ...gossip,
       ...(lacksKey && members.length > 0
         ? [
@@ -129,12 +130,12 @@ function mountedKeyFile(): string | undefined {
   return folder ? join(folder, secretFile) : undefined
 }
 
-async function keysOf(path: string | undefined): Promise<Keyring> {
+async function keysOf(path: string | undefined): Promise<{ keyring: Keyring; warning: string | undefined }> {
   const keyring = new Keyring()
-  if (path === undefined) return keyring
+  if (path === undefined) return { keyring, warning: undefined }
   const file = await KeyFile.open({ path, keyring, format: 'metallb' })
   await file[Symbol.asyncDispose]()
-  return keyring
+  return { keyring, warning: file.warning }
 }
 
 async function linksOf(network: Network): Promise<Links | undefined> {

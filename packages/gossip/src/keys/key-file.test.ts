@@ -91,6 +91,29 @@ describe('weak keys', () => {
     expect(log.lines).toMatchObject([{ level: 'warn', message: expect.stringContaining(warning) }])
   })
 
+  it('warns about an accidental key for as long as the file has it, and derives the same key', async () => {
+    const { disk, file, keyring, log, pass } = await lab(lines(one), { format: 'metallb' })
+    disk.content = Buffer.from('# key\n{{ topsecret_gossip_key_of_this_cluster }}\n')
+    await pass(10_000)
+    expect(file.warning).toMatch(/^line 2 of \/etc\/gossip.key looks like a template placeholder/)
+    expect(log.lines.filter(({ level }) => level === 'warn')).toMatchObject([{ message: file.warning }])
+    expect(JSON.stringify(log.lines)).not.toContain('topsecret')
+    expect(keyring.keys).toContainEqual(deriveMetalLBKey(disk.content.subarray(6)))
+    disk.content = lines(one)
+    await pass(2000)
+    expect(file.warning).toContain('the file is corrected')
+    await pass(600_000)
+    expect(file.warning).toBeUndefined()
+  })
+
+  it.each(['keys', 'metallb'] as const)('in the format %s, a warning ends with its cause', async format => {
+    const { disk, file, pass } = await lab(Buffer.from(`  ${lines(one)}`), { format })
+    expect(file.warning).toContain('line 1 of /etc/gossip.key starts with white space')
+    disk.content = lines(one)
+    await pass(2000)
+    expect(file.warning).toBeUndefined()
+  })
+
   it('keeps the keys if only a comment remains in the file', async () => {
     const { disk, keyring, pass } = await lab(lines(one), { format: 'metallb' })
     disk.content = Buffer.from('# put the key here\n')

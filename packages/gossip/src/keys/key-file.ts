@@ -2,6 +2,7 @@ import { readFileSync } from 'node:fs'
 import { CarillonError, type Clock, type Logger, silentLogger, systemClock } from '@carillon/runtime'
 import { msUntilAligned, whyUnreadable } from '@carillon/runtime/unstable'
 import { sameBytes } from '../swim/node-address.ts'
+import { type AccidentalKey, accidentalKeyOf } from './accidental-key.ts'
 import { type FileKeys, fileKeysOf, minSecretLength } from './file-keys.ts'
 import { type Keyring, setFallbackKey } from './keyring.ts'
 
@@ -67,6 +68,7 @@ export class KeyFile implements AsyncDisposable {
   #entries: Entry[] = []
   #content: Uint8Array = new Uint8Array(0)
   #file: FileKeys = { keys: [], verbatimKey: undefined, isShort: false }
+  #accidentalKey: AccidentalKey | undefined
   #lastWarning: string | undefined
   #lastError = ''
   #cancel: (() => void) | undefined
@@ -94,6 +96,10 @@ export class KeyFile implements AsyncDisposable {
     const { path } = this.#options
     const { keys, verbatimKey, isShort } = this.#file
     const replace = 'replace it with the output of "openssl rand -base64 32"'
+    if (this.#accidentalKey) {
+      const { line, cause } = this.#accidentalKey
+      return `line ${line} of ${path} ${cause}, so the gossip key may be guessable or differ between nodes: leave only keys in the file, such as the output of "openssl rand -base64 32"`
+    }
     if (verbatimKey && keys.length === 0)
       return `${path} has only comments or blank lines, so that text is the gossip key: ${replace}`
     if (this.#entries.some(({ isVerbatim }) => isVerbatim)) {
@@ -168,6 +174,7 @@ export class KeyFile implements AsyncDisposable {
       throw new CarillonError('BAD_KEY', `${path} is now empty; refusing to disable encryption`)
     this.#content = content
     this.#file = file
+    this.#accidentalKey = accidentalKeyOf(content)
     const { keys, verbatimKey } = file
     for (const key of verbatimKey ? [...keys, verbatimKey] : keys) {
       const known = this.#entries.find(entry => sameBytes(entry.key, key))

@@ -47,7 +47,7 @@ function decodeBase64(content: Uint8Array): Uint8Array | undefined {
 const commentLine = /^[ \t]*#.*/gm
 
 /** Removes the BOM of a text file, turns CRLF into LF, and empties its comment lines. Undefined for binary content. */
-function textOf(content: Uint8Array): string | undefined {
+export function textOf(content: Uint8Array): string | undefined {
   const bytes = Buffer.from(content)
   const utf16 = { fffe: 'utf-16le', feff: 'utf-16be' }[bytes.toString('hex', 0, 2)]
   // A binary key can start like a BOM, but UTF-16 has a zero byte in each ASCII character.
