@@ -1,7 +1,7 @@
 import { expect, it } from 'vitest'
 import { describeLab } from '../lab/support/needs.ts'
 import { bin, SpeakerLab } from '../lab/support/speaker-lab.ts'
-import { previousRelease } from '../support/previous-release.ts'
+import { buildRelease, previousRelease } from '../support/previous-release.ts'
 
 const vip = '10.77.0.100'
 
@@ -29,5 +29,39 @@ describeLab('an upgrade of hosts whose key file has a comment', ['arping'], () =
         expect((await lab.carillon(node, 'status')).stdout).toContain('derive from a comment')
       }
     },
+  )
+
+  it.each([
+    ['2bc3f564', '2bc3f564', '2bc3f564'],
+    ['2bc3f564', '65b9505a', '65b9505a'],
+  ])(
+    'from %s, %s and %s survives a rollback, and a restart with each corrected file',
+    async (...releases) => {
+      await using lab = await SpeakerLab.build('key-restart', { manifests: '' })
+      const key = `${'k'.repeat(44)}\n`
+      const commented = `# key\n${key}`
+      const peers = lab.nodes.flatMap(node => ['--gossip-join', lab.address(node)])
+      const start = async (node: string, program: string, text: string): Promise<void> => {
+        const keyFile = await lab.file(`${node}.key`, text)
+        lab.program = program
+        await lab.start([node], ['--address', vip, '--gossip-key-file', keyFile, ...peers])
+      }
+      const restart = async (node: string, program: string, text: string): Promise<void> => {
+        await lab.stop(node)
+        await start(node, program, text)
+        const members = (await lab.status(node))?.members
+        expect(members?.map(({ liveness }) => liveness)).toEqual(['alive', 'alive', 'alive'])
+        await lab.waitForCluster()
+        expect(await lab.arping(vip)).toHaveLength(1)
+      }
+      for (const [i, node] of lab.nodes.entries())
+        await start(node, await buildRelease(releases[i] as string), commented)
+      await lab.waitForCluster()
+      for (const node of lab.nodes) await restart(node, bin, commented)
+      await restart('node-b', await buildRelease('2bc3f564'), commented)
+      await restart('node-b', bin, commented)
+      for (const node of lab.nodes) await restart(node, bin, key)
+    },
+    900_000,
   )
 })

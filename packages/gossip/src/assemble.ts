@@ -6,6 +6,7 @@ import type { GossipEvents } from './gossip-events.ts'
 import type { MemberOptions } from './gossip-member.ts'
 import type { GuardedEmitter } from './guarded-emitter.ts'
 import { Joiner } from './join/joiner.ts'
+import { KeyNegotiator } from './keys/key-negotiator.ts'
 import { LocalLag } from './local-lag.ts'
 import { MessageCounters } from './message-counters.ts'
 import { DuplicateNameHandler } from './names/duplicate-name-handler.ts'
@@ -23,7 +24,7 @@ import { Acceptor } from './transport/acceptor.ts'
 import { Dialer } from './transport/dialer.ts'
 import { PacketReceiver } from './transport/packet-receiver.ts'
 import { NetworkTransport } from './transport/transport.ts'
-import { encodeLabel, type WireOptions } from './wire/index.ts'
+import { encodeLabel, NO_BYTES, type SecretKeys, type WireOptions } from './wire/index.ts'
 
 /** Longest process pause that needs no liveness check, in milliseconds, for profiles without the fast failure detector. */
 const toleratedMs = 1000
@@ -69,7 +70,21 @@ export function assemble(
   const counters = new MessageCounters(options.metrics ?? noMetrics, log, clock, options.messageDropped)
   const notifier = new Notifier({ emitter, name, delegate, log })
 
-  const wire = wireOf(options, settings)
+  const keyNegotiator: KeyNegotiator = new KeyNegotiator({
+    keyring: options.keyring ?? { keys: [] },
+    clock,
+    livePeers: () => swim.livePeers(),
+    ping: (peer, keys) => {
+      const source = { sourceAddr: NO_BYTES, sourcePort: 0, sourceNode: '' }
+      return dialer.pingWithKeys(
+        peer,
+        { type: 'ping', seqNo: 0, node: peer.name, ...source },
+        timeoutMs,
+        keys,
+      )
+    },
+  })
+  const wire = wireOf(options, settings, keyNegotiator)
   const dialer = new Dialer({ network, wire, clock, stretch: ms => lag.stretch(ms), counters, log })
   const transport = new NetworkTransport({ datagrams, dialer, counters, wire, udpBufferSize })
   const swim: Swim = new Swim({
@@ -88,6 +103,8 @@ export function assemble(
       if (event.type === 'conflict') counters.dropped('nameConflict', endpointOf(event.member))
       if (event.type === 'join' && event.member.name !== name) isolationDetector?.onContact()
       if (event.type === 'dead') isolationDetector?.onPeerDead()
+      const isPeerChange = event.type !== 'conflict' && event.type !== 'suspect' && event.member.name !== name
+      if (isPeerChange) keyNegotiator.memberChanged(event.member)
       notifier.memberChanged(event)
     },
   })
@@ -180,6 +197,7 @@ export function assemble(
   const acceptor = new Acceptor({
     name,
     wire,
+    keyNegotiator,
     clock,
     counters,
     timeoutMs,
@@ -195,6 +213,7 @@ export function assemble(
     swim,
     prober,
     wire,
+    keyNegotiator,
     clock,
     counters,
     received: (member, sign, heartbeat) => failureDetector?.received(member, sign, heartbeat),
@@ -225,8 +244,12 @@ export function assemble(
   }
 }
 
-function wireOf(options: MemberOptions, { enableCompression: compress }: Settings): WireOptions {
-  const { keyring: keys = { keys: [] }, label = '', verifyIncoming = true, verifyOutgoing = true } = options
+function wireOf(
+  options: MemberOptions,
+  { enableCompression: compress }: Settings,
+  keys: SecretKeys,
+): WireOptions {
+  const { label = '', verifyIncoming = true, verifyOutgoing = true } = options
   return { label: encodeLabel(label), keys, verifyIncoming, verifyOutgoing, compress }
 }
 

@@ -2,9 +2,9 @@ import type { Endpoint, MembershipState } from '@carillon/runtime'
 import type { GossipEvents } from './gossip-events.ts'
 import type { AdaptedOptions } from './gossip-options.ts'
 import type { GuardedEmitter } from './guarded-emitter.ts'
+import type { MemberKeys } from './keys/keyring.ts'
 import type { TrafficStats } from './message-counters.ts'
 import type { MemberInfo } from './swim/member-info.ts'
-import type { SecretKeys } from './wire/index.ts'
 
 /** Statistics of a member since it started. */
 export interface GossipStats extends TrafficStats {
@@ -40,7 +40,7 @@ export type OpenMember = (emitter: GuardedEmitter<GossipEvents>) => GossipMember
 
 /** `AdaptedOptions` plus the hooks that the network worker needs. */
 export interface MemberOptions extends Omit<AdaptedOptions, 'keyring'> {
-  readonly keyring?: SecretKeys
+  readonly keyring?: MemberKeys
   /** Awaited before the delegate's synchronous `localState` is called. */
   readonly prepareState?: (join: boolean) => Promise<void>
   /** Resolves once the main thread has handled all earlier events. Absent if the member runs in the main thread. */

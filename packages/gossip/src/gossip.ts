@@ -6,6 +6,7 @@ import type { GossipEvents } from './gossip-events.ts'
 import type { GossipMember, GossipStats, OpenMember } from './gossip-member.ts'
 import { type AdaptedOptions, adaptOptions, type GossipOptions } from './gossip-options.ts'
 import { GuardedEmitter } from './guarded-emitter.ts'
+import { memberKeysOf } from './keys/keyring.ts'
 import { LocalMember } from './local-member.ts'
 import { type Settings, settingsOf } from './profile.ts'
 import type { MemberInfo } from './swim/member-info.ts'
@@ -48,7 +49,8 @@ export class Gossip extends GuardedEmitter<GossipEvents> implements Membership, 
   static async create(given: GossipOptions): Promise<Gossip> {
     const options = adaptOptions(given)
     checkMeta(options.meta)
-    const open = (await RemoteMember.open(options)) ?? (await LocalMember.open(options))
+    const keys = options.keyring && { keyring: memberKeysOf(options.keyring) }
+    const open = (await RemoteMember.open(options)) ?? (await LocalMember.open({ ...options, ...keys }))
     return new Gossip(options, open)
   }
 

@@ -4,7 +4,7 @@ import { msUntilAligned, whyUnreadable } from '@carillon/runtime/unstable'
 import { sameBytes } from '../swim/node-address.ts'
 import { type AccidentalKey, accidentalKeyOf } from './accidental-key.ts'
 import { type FileKeys, fileKeysOf, minSecretLength } from './file-keys.ts'
-import { type Keyring, setFallbackKey } from './keyring.ts'
+import { type Fallback, type Keyring, setFallback } from './keyring.ts'
 
 /** Options of `KeyFile.open`. */
 export interface KeyFileOptions {
@@ -59,7 +59,8 @@ const fromFile = async (path: string): Promise<Uint8Array> => readFileSync(path)
  *
  * MetalLB and older Carillon speakers derive their key from the file's first bytes, even from a comment. To let such a
  * cluster upgrade, that key is treated like a key that was just removed: it decrypts for `keepMs`. If a peer uses it in that
- * time, it becomes the primary key until the file is corrected. `warning` is set for as long as it is in the keyring.
+ * time, it stays until the file is corrected, and members encrypt with it while a peer has no other key. `warning` is set for as
+ * long as it is in the keyring.
  */
 export class KeyFile implements AsyncDisposable {
   readonly #options: KeyFileOptions
@@ -69,6 +70,7 @@ export class KeyFile implements AsyncDisposable {
   #content: Uint8Array = new Uint8Array(0)
   #file: FileKeys = { keys: [], verbatimKey: undefined, isShort: false }
   #accidentalKey: AccidentalKey | undefined
+  #fallback: Fallback | undefined
   #lastWarning: string | undefined
   #lastError = ''
   #cancel: (() => void) | undefined
@@ -187,7 +189,11 @@ export class KeyFile implements AsyncDisposable {
           isVerbatim: key === verbatimKey,
         })
     }
-    setFallbackKey(keyring, verbatimKey)
+    const previous = this.#fallback
+    const isUnchanged = previous && verbatimKey && sameBytes(previous.key, verbatimKey)
+    if (isUnchanged) return
+    this.#fallback = verbatimKey && { key: verbatimKey, isUsed: false }
+    setFallback(keyring, this.#fallback)
   }
 
   #parse(content: Uint8Array): FileKeys {
@@ -213,10 +219,11 @@ export class KeyFile implements AsyncDisposable {
       keyring.use(entry.key)
       this.#log.info({ path: this.#options.path }, 'switched to the new primary gossip key')
     }
+    const keysInUse = [keyring.primary, this.#fallback?.isUsed ? this.#fallback.key : undefined]
     this.#entries = this.#entries.filter(candidate => {
       if (keys.some(key => sameBytes(key, candidate.key))) return true
-      // The active primary key is kept. Its `keepMs` starts when another key replaces it.
-      if (keyring.primary && sameBytes(keyring.primary, candidate.key)) {
+      // A key that is in use is kept. Its `keepMs` starts when it is no longer the primary or the fallback key.
+      if (keysInUse.some(key => key && sameBytes(key, candidate.key))) {
         candidate.removedAt = undefined
         return true
       }

@@ -1,5 +1,6 @@
 import { CarillonError } from '@carillon/runtime'
 import { sameBytes } from '../swim/node-address.ts'
+import type { SecretKeys } from '../wire/options.ts'
 
 /** Valid key lengths, in bytes. */
 export const keyLengths: readonly number[] = [16, 24, 32]
@@ -15,11 +16,46 @@ export function onKeysChanged(keyring: Keyring, listener: () => void): () => voi
   }
 }
 
-const fallbackKeys = new WeakMap<Keyring, Uint8Array | undefined>()
+function notifyListeners(keyring: Keyring): void {
+  for (const listener of listeners.get(keyring) ?? []) listener()
+}
 
-/** Sets the key that becomes the primary as soon as a peer encrypts with it. */
-export function setFallbackKey(keyring: Keyring, key: Uint8Array | undefined): void {
-  fallbackKeys.set(keyring, key)
+/** A key that peers may need in place of the primary key. It has an effect only while it is in the keyring. */
+export interface Fallback {
+  readonly key: Uint8Array
+  /** A peer has encrypted a message with the key. */
+  isUsed: boolean
+}
+
+const fallbacks = new WeakMap<Keyring, Fallback | undefined>()
+
+/** Sets or removes the fallback key. The keyring updates `fallback.isUsed`. */
+export function setFallback(keyring: Keyring, fallback: Fallback | undefined): void {
+  fallbacks.set(keyring, fallback)
+  notifyListeners(keyring)
+}
+
+/** The keys of a member. */
+export interface MemberKeys extends SecretKeys {
+  /** The element of `keys` that is the fallback key: see `KeyNegotiator`. */
+  readonly fallbackKey?: Uint8Array | undefined
+}
+
+/** A live view of a keyring, which records the use of the fallback key and never changes the primary key. */
+export function memberKeysOf(keyring: Keyring): MemberKeys {
+  return {
+    get keys(): readonly Uint8Array[] {
+      return keyring.keys
+    },
+    get fallbackKey(): Uint8Array | undefined {
+      const fallback = fallbacks.get(keyring)
+      return fallback && keyring.keys.find(key => sameBytes(key, fallback.key))
+    },
+    onSecondaryKey(key: Uint8Array): void {
+      const fallback = fallbacks.get(keyring)
+      if (fallback && sameBytes(fallback.key, key)) fallback.isUsed = true
+    },
+  }
 }
 
 /**
@@ -72,15 +108,15 @@ export class Keyring {
     this.#replace(this.#keys.filter(existing => !sameBytes(existing, key)))
   }
 
-  /** Called by gossip when a key other than the primary has decrypted a message. */
+  /** Called by a non-member, such as `probeMember`, when a key other than the primary has decrypted a message. */
   onSecondaryKey(key: Uint8Array): void {
-    const fallback = fallbackKeys.get(this)
+    const fallback = fallbacks.get(this)?.key
     if (fallback && sameBytes(fallback, key) && this.has(key)) this.use(key)
   }
 
   #replace(keys: readonly Uint8Array[]): void {
     this.#keys = keys
-    for (const listener of listeners.get(this) ?? []) listener()
+    notifyListeners(this)
   }
 }
 

@@ -3,6 +3,13 @@ import type { Telemetry } from '@carillon/runtime/unstable'
 import type { GossipStats, MemberOptions } from '../gossip-member.ts'
 import type { MemberInfo } from '../swim/member-info.ts'
 
+/** The keys of a keyring, the primary first. */
+export interface SerializedKeys {
+  readonly keys: readonly Uint8Array[]
+  /** Index of the fallback key in `keys`, or -1. */
+  readonly fallbackIndex: number
+}
+
 /** The options that can be sent to the network worker. */
 export interface SerializedOptions
   extends Omit<
@@ -21,7 +28,7 @@ export interface SerializedOptions
   > {
   /** The module that exports the network implementation. */
   readonly module: string
-  readonly keys: readonly Uint8Array[]
+  readonly keys: SerializedKeys
   readonly logLevel: 'trace' | 'debug' | 'info' | 'warn' | 'error'
   /** Which optional callbacks the main thread implements. */
   readonly callbacks: { readonly localState: boolean; readonly resolve: boolean }
@@ -54,7 +61,7 @@ export interface WorkerProcedures {
   broadcast(payload: Uint8Array): void
   tell(member: string, payload: Uint8Array, options: { readonly reliable?: boolean }): Promise<boolean>
   leave(timeoutMs: number): Promise<void>
-  useKeys(keys: readonly Uint8Array[]): void
+  useKeys(keys: SerializedKeys): void
   close(): Promise<void>
 }
 

@@ -15,13 +15,14 @@ import type { GossipEvents } from '../gossip-events.ts'
 import type { GossipMember, GossipStats, OpenMember } from '../gossip-member.ts'
 import type { AdaptedOptions } from '../gossip-options.ts'
 import type { GuardedEmitter } from '../guarded-emitter.ts'
-import { onKeysChanged } from '../keys/keyring.ts'
+import { type Keyring, memberKeysOf, onKeysChanged } from '../keys/keyring.ts'
 import type { MemberInfo } from '../swim/member-info.ts'
 import { MemberCache } from './member-cache.ts'
 import type {
   ChangeBatch,
   MainThreadProcedures,
   SerializedEvent,
+  SerializedKeys,
   SerializedOptions,
   WorkerProcedures,
 } from './protocol.ts'
@@ -87,7 +88,9 @@ export class RemoteMember implements GossipMember {
     this.#channel = this.#connect()
     const { keyring } = options
     if (keyring)
-      this.#unsubscribeKeyring = onKeysChanged(keyring, () => this.#channel.tell('useKeys', keyring.keys))
+      this.#unsubscribeKeyring = onKeysChanged(keyring, () =>
+        this.#channel.tell('useKeys', serializeKeys(keyring)),
+      )
   }
 
   /** Starts the member. Resolves to undefined if it has to run in the calling thread. Rejects when a socket cannot be opened. */
@@ -117,7 +120,10 @@ export class RemoteMember implements GossipMember {
         this.#unanswered = unanswered
       },
       ping: () => {},
-      secondaryKeyUsed: key => this.#options.keyring?.onSecondaryKey(key),
+      secondaryKeyUsed: key => {
+        const { keyring } = this.#options
+        if (keyring) memberKeysOf(keyring).onSecondaryKey?.(key)
+      },
       report: telemetry => writeTelemetry(telemetry, log, metrics),
       localState: join => delegate.localState?.(join) ?? new Uint8Array(0),
       resolve: async host => (await resolve?.(host)) ?? [],
@@ -135,7 +141,7 @@ export class RemoteMember implements GossipMember {
       takePart: this.#participates,
       ...(this.#meta && { meta: this.#meta }),
       module: network.threadModule ?? '',
-      keys: keyring?.keys ?? [],
+      keys: keyring ? serializeKeys(keyring) : { keys: [], fallbackIndex: -1 },
       logLevel: minLogLevel(log ?? silentLogger),
       callbacks: { localState: delegate?.localState !== undefined, resolve: resolve !== undefined },
     }
@@ -255,4 +261,9 @@ export class RemoteMember implements GossipMember {
     await this.#channel.ask('close').catch(() => {})
     this.#channel.close()
   }
+}
+
+function serializeKeys(keyring: Keyring): SerializedKeys {
+  const { keys, fallbackKey } = memberKeysOf(keyring)
+  return { keys, fallbackIndex: fallbackKey ? keys.indexOf(fallbackKey) : -1 }
 }

@@ -14,7 +14,7 @@ import { GuardedEmitter } from '../guarded-emitter.ts'
 import { LocalMember } from '../local-member.ts'
 import { sameBytes } from '../swim/node-address.ts'
 import { ChangeBatcher } from './change-batcher.ts'
-import type { MainThreadProcedures, SerializedOptions, WorkerProcedures } from './protocol.ts'
+import type { MainThreadProcedures, SerializedKeys, SerializedOptions, WorkerProcedures } from './protocol.ts'
 
 /** Timeout for fetching the delegate's state from the main thread, in milliseconds. On timeout, the previous state is sent. */
 const stateTimeoutMs = 200
@@ -47,6 +47,7 @@ export function serve(port: ThreadPort, host: NetworkThreadHost): void {
   const reportedKeys = new WeakSet<Uint8Array>()
   const keyring = {
     keys: [] as readonly Uint8Array[],
+    fallbackKey: undefined as Uint8Array | undefined,
     onSecondaryKey(key: Uint8Array): void {
       if (!reportedKeys.has(key)) mainThread.tell('secondaryKeyUsed', key)
       reportedKeys.add(key)
@@ -59,6 +60,11 @@ export function serve(port: ThreadPort, host: NetworkThreadHost): void {
   let state: Uint8Array = new Uint8Array(0)
   let isStateStale = false
 
+  function useKeys({ keys, fallbackIndex }: SerializedKeys): void {
+    keyring.keys = keys
+    keyring.fallbackKey = keys[fallbackIndex]
+  }
+
   async function open({
     module,
     keys,
@@ -67,7 +73,7 @@ export function serve(port: ThreadPort, host: NetworkThreadHost): void {
     ...options
   }: SerializedOptions): Promise<{ local: Endpoint }> {
     name = options.name
-    keyring.keys = keys
+    useKeys(keys)
     const { log, metrics } = forwardingTelemetry(logLevel, telemetry => mainThread.tell('report', telemetry))
     const start = await LocalMember.open({
       ...options,
@@ -158,9 +164,7 @@ export function serve(port: ThreadPort, host: NetworkThreadHost): void {
     broadcast: payload => member?.broadcast(payload),
     tell: async (to, payload, options) => (await member?.tell(to, payload, options)) ?? false,
     leave: timeoutMs => afterChanges(member?.leave(timeoutMs)),
-    useKeys: keys => {
-      keyring.keys = keys
-    },
+    useKeys,
   }
   const mainThread = new Channel<MainThreadProcedures>(port, procedures, { closed: () => void close() })
 }

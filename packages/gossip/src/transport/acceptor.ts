@@ -1,4 +1,5 @@
 import type { Clock, Stream } from '@carillon/runtime'
+import type { KeyNegotiator } from '../keys/key-negotiator.ts'
 import type { MessageCounters } from '../message-counters.ts'
 import { addressOf, type NodeAddress } from '../swim/node-address.ts'
 import {
@@ -21,6 +22,7 @@ interface AcceptorOptions {
   /** This node's name. Pings for other names are not answered. */
   readonly name: string
   readonly wire: WireOptions
+  readonly keyNegotiator: KeyNegotiator
   readonly clock: Clock
   readonly counters: MessageCounters
   /** Timeout for reading the request, and again for writing the response, in milliseconds. */
@@ -52,7 +54,7 @@ export class Acceptor {
   }
 
   accept(stream: Stream): void {
-    const { wire, clock, counters, timeoutMs } = this.#options
+    const { keyNegotiator, clock, counters, timeoutMs } = this.#options
     const { remote } = stream
     const ofAddress = this.#open.get(remote.address) ?? 0
     if (this.#closed || this.#total >= maxStreams || ofAddress >= maxStreamsPerAddress) {
@@ -63,6 +65,8 @@ export class Acceptor {
     this.#total++
     this.#open.set(remote.address, ofAddress + 1)
     counters.stream()
+    const keys = keyNegotiator.forRequest()
+    const wire = keys ? { ...this.#options.wire, keys } : this.#options.wire
     const reader = new StreamReader('acceptor', wire, streamLimits)
     let read = false
     let bytes = 0
@@ -88,7 +92,7 @@ export class Acceptor {
       read = true
       cancel()
       cancel = clock.after(timeoutMs, () => stream.destroy())
-      if ('message' in result) void this.#respond(stream, result.message)
+      if ('message' in result) void this.#respond(stream, result.message, wire)
       else {
         counters.dropped(result.dropped, remote)
         if (result.answer === undefined) stream.destroy()
@@ -109,8 +113,8 @@ export class Acceptor {
     else this.#open.delete(address)
   }
 
-  async #respond(stream: Stream, message: StreamMessage): Promise<void> {
-    const { name, wire, table, prepareState, merge, user } = this.#options
+  async #respond(stream: Stream, message: StreamMessage, wire: WireOptions): Promise<void> {
+    const { name, table, prepareState, merge, user } = this.#options
     switch (message.type) {
       case 'pushPull':
         if (prepareState) await prepareState(message.join)

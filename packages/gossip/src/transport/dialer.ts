@@ -67,10 +67,19 @@ export class Dialer {
   }
 
   /** Resolves to false if no ack arrives in time. Calls `connected` as soon as the connection is established. */
-  async ping(to: NodeAddress, ping: Ping, timeoutMs: number, connected?: () => void): Promise<boolean> {
+  ping(to: NodeAddress, ping: Ping, timeoutMs: number, connected?: () => void): Promise<boolean> {
+    return this.#ping(to, ping, timeoutMs, { connected })
+  }
+
+  /** Like `ping`, but with other keys than those of this node. */
+  pingWithKeys(to: NodeAddress, ping: Ping, timeoutMs: number, keys: SecretKeys): Promise<boolean> {
+    return this.#ping(to, ping, timeoutMs, { wire: { ...this.#options.wire, keys } })
+  }
+
+  async #ping(to: NodeAddress, ping: Ping, timeoutMs: number, options: DialOptions<true>): Promise<boolean> {
     const accept = (response: StreamMessage): true | undefined =>
       response.type === 'ack' && response.seqNo === ping.seqNo ? true : undefined
-    return (await this.#dial(to, ping, timeoutMs, accept, { connected })) === true
+    return (await this.#dial(to, ping, timeoutMs, accept, options)) === true
   }
 
   /** Sends a user message; false when it was not read in time. */

@@ -1,6 +1,7 @@
 import type { Clock, Endpoint } from '@carillon/runtime'
 import { isHeartbeat } from '../detector/heartbeat.ts'
 import type { LifeSign } from '../detector/watched-member.ts'
+import type { KeyNegotiator } from '../keys/key-negotiator.ts'
 import type { MessageCounters } from '../message-counters.ts'
 import type { MemberRecord } from '../swim/member-record.ts'
 import type { Prober } from '../swim/prober.ts'
@@ -21,6 +22,7 @@ interface PacketReceiverOptions {
   readonly swim: Swim
   readonly prober: Prober
   readonly wire: WireOptions
+  readonly keyNegotiator: KeyNegotiator
   /** The real clock. */
   readonly clock: Clock
   readonly counters: MessageCounters
@@ -76,24 +78,27 @@ export class PacketReceiver {
 
   receive(from: Endpoint, bytes: Uint8Array): void {
     if (this.#closed) return
-    const { swim, wire, clock, counters, received } = this.#options
+    const { swim, wire, keyNegotiator, clock, counters, received } = this.#options
     counters.received(bytes.length)
     const sender = swim.members.atAddress(from.address, from.port)
     if (!this.#rateLimiter.allow(sender?.name, clock.now())) {
       counters.dropped('tooManyPackets', from)
       return
     }
-    const { parts, dropped } = openPacket(bytes, wire)
+    const keys = keyNegotiator.forRequest()
+    const { parts, dropped } = openPacket(bytes, keys ? { ...wire, keys } : wire)
     for (const cause of dropped) counters.dropped(cause, from)
     let sign: LifeSign = 'other'
     for (const part of parts) {
       if (isHeartbeat(part)) sign = 'heartbeat'
+      else if (part[0] === ping) keyNegotiator.respondTo(keys, () => this.#decode(part, from))
       else if (isUrgent(part[0])) this.#decode(part, from)
       else this.#handleOrQueue(part, from, sender)
       if (sign === 'other' && isResponse(part[0])) sign = 'ack'
     }
     const [only] = parts
     if (!sender || !only) return
+    if (keys) keyNegotiator.received(sender, keys)
     if (parts.some(part => isHeartbeat(part) || !isResponse(part[0]))) swim.observers.noteReceived(sender)
     received(
       sender,
