@@ -1,4 +1,5 @@
 import { Argument, type Command as Parser } from 'commander'
+import { markAsDaemon } from '../shutdown/signals.ts'
 import type { Printer } from '../terminal.ts'
 import { type Flags, nameOf, type Options, optionOf } from './flags/flag.ts'
 import { grouped } from './flags/groups.ts'
@@ -19,6 +20,8 @@ export interface Command {
   readonly choices?: readonly string[]
   /** Reads manifests from standard input if no path is given and standard input is not a terminal. */
   readonly isFilter?: true
+  /** Runs until it is stopped, also after its terminal hangs up. */
+  readonly isDaemon?: true
   readonly commands?: readonly Command[]
   /** Absent for a command that only groups subcommands. */
   run?(options: never, terminal: Printer, argument: string): Promise<number>
@@ -60,7 +63,10 @@ export function addCommands(
     parser.action(() => {
       const options = parser.opts()
       const { argument: given, paths } = splitPositionals(parser.args, argument !== undefined)
-      const start = () => run.call(value, options as never, terminal, given)
+      const start: Action = () => {
+        if (value.isDaemon) markAsDaemon()
+        return run.call(value, options as never, terminal, given)
+      }
       if (!flags.manifests) return act(start)
       const list = Object.keys(options).find(key => flags[key]?.type === 'names')
       const why = list === undefined ? undefined : missingPathHint(paths, nameOf(list))

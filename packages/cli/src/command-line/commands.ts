@@ -12,6 +12,7 @@ export const run: Command = command({
   name: 'run',
   summary: 'Share virtual IPs with other hosts, without Kubernetes',
   flags: runFlags,
+  isDaemon: true,
   run: async (options, terminal) => (await import('../commands/run.ts')).run(options, terminal),
 })
 
@@ -19,6 +20,7 @@ export const controller: Command = command({
   name: 'controller',
   summary: 'Assign IPs to the LoadBalancer Services of a Kubernetes cluster',
   flags: controllerFlags,
+  isDaemon: true,
   run: async options => (await import('../commands/controller.ts')).controller(options),
 })
 
@@ -26,6 +28,7 @@ export const speaker: Command = command({
   name: 'speaker',
   summary: 'Announce LoadBalancer IPs from one node of a Kubernetes cluster',
   flags: speakerFlags,
+  isDaemon: true,
   run: async options => (await import('../commands/speaker.ts')).speaker(options),
 })
 
@@ -33,6 +36,7 @@ export const servicelb: Command = command({
   name: 'servicelb',
   summary: "Publish node IPs as LoadBalancer IPs, like K3s's ServiceLB",
   flags: clusterFlags,
+  isDaemon: true,
   run: async options => (await import('../commands/servicelb.ts')).servicelb(options),
 })
 
@@ -40,6 +44,7 @@ export const gossip: Command = command({
   name: 'gossip',
   summary: 'Join a gossip cluster and print membership changes as JSON lines',
   flags: gossipFlags,
+  isDaemon: true,
   run: async (options, terminal) => (await import('../commands/gossip.ts')).gossip(options, terminal),
 })
 

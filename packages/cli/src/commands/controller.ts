@@ -21,6 +21,7 @@ import { type Access, findAccess } from '../kubernetes/pod.ts'
 import { type Startup, startInPod } from '../kubernetes/start-in-pod.ts'
 import { serveWebhooks } from '../kubernetes/webhooks.ts'
 import { makeLogger } from '../log/log.ts'
+import { logIgnoredSignals } from '../shutdown/signals.ts'
 import { stopInTime, stopSignal } from '../shutdown/stop.ts'
 import { version } from '../version.ts'
 
@@ -45,6 +46,7 @@ export async function controller(options: ControllerOptions): Promise<number> {
   const log = (await makeLogger(options.logLevel, options.logFormat)).child({ process: 'controller' })
   const metrics = (await import('../http/metrics.ts')).prometheusMetrics()
   const stopped = stopSignal()
+  logIgnoredSignals(log)
   releaseMemoryAfterWork()
   const access = await findAccess(options, metrics)
   const common = { ...access, clock: systemClock, random: Math.random, log, metrics }

@@ -7,6 +7,7 @@ import type { GossipOptions } from '../command-line/flags/gossip.ts'
 import { parseAdvertised, parseEndpoint } from '../endpoint.ts'
 import { checkJoinTargets } from '../join-targets.ts'
 import { makeLogger } from '../log/log.ts'
+import { logIgnoredSignals } from '../shutdown/signals.ts'
 import { stopSignal } from '../shutdown/stop.ts'
 import type { Printer } from '../terminal.ts'
 
@@ -16,6 +17,7 @@ export async function gossip(options: GossipOptions, terminal: Printer): Promise
   const stopped = stopSignal()
   const keyring = new Keyring()
   const log = await makeLogger('warn', 'json')
+  logIgnoredSignals(log)
   const keys = await keysOf(options, keyring, log)
   const member = await Gossip.create({
     name,

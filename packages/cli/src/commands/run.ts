@@ -20,6 +20,7 @@ import { PasswordTranslation } from '../manifests/password-translation.ts'
 import { openElbManifests } from '../openelb/openelb-manifests.ts'
 import { type RunSettings, runSettings } from '../run-settings.ts'
 import { HostShutdown } from '../shutdown/host-shutdown.ts'
+import { logIgnoredSignals } from '../shutdown/signals.ts'
 import { stopInTime, stopSignal } from '../shutdown/stop.ts'
 import { startService } from '../systemd/service.ts'
 import type { Printer } from '../terminal.ts'
@@ -79,6 +80,7 @@ async function announce(
   const metrics = (await import('../http/metrics.ts')).prometheusMetrics()
   const network = systemNetwork()
   const stopped = stopSignal()
+  logIgnoredSignals(log)
   releaseMemoryAfterWork()
   // Check before leasing or announcing anything, in case a speaker is already running.
   if (http) await (await import('../http/port.ts')).checkPort(http)

@@ -11,6 +11,7 @@ import { electionFor } from '../kubernetes/election.ts'
 import { openListeners } from '../kubernetes/listeners.ts'
 import { findAccess } from '../kubernetes/pod.ts'
 import { makeLogger } from '../log/log.ts'
+import { logIgnoredSignals } from '../shutdown/signals.ts'
 import { stopInTime, stopSignal } from '../shutdown/stop.ts'
 import { version } from '../version.ts'
 
@@ -23,6 +24,7 @@ export async function servicelb(options: ServiceLBOptions): Promise<number> {
   const log = (await makeLogger(options.logLevel, options.logFormat)).child({ process: 'servicelb' })
   const metrics = (await import('../http/metrics.ts')).prometheusMetrics()
   const stopped = stopSignal()
+  logIgnoredSignals(log)
   releaseMemoryAfterWork()
   const access = await findAccess(options, metrics)
   const common = { ...access, clock: systemClock, random: Math.random, log, metrics }

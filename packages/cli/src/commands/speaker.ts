@@ -33,6 +33,7 @@ import { watchRemoval } from '../kubernetes/removal.ts'
 import { type Startup, startInPod } from '../kubernetes/start-in-pod.ts'
 import { makeLogger } from '../log/log.ts'
 import { HostShutdown } from '../shutdown/host-shutdown.ts'
+import { logIgnoredSignals } from '../shutdown/signals.ts'
 import { stopInTime, stopSignal } from '../shutdown/stop.ts'
 import { version } from '../version.ts'
 
@@ -45,6 +46,7 @@ export async function speaker(options: SpeakerOptions): Promise<number> {
   const log = (await makeLogger(options.logLevel, options.logFormat)).child({ node })
   const metrics = (await import('../http/metrics.ts')).prometheusMetrics()
   const stopped = stopSignal()
+  logIgnoredSignals(log)
   releaseMemoryAfterWork()
   const excludeInterfaces = options.excludeInterfaces ?? (await excludedInterfaces())
   const announced = announcing({ ...options, ...definedFields({ excludeInterfaces }) })

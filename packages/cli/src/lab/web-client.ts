@@ -1,8 +1,10 @@
 import { request } from 'node:http'
+import { handleSignals } from '../shutdown/signals.ts'
 
 // Runs as a process in a lab host: `web-client.js ADDRESS PORT EVERY_MS` sends requests, each on a new
 // connection, and prints a JSON line for every response with its times in milliseconds and the node.
 const [host = '', port = '80', every = '10'] = process.argv.slice(2)
+handleSignals()
 
 setInterval(() => {
   const requestedAt = performance.now()

@@ -1,10 +1,16 @@
+import { markAsStopping } from './signals.ts'
+
 /** Shutdown timeout in milliseconds, after which the process exits. */
 const stopMs = 1800
 
 /** Resolves with SIGTERM or SIGINT. */
 export function stopSignal(): Promise<NodeJS.Signals> {
   return new Promise(resolve => {
-    for (const signal of ['SIGTERM', 'SIGINT'] as const) process.once(signal, () => resolve(signal))
+    const stop = (signal: NodeJS.Signals): void => {
+      markAsStopping()
+      resolve(signal)
+    }
+    for (const signal of ['SIGTERM', 'SIGINT'] as const) process.once(signal, () => stop(signal))
   })
 }
 
