@@ -1,4 +1,5 @@
 import type { AnnouncerContext, BuiltInFactory } from '@carillon/model'
+import { definedFields } from '@carillon/runtime/unstable'
 import { Layer2Announcer } from './announcer.ts'
 import { checkOptionNames, type Layer2Options, parseOptions } from './options.ts'
 import { ndpProtocol } from './protocols.ts'
@@ -23,7 +24,7 @@ const MAX_NEIGHBOR_ADVERTISEMENT = 3
  * ```
  */
 export function ndp(given: Layer2Options = {}): BuiltInFactory {
-  const options = { rounds: MAX_NEIGHBOR_ADVERTISEMENT, ...given }
+  const options = { rounds: MAX_NEIGHBOR_ADVERTISEMENT, ...definedFields(given) }
   const warn = checkOptionNames('ndp', given)
   const settings = parseOptions(options)
   return (context: AnnouncerContext) => {

@@ -1,5 +1,5 @@
 import { CarillonError, canonicalAddress } from '@carillon/runtime'
-import { checkMisspelledOptions, hostOnlyInterfaces } from '@carillon/runtime/unstable'
+import { checkMisspelledOptions, definedFields, hostOnlyInterfaces } from '@carillon/runtime/unstable'
 import { minFrameBudget } from './frame-budget.ts'
 
 /** Options of `arp` and `ndp`. */
@@ -121,7 +121,7 @@ function pattern(source: unknown, at: number): RegExp {
 export function parseOptions(options: Layer2Options = {}): Layer2Settings {
   const { interfaces, excludeInterfaces, defend, probe, thread, frameBudget, hostAddresses, ...numbers } = {
     ...defaultOptions,
-    ...options,
+    ...definedFields(options),
   }
   const { rounds, roundIntervalMs, refreshMs, conflictGraceMs } = numbers
   for (const [field, value] of Object.entries({ rounds, roundIntervalMs, refreshMs, conflictGraceMs })) {

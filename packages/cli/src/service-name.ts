@@ -7,9 +7,5 @@ export const serviceName = ({
   readonly name: string
 }): string => (namespace === '' ? name : `${namespace}/${name}`)
 
-/** Whether `--address` has generated the pool. Its name and the names of its Services mean nothing to the user. */
-export const isGeneratedPool = (pool: string | null | undefined): boolean =>
-  /^host-addresses(-|$)/.test(pool ?? '')
-
 /** The name of a sync group without the default namespace. `--sync-group` names a group after its first VIP. */
 export const groupName = (key: string): string => key.replace(/^default\//, '')

@@ -16,6 +16,7 @@ export {
   type MarkedAddress,
 } from './loopback-addresses.ts'
 export type { ConnectionDetails, TrackedConnection } from './netlink/conntrack.ts'
+export { primaryInterfaceName } from './primary-interface-name.ts'
 export { type DefaultGateway, defaultGateways } from './routing/default-route.ts'
 export { wayOut } from './routing/way-out.ts'
 export { trimMemory } from './trim-memory.ts'

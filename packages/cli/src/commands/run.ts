@@ -13,6 +13,7 @@ import { Timeline } from '../dashboard/timeline.ts'
 import { servedBy } from '../http/served.ts'
 import type { HttpServer } from '../http/server.ts'
 import { releaseMemoryAfterWork } from '../idle-memory.ts'
+import { withPrimaryNames } from '../interface-names.ts'
 import { makeLogger } from '../log/log.ts'
 import { withText } from '../manifests/address-manifests.ts'
 import type { PasswordFiles } from '../manifests/password-files.ts'
@@ -28,7 +29,8 @@ import { version } from '../version.ts'
 import { unusedPathsWarning } from './manifests.ts'
 
 /** Runs one node until SIGTERM or SIGINT. Returns the exit code. */
-export async function run(options: RunOptions, terminal: Printer): Promise<number> {
+export async function run(flags: RunOptions, terminal: Printer): Promise<number> {
+  const options = await withPrimaryNames(flags)
   const settings = runSettings(options)
   const { addresses, isWitness, accept, checks } = settings
   if (options.printManifests) {

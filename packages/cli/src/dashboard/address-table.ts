@@ -1,8 +1,9 @@
 import type { Plan, ServicePlan, SilenceReason } from '@carillon/model'
+import { isGeneratedPool } from '@carillon/model/unstable'
 import type { Link } from '@carillon/runtime'
 import { localAddressFor, sameList } from '@carillon/runtime/unstable'
 import type { AddressRow, RowsEvent, Totals } from '@carillon/web'
-import { groupName, isGeneratedPool } from '../service-name.ts'
+import { groupName } from '../service-name.ts'
 
 /** Since when the placement at index `place` of a Service has had its owner; undefined without an owner. */
 export type SinceOf = (service: string, place: number) => Date | undefined

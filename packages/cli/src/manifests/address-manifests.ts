@@ -45,9 +45,23 @@ function canonical(text: string): string | undefined {
   return canonicalAddress(text.replace(zone, '').replace(/\/\d+$/, ''))
 }
 
+/** Converts keepalived's `192.168.1.240 dev eth0`, and a label such as `%eth0:1`. Undefined for any other mistake. */
+function suggestZone(text: string): string | undefined {
+  const [, address, name] = /^\s*([^\s%]+)(?:%|\s(?:.*\s)?dev\s+)([^\s:/]+)/.exec(text) ?? []
+  if (address === undefined) return undefined
+  const suggestion = `${address}%${name}`
+  return canonical(suggestion) === undefined ? undefined : suggestion
+}
+
 function addressIn(text: string): string {
   const address = canonical(text)
   if (address !== undefined) return address
+  const suggestion = suggestZone(text)
+  if (suggestion !== undefined)
+    throw new CarillonError(
+      'USAGE',
+      `--address ${text}: the interface follows a "%", without a label; did you mean ${suggestion}?`,
+    )
   throw new CarillonError(
     'USAGE',
     `--address ${text}: expected an address, such as 192.168.1.240, or dhcp, or dhcp:web with a name of lower-case letters and digits`,

@@ -1,4 +1,5 @@
 import { familyOf } from '@carillon/runtime'
+import { isGeneratedPool } from '../config/pools/generated-pool.ts'
 import type { Cluster } from './cluster.ts'
 import { dutyOf } from './node-metadata.ts'
 import type { Plan, ServicePlan } from './plan.ts'
@@ -132,10 +133,11 @@ export function whyUnannounced(plan: Plan, service: ServicePlan, address: string
   // The Service may pass all checks because the other address of its pair has an owner, so check this family.
   const unable = nodes.find(name => layer2Limitation(plan, service, name, address) !== undefined)
   if (unable === undefined) return undefined
+  const setting = isGeneratedPool(pool) ? 'the interface name' : 'the interfaces of the L2Advertisement'
   return {
     because: 'cannotAnnounce',
     message: `no node can announce ${address} by layer2: node "${unable}" ${layer2Limitation(plan, service, unable, address)}`,
-    advice: 'correct the interfaces of the L2Advertisement, or check "carillon members"',
+    advice: `correct ${setting}, or check "carillon members"`,
   }
 }
 

@@ -24,6 +24,8 @@ export interface Flag {
   readonly type?: keyof FlagTypes
   /** Minimum value of a `count`. */
   readonly min?: number
+  /** A `count` also accepts 0, below its minimum, which turns the feature off. */
+  readonly zeroIsOff?: true
   readonly choices?: readonly string[]
   readonly default?: unknown
   /** One-letter short form. */
@@ -68,8 +70,9 @@ const units: Readonly<Record<string, { readonly name: string; readonly ms: numbe
   '<seconds>': { name: ' of seconds', ms: 1000 },
 }
 
-function count(text: string, { min = 0, value = '' }: Flag): number {
+function count(text: string, { min = 0, value = '', zeroIsOff }: Flag): number {
   const number = numberOf(text)
+  if (zeroIsOff && number === 0) return 0
   const max = value === '<port>' ? 65535 : Number.POSITIVE_INFINITY
   if (Number.isInteger(number) && number >= min && number <= max) return number
   const unit = units[value]
@@ -77,7 +80,9 @@ function count(text: string, { min = 0, value = '' }: Flag): number {
   const suggested = unit && ms !== undefined ? Math.round(ms / unit.ms) : -1
   const suggestion = suggested < min ? '.' : `; did you mean ${suggested}?`
   const range = `from ${min} ${max === 65535 ? 'to 65535' : 'up'}`
-  throw new InvalidArgumentError(`expected a whole number${unit?.name ?? ''} ${range}${suggestion}`)
+  throw new InvalidArgumentError(
+    `expected ${zeroIsOff ? '0, or ' : ''}a whole number${unit?.name ?? ''} ${range}${suggestion}`,
+  )
 }
 
 function logLevel(text: string): LogLevel {

@@ -113,13 +113,15 @@ export const announcingFlags = {
     description: 'repeat a gratuitous announcement at this interval while holding an IP (default: off)',
     type: 'count',
     min: 1000,
+    zeroIsOff: true,
   },
   frameBudget: {
     value: '<n>',
     description:
-      'most ARP and NDP frames per second and interface; 10 suits dynamic ARP inspection (default: no limit)',
+      'most ARP and NDP frames per second and interface; 10 suits dynamic ARP inspection (default: 0, no limit)',
     type: 'count',
     min: 5,
+    zeroIsOff: true,
   },
   probeAddresses: {
     description: 'after announcing an IP, probe for a device outside the cluster that also uses it',

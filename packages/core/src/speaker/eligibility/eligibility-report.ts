@@ -1,4 +1,5 @@
 import type { Config, LabelMap, NodeConditions, Plan, SpeakerRole } from '@carillon/model'
+import { isGeneratedPool } from '@carillon/model/unstable'
 import type { Clock, Gauge, Link, Logger, Member, Membership, Metrics } from '@carillon/runtime'
 import { Debounce, listed } from '@carillon/runtime/unstable'
 import { isEmptyConfig } from '../election/election-config.ts'
@@ -140,7 +141,10 @@ export class EligibilityReport {
     }
     for (const [key, { duty, advertisement, addresses }] of before) {
       if (own.has(key) || (duty && !this.#roles.has(duty))) continue
-      const part = advertisement === undefined ? '' : ` of L2Advertisement ${advertisement}`
+      const part =
+        advertisement === undefined || isGeneratedPool(advertisement)
+          ? ''
+          : ` of L2Advertisement ${advertisement}`
       const what =
         addresses === undefined
           ? `${duty && roleTexts[duty]}${part}`

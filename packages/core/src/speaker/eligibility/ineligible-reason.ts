@@ -6,7 +6,7 @@ import {
   type SilenceReason,
   type SpeakerRole,
 } from '@carillon/model'
-import { dutyOf, everyAddress } from '@carillon/model/unstable'
+import { dutyOf, everyAddress, isGeneratedPool } from '@carillon/model/unstable'
 import type { Link } from '@carillon/runtime'
 import { listed } from '@carillon/runtime/unstable'
 import { isolatedReasonPrefix } from '../rejoin/policy.ts'
@@ -155,12 +155,17 @@ function* conditionReasons({
       continue
     }
     for (const { name, interfaces } of unusableAds(nodeRoles, duty, conditions)) {
+      const isGenerated = isGeneratedPool(name)
+      const scope = isGenerated ? `on ${interfaces.join(' or ')}` : `of L2Advertisement ${name}`
+      const remedy = isGenerated
+        ? 'correct its name'
+        : 'exclude the node with the nodeSelectors of the advertisement'
       yield {
         because: 'cannotAnnounce',
         duty,
         advertisement: name,
-        message: `${roleEffects[duty]} of L2Advertisement ${name}: ${interfaces.map(interfaceName => describeInterface(interfaceName, links)).join(', ')}`,
-        advice: 'bring the interface up, or exclude the node with the nodeSelectors of the advertisement',
+        message: `${roleEffects[duty]} ${scope}: ${interfaces.map(interfaceName => describeInterface(interfaceName, links)).join(', ')}`,
+        advice: `bring the interface up, or ${remedy}`,
       }
     }
   }
