@@ -1,4 +1,5 @@
 import { CarillonError, canonicalAddress, type Endpoint, formatEndpoint } from '@carillon/runtime'
+import { redactUrl } from '@carillon/runtime/unstable'
 
 /** The parts of `ADDR:PORT`, `[ADDR6]:PORT`, `ADDR` and `ADDR6`; undefined for other forms. */
 function split(text: string): { readonly address: string; readonly port?: number } | undefined {
@@ -42,8 +43,9 @@ export function parseEndpoint(flag: string, text: string, defaultPort?: number):
   const example = ['10.0.0.1', 'fd00::1']
     .map(address => formatForFlag({ address, port: defaultPort ?? 7472 }))
     .join(' or ')
+  const value = redactUrl(text)
   const usageError = (why: string, advice: string): CarillonError =>
-    new CarillonError('USAGE', `${flag} ${text}: ${why}${advice}`, { flag, value: text })
+    new CarillonError('USAGE', `${flag} ${value}: ${why}${advice}`, { flag, value })
   const found = split(text)
   if (!found)
     throw usageError(

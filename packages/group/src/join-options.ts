@@ -2,6 +2,7 @@ import { hostname } from 'node:os'
 import { inspect } from 'node:util'
 import { type GossipOptions, profiles } from '@carillon/gossip'
 import { canonicalAddress, type Endpoint, type LoggerLike } from '@carillon/runtime'
+import { redactUrl } from '@carillon/runtime/unstable'
 import { checkElectionOptions, type ElectionOptions, electionOptionNames } from './election-options.ts'
 import type { DataOf, GroupSchema } from './group-schema.ts'
 import { checkData, isRecord } from './member-data.ts'
@@ -144,7 +145,7 @@ function checkPeer(peer: unknown): void {
   if (typeof peer !== 'string') throw new TypeError(`${example}, not ${inspect(peer)}`)
   // memberlist also accepts `name/address`.
   const place = peer.slice(peer.indexOf('/') + 1)
-  if (peer.includes('://')) throw new TypeError(`${example}, not the URL ${peer}`)
+  if (peer.includes('://')) throw new TypeError(`${example}, not the URL ${redactUrl(peer)}`)
   if (canonicalAddress(place) !== undefined) return
   const { host = '', port = '7947' } =
     /^(?<host>\[[^\]]+\]|[^:/\s]+)(:(?<port>\d+))?$/.exec(place)?.groups ?? {}

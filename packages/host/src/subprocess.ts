@@ -1,5 +1,6 @@
 import { type ChildProcess, spawn } from 'node:child_process'
 import type { Socket } from 'node:net'
+import { redactUrlsIn } from '@carillon/runtime/unstable'
 
 /** Options of `runCommand`. */
 export interface SubprocessOptions {
@@ -24,7 +25,9 @@ const maxLine = 100
 /** Enough for the last line. */
 const maxKept = 4096
 
-const lastLine = (text: string): string => text.trim().split('\n').at(-1)?.trim().slice(0, maxLine) ?? ''
+/** Redacts before it truncates, because a URL that is cut within its password has no `@` to recognize it by. */
+const lastLine = (text: string): string =>
+  redactUrlsIn(text.trim().split('\n').at(-1)?.trim() ?? '').slice(0, maxLine)
 
 const spawnFailure = ({ code }: NodeJS.ErrnoException): string => `cannot run (${code})`
 

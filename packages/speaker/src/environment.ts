@@ -14,7 +14,7 @@ import {
   noMetrics,
   systemClock,
 } from '@carillon/runtime'
-import { platformOf, toLogger, toMetrics } from '@carillon/runtime/unstable'
+import { platformOf, redactUrlsIn, toLogger, toMetrics } from '@carillon/runtime/unstable'
 import { systemNetwork } from '@carillon/sockets'
 import type { Protocols } from './addresses/entry-reader.ts'
 import { bgp } from './bgp.ts'
@@ -74,7 +74,7 @@ export interface Environment extends AnnouncerContext {
 
 /** Throws a `TypeError` unless an option is valid. */
 export function expectOption(isValid: boolean, name: string, expected: string, value: unknown): void {
-  if (!isValid) throw new TypeError(`${name} must be ${expected}, not ${inspect(value)}`)
+  if (!isValid) throw new TypeError(`${name} must be ${expected}, not ${redactUrlsIn(inspect(value))}`)
 }
 
 /** Throws a `TypeError` unless an option is absent, or a time that a timer can wait. */

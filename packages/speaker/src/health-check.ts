@@ -3,6 +3,7 @@ import type { Check, HealthProbe } from '@carillon/host'
 import { parseChecks } from '@carillon/host/checks'
 import { CheckLoop, defaultTiming } from '@carillon/host/unstable'
 import type { Clock } from '@carillon/runtime'
+import { redactUrl, redactUrlsIn } from '@carillon/runtime/unstable'
 import type { HealthCheck } from './virtual-address.ts'
 
 /** Why a value is not a `HealthCheck`. A string can only be a URL, never a command, because it may come from a custom resource. */
@@ -10,7 +11,13 @@ export function healthCheckError(check: unknown): string | undefined {
   if (typeof check === 'function') return undefined
   const isUrl = typeof check === 'string' && /^(https?|tcp):\/\//.test(check) && URL.canParse(check)
   if (isUrl && !(check.startsWith('tcp:') && new URL(check).port === '')) return undefined
-  return `must be a function, or a URL such as http://127.0.0.1/healthz or tcp://127.0.0.1:5432, not ${inspect(check)}`
+  return `must be a function, or a URL such as http://127.0.0.1/healthz or tcp://127.0.0.1:5432, not ${describe(check)}`
+}
+
+/** Describes an invalid check without its credentials. An object, such as a `URL`, may have them in any field. */
+function describe(check: unknown): string {
+  if (typeof check === 'string') return inspect(redactUrl(check))
+  return typeof check === 'object' && check !== null ? 'an object' : inspect(check)
 }
 
 function probeOf(check: HealthCheck, clock: Clock): HealthProbe {
@@ -26,7 +33,9 @@ function probeOf(check: HealthCheck, clock: Clock): HealthProbe {
         .then(
           isHealthy => resolve(isHealthy === false ? 'the health check returned false' : undefined),
           error =>
-            resolve(`the health check failed: ${error instanceof Error ? error.message : String(error)}`),
+            resolve(
+              `the health check failed: ${redactUrlsIn(error instanceof Error ? error.message : String(error))}`,
+            ),
         )
         .finally(cancel)
     })

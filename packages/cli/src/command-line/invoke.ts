@@ -1,4 +1,5 @@
 import { CarillonError } from '@carillon/runtime'
+import { redactUrlsIn } from '@carillon/runtime/unstable'
 import { Command, CommanderError, Help, type Option } from 'commander'
 import { Printer, type Terminal } from '../terminal.ts'
 import { version } from '../version.ts'
@@ -17,6 +18,9 @@ const oneLine = (text: string): string =>
     .split(/\s*\n\s*/)
     .reduce((before, line) => `${before}${/[.:;,]$/.test(before) || line.startsWith('(') ? '' : ';'} ${line}`)
 
+/** Formats an error for the terminal. Errors repeat arguments, and any argument may be a URL, also by mistake. */
+const errorLine = (message: string): string => oneLine(redactUrlsIn(message))
+
 /** Describes a flag in `--help`. Switches are off unless given, so their default is omitted. */
 function optionDescription(this: Help, option: Option): string {
   return Help.prototype.optionDescription.call(this, option).replace(' (default: false)', '')
@@ -31,7 +35,7 @@ export function emptyCommandLine(name: string, displayName: string, terminal: Pr
       writeOut: text => terminal.print(text.trimEnd().split('\n')),
       writeErr: text => terminal.warn(text.trimEnd().split('\n')),
       outputError: (text, write) =>
-        write(`${displayName}: ${oneLine(text.replace(/^error: /, ''))} (add --help for more)`),
+        write(`${displayName}: ${errorLine(text.replace(/^error: /, ''))} (add --help for more)`),
     })
     .exitOverride()
 }
@@ -65,7 +69,7 @@ export async function invoke(
     return await action()
   } catch (error) {
     if (!(error instanceof CarillonError)) throw error
-    terminal.warn(`${displayName}: ${oneLine(error.message)}`)
+    terminal.warn(`${displayName}: ${errorLine(error.message)}`)
     return error.code === 'USAGE' ? 2 : 1
   }
 }

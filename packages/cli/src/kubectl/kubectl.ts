@@ -1,6 +1,7 @@
 import { type ChildProcessByStdio, execFile, spawn } from 'node:child_process'
 import type { Readable } from 'node:stream'
 import { CarillonError } from '@carillon/runtime'
+import { redactUrlsIn } from '@carillon/runtime/unstable'
 
 /** Maximum output in bytes, enough for the status of a large cluster. */
 const maxBuffer = 512 << 20
@@ -82,6 +83,6 @@ function failed(text: string): CarillonError {
   const missing = /ENOENT/.test(text)
   return new CarillonError(
     'KUBECTL_FAILED',
-    missing ? 'kubectl was not found in PATH' : `kubectl failed: ${text.trim()}`,
+    missing ? 'kubectl was not found in PATH' : `kubectl failed: ${redactUrlsIn(text.trim())}`,
   )
 }

@@ -19,6 +19,7 @@ it('creates no IPAM client without a URL', () => {
 it.each([
   [{ ipamUrl: 'netbox.example.com' }, '--ipam-url'],
   [{ ipamUrl: 'https://user:geheim@netbox.example.com' }, '--ipam-url'],
+  [{ ipamUrl: 'https://:geheim@netbox.example.com' }, '--ipam-url'],
   [{ ipamCluster: '' }, '--ipam-cluster'],
   [{ ipamCluster: 'Prod' }, '--ipam-cluster'],
   [{ ipamSecretDir: '' }, '--ipam-secret-dir'],

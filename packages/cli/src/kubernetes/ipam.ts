@@ -13,8 +13,9 @@ export function openIpam(
   clock: Clock,
 ): ControllerIpam | undefined {
   if (!url) return undefined
-  const { protocol, username, search } = URL.canParse(url) ? new URL(url) : { protocol: '' }
-  if (!/^https?:$/.test(protocol) || username || search)
+  const { protocol, username, password, search } = URL.canParse(url) ? new URL(url) : { protocol: '' }
+  // The token occupies the Authorization header, so basic authentication is not possible.
+  if (!/^https?:$/.test(protocol) || username || password || search)
     throw usage('--ipam-url: expected a URL without a user or a query, such as https://netbox.example.com')
   if (!clusterName.test(cluster))
     throw usage(

@@ -1,5 +1,6 @@
 import { existsSync, readFileSync } from 'node:fs'
 import { CarillonError } from '@carillon/runtime'
+import { basicAuthorization, definedFields, redactUrl } from '@carillon/runtime/unstable'
 import { type Check, defaultTiming, serviceNamed } from './check.ts'
 import { type ClientCertificate, commandProbe, type HealthProbe, httpProbe, tcpProbe } from './probe.ts'
 import { readProbes } from './probe-file.ts'
@@ -14,7 +15,8 @@ export { clientCertificate } from './probe.ts'
  * @param client the client certificate for https URLs
  */
 export function parseChecks(text: string, periodMs = 1000, client?: ClientCertificate): readonly Check[] {
-  const refuse = (why: string): CarillonError => new CarillonError('USAGE', `--check ${text}: ${why}`)
+  const refuse = (why: string): CarillonError =>
+    new CarillonError('USAGE', `--check ${redactUrl(text)}: ${why}`)
   const [, name, rest] = /^([a-z0-9./-]+)=(.+)$/.exec(text) ?? []
   const target = rest ?? text
   const common = {
@@ -27,7 +29,8 @@ export function parseChecks(text: string, periodMs = 1000, client?: ClientCertif
     try {
       return readProbes(readFileSync(target, 'utf8')).map(probe => ({ ...common, ...probe }))
     } catch (error) {
-      throw refuse((error as Error).message)
+      // A mistyped URL that ends in .json is taken for a file, and the error repeats its name.
+      throw refuse((error as Error).message.replaceAll(target, () => redactUrl(target)))
     }
   }
   if (target.startsWith('/')) return [{ ...common, ask: commandProbe(['/bin/sh', '-c', target], target) }]
@@ -42,7 +45,8 @@ function urlProbe(
   refuse: (why: string) => CarillonError,
 ): HealthProbe {
   if (!URL.canParse(url)) throw refuse('not a valid URL')
-  const { protocol, hostname, port, pathname, search } = new URL(url)
+  const parsed = new URL(url)
+  const { protocol, hostname, port, pathname, search } = parsed
   const host = hostname.replace(/^\[|\]$/g, '')
   if (protocol === 'tcp:') {
     if (port === '') throw refuse('give a port, such as tcp://127.0.0.1:5432')
@@ -54,7 +58,7 @@ function urlProbe(
     host,
     port: Number(port || usualPort),
     path: `${pathname}${search}`,
-    headers: {},
+    headers: definedFields({ authorization: basicAuthorization(parsed) }),
     ...(client && { client }),
   })
 }

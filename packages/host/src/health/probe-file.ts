@@ -1,7 +1,7 @@
 import { readFileSync } from 'node:fs'
 import { validateHeaderValue } from 'node:http'
 import { isRecord, type UnknownRecord } from '@carillon/runtime/unstable'
-import { load } from 'js-yaml'
+import { load, YAMLException } from 'js-yaml'
 import { type Check, serviceNamed, type Timing } from './check.ts'
 import { grpcProbe } from './grpc-probe.ts'
 import { clientCertificate, commandProbe, type HealthProbe, httpProbe, tcpProbe } from './probe.ts'
@@ -22,7 +22,7 @@ const timings: readonly (keyof Timing)[] = [
  * to verify the server, and `httpGet.certFile` and `keyFile` for a client certificate.
  */
 export function readProbes(text: string): readonly Probe[] {
-  const content: unknown = load(text)
+  const content: unknown = parseYaml(text)
   return [content].flat().map((probe, i) => {
     try {
       return readProbe(probe)
@@ -30,6 +30,17 @@ export function readProbes(text: string): readonly Probe[] {
       throw new Error(`probe ${i + 1}: ${(error as Error).message}`)
     }
   })
+}
+
+function parseYaml(text: string): unknown {
+  try {
+    return load(text)
+  } catch (error) {
+    if (!(error instanceof YAMLException)) throw error
+    // The parser's own message quotes the surrounding lines, which may contain credentials.
+    const place = error.mark ? ` in line ${error.mark.line + 1}` : ''
+    throw new Error(`${error.reason}${place}`)
+  }
 }
 
 function readProbe(probe: unknown): Probe {
@@ -65,7 +76,9 @@ function actionOf(kinds: UnknownRecord): HealthProbe {
   }
   const { host = '127.0.0.1', port } = fields
   const number = Number(port)
-  if (typeof host !== 'string') throw new Error(`${kind}.host has to be a name or an address`)
+  // A URL in place of the host would never resolve, and every failure would show its credentials.
+  if (typeof host !== 'string' || /[/@?]/.test(host))
+    throw new Error(`${kind}.host has to be a name or an address`)
   if (!Number.isInteger(number) || number < 1 || number > 65_535)
     throw new Error(`${kind}.port has to be a number from 1 to 65535`)
   if (kind === 'httpGet') return httpAction(fields, host, number)

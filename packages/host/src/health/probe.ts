@@ -4,6 +4,7 @@ import { request as httpsRequest } from 'node:https'
 import { connect } from 'node:net'
 import type { TlsOptions } from 'node:tls'
 import { CarillonError } from '@carillon/runtime'
+import { redactUrl, redactUrlsIn } from '@carillon/runtime/unstable'
 import { runCommand } from '../subprocess.ts'
 
 /** Runs one health probe. Resolves to the failure reason, or to undefined on success. Never rejects. */
@@ -53,15 +54,20 @@ function describe(error: NodeJS.ErrnoException, target: string, timeoutMs: numbe
 }
 
 /**
- * Passes on status 200 to 399. Also passes on 401, which shows that the server is up, unless a client
- * certificate was presented.
+ * Passes on status 200 to 399. Also passes on 401, which shows that the server is up, unless the probe
+ * presented credentials: a client certificate or an `Authorization` header.
  */
 export function httpProbe({ scheme, host, port, path, headers, ca, client }: HttpGet): HealthProbe {
+  const header = (wanted: string): string | undefined =>
+    Object.entries(headers).find(([name]) => name.toLowerCase() === wanted)?.[1]
+  const hasCredentials = client !== undefined || header('authorization') !== undefined
   const isSuccess = (status: number): boolean =>
-    (status >= 200 && status < 400) || (status === 401 && client === undefined)
+    (status >= 200 && status < 400) || (status === 401 && !hasCredentials)
   const isTls = scheme === 'HTTPS'
-  const target = `${scheme.toLowerCase()}://${host.includes(':') ? `[${host}]` : host}:${port}${path}`
-  const virtualHost = Object.entries(headers).find(([name]) => name.toLowerCase() === 'host')?.[1]
+  const target = redactUrl(
+    `${scheme.toLowerCase()}://${host.includes(':') ? `[${host}]` : host}:${port}${path}`,
+  )
+  const virtualHost = header('host')
   const tls = {
     rejectUnauthorized: ca !== undefined,
     ...(ca !== undefined && { ca }),
@@ -130,8 +136,10 @@ export function commandProbe(command: readonly string[], name: string = command[
     if (failure === undefined) return undefined
     const output = stdout || stderr
     const isRefused = refused.test(output) && process.getuid?.() !== 0
-    return [`${name} ${failure}`, ...(output === '' ? [] : [output]), ...(isRefused ? [advice] : [])].join(
-      ': ',
-    )
+    return [
+      `${redactUrlsIn(name)} ${failure}`,
+      ...(output === '' ? [] : [output]),
+      ...(isRefused ? [advice] : []),
+    ].join(': ')
   }
 }

@@ -1,5 +1,5 @@
 import type { Clock, Logger } from '@carillon/runtime'
-import { backOffMs, sleep } from '@carillon/runtime/unstable'
+import { backOffMs, redactUrlsIn, sleep } from '@carillon/runtime/unstable'
 import { type HookKind, HookOrder } from './hook-order.ts'
 
 /** The dependencies of a hook that is notified of `Event`s. */
@@ -58,7 +58,10 @@ export class HookCalls<Event extends { readonly address: string }> implements Di
       } catch (error) {
         if (signal.aborted) return
         const { message = String(error), cause } = (error ?? {}) as Error
-        const failure = cause instanceof Error ? `${message}: ${cause.message}` : message
+        // A program's own hook may fail with a URL in its message.
+        const failure = redactUrlsIn(
+          cause instanceof Error ? `${message}: ${cause.message}` : String(message),
+        )
         onResult?.(event.address, failure)
         log.warn(
           { ...event, err: { message: failure }, againMs: waitMs },

@@ -1,5 +1,6 @@
 import { accessSync, constants } from 'node:fs'
 import { CarillonError, type Clock, systemClock } from '@carillon/runtime'
+import { basicAuthorization, definedFields, redactUrl, redactUrlsIn } from '@carillon/runtime/unstable'
 import { runCommand } from '../subprocess.ts'
 import type { Move, MoveNotifier } from './move-hook.ts'
 import type { Release, ReleaseNotifier } from './release-hook.ts'
@@ -8,32 +9,51 @@ type Notifier = (move: Move | Release, signal: AbortSignal) => Promise<void>
 
 const timeoutMs = 30_000
 
-/** POSTs the move as JSON. Any 2xx status is a success. Errors omit the path, which may contain a token. */
+/**
+ * POSTs the move as JSON, with the URL's user and password as basic authentication. Any 2xx status is a success. Errors
+ * show only the origin, because the path may contain a token too.
+ */
 export const urlHook =
   (url: string, clock: Pick<Clock, 'after'> = systemClock): Notifier =>
   async (move, signal) => {
     signal.throwIfAborted()
+    // The error of `new URL` would contain the password.
+    if (!URL.canParse(url)) throw new TypeError(`${redactUrl(url)} is not a valid URL`)
+    const { origin } = new URL(url)
     const call = new AbortController()
     const end = (): void => call.abort(signal.reason)
     signal.addEventListener('abort', end)
     // Avoids `AbortSignal.any`, whose timeout signal Node 20 may garbage-collect.
     const cancel = clock.after(timeoutMs, () =>
-      call.abort(new Error(`${new URL(url).origin} does not answer within ${timeoutMs / 1000} s`)),
+      call.abort(new Error(`${origin} does not answer within ${timeoutMs / 1000} s`)),
     )
     try {
-      const response = await fetch(url, {
-        method: 'POST',
-        headers: { 'content-type': 'application/json' },
-        body: JSON.stringify(move),
-        signal: call.signal,
-      })
+      const response = await post(url, JSON.stringify(move), call.signal)
       await response.body?.cancel()
-      if (!response.ok) throw new Error(`${new URL(url).origin} answers ${response.status}`)
+      if (!response.ok) throw new Error(`${origin} answers ${response.status}`)
     } finally {
       cancel()
       signal.removeEventListener('abort', end)
     }
   }
+
+/** `fetch` refuses credentials in a URL, so they move to a header, which it drops on a redirect to another origin. */
+async function post(url: string, body: string, signal: AbortSignal): Promise<Response> {
+  const target = new URL(url)
+  const authorization = basicAuthorization(target)
+  target.username = ''
+  target.password = ''
+  const headers = { 'content-type': 'application/json', ...definedFields({ authorization }) }
+  try {
+    return await fetch(target, { method: 'POST', headers, body, signal })
+  } catch (error) {
+    signal.throwIfAborted()
+    // The cause is not passed on: its fields may contain the target of a redirect, with the query.
+    const { cause = error } = error as Error
+    const { message, code } = cause as NodeJS.ErrnoException
+    throw new Error(`${target.origin}: ${redactUrlsIn(message || (code ?? 'the request failed'))}`)
+  }
+}
 
 /** Passes the move in environment variables, never in the command line, to prevent shell injection. */
 const run =
@@ -78,6 +98,6 @@ function parseNotifier(flag: string, text: string): Notifier {
   if (text.startsWith('/')) return Object.assign(run(text), { problem: () => commandProblem(text) })
   throw new CarillonError(
     'USAGE',
-    `${flag} ${text}: give a URL such as http://192.168.1.5/moved, or the full path of a command`,
+    `${flag} ${redactUrl(text)}: give a URL such as http://192.168.1.5/moved, or the full path of a command`,
   )
 }

@@ -49,6 +49,20 @@ function clientOf(credentials: Credentials): Client {
 
 const outcome = (promise: Promise<unknown>): Promise<unknown> => promise.catch((error: unknown) => error)
 
+it('sends the credentials of the server URL unless there is a token, and never shows them', async () => {
+  const { server, authorizations } = await guarded(['token'])
+  const clientWith = (headers: Access['headers']): Client =>
+    clientOf({
+      server: `${server.url.replace('//', '//admin:s%40cret@')}?secret`,
+      access: async () => ({ headers, tls: { ca: caOne } }),
+      renew: () => {},
+    })
+  await clientWith({ authorization: 'Bearer token' }).list(nodes)
+  await outcome(clientWith({}).list(nodes))
+  expect(authorizations.slice(0, 2)).toEqual(['Bearer token', `Basic ${btoa('admin:s@cret')}`])
+  expect(clientWith({}).server).toBe(server.url.replace('//', '//***@'))
+})
+
 describe('in-cluster credentials', () => {
   function mount(token: string, ca = caOne): string {
     file('token', `${token}\n`)

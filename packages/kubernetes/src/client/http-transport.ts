@@ -6,6 +6,7 @@ import {
 } from 'node:http'
 import { Agent as HttpsAgent, request as httpsRequest } from 'node:https'
 import type { Socket } from 'node:net'
+import { basicAuthorization, definedFields, redactUrl } from '@carillon/runtime/unstable'
 import { Connector } from './connector.ts'
 import type { Access, Credentials, TlsMaterial } from './credentials.ts'
 import { bareHost } from './proxy.ts'
@@ -30,6 +31,7 @@ const headersOf = ({ headers }: IncomingMessage): HttpAnswer['headers'] =>
  * new certificates, and requests in flight finish on their old connections.
  */
 export class HttpTransport implements Transport {
+  /** For messages: without credentials and query. */
   readonly server: string
   readonly #credentials: Credentials
   readonly #url: URL
@@ -41,8 +43,10 @@ export class HttpTransport implements Transport {
 
   constructor(credentials: Credentials) {
     this.#credentials = credentials
+    this.server = redactUrl(credentials.server)
+    // The error of `new URL` would contain the password.
+    if (!URL.canParse(credentials.server)) throw new TypeError(`${this.server} is not a valid URL`)
     this.#url = new URL(credentials.server)
-    this.server = credentials.server
   }
 
   async send(request: HttpRequest): Promise<HttpAnswer> {
@@ -103,6 +107,8 @@ export class HttpTransport implements Transport {
       // The server may be behind a path, such as that of a proxy.
       path: pathname.replace(/\/$/, '') + path,
       headers: {
+        // As with kubectl, a token takes precedence over the credentials in the URL.
+        ...definedFields({ authorization: basicAuthorization(this.#url) }),
         ...request.headers,
         ...access.headers,
         ...(body === undefined ? {} : { 'content-length': Buffer.byteLength(body) }),

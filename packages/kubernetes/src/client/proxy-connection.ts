@@ -3,7 +3,9 @@ import { once } from 'node:events'
 import { request as httpRequest } from 'node:http'
 import { request as httpsRequest } from 'node:https'
 import { connect, type Socket } from 'node:net'
+import { unescape as percentDecode } from 'node:querystring'
 import { type ConnectionOptions, connect as connectTls } from 'node:tls'
+import { basicAuthorization, definedFields } from '@carillon/runtime/unstable'
 import { bareHost } from './proxy.ts'
 
 /** Timeout for a response of the proxy, in milliseconds. */
@@ -14,7 +16,6 @@ const timedOut = (): Error => new Error('timed out')
 /** Opens a tunnel through an HTTP proxy with CONNECT. */
 async function connectByHttp(proxy: URL, host: string, port: number): Promise<Socket> {
   const target = `${host.includes(':') ? `[${host}]` : host}:${port}`
-  const user = [proxy.username, proxy.password].map(decodeURIComponent).join(':')
   const request = (proxy.protocol === 'https:' ? httpsRequest : httpRequest)({
     hostname: bareHost(proxy.hostname),
     port: proxy.port,
@@ -24,7 +25,7 @@ async function connectByHttp(proxy: URL, host: string, port: number): Promise<So
     timeout: timeoutMs,
     headers: {
       host: target,
-      ...(user === ':' ? {} : { 'proxy-authorization': `Basic ${Buffer.from(user).toString('base64')}` }),
+      ...definedFields({ 'proxy-authorization': basicAuthorization(proxy) }),
     },
   })
   request.on('timeout', () => request.destroy(timedOut())).end()
@@ -57,7 +58,7 @@ async function connectBySocks(proxy: URL, host: string, port: number): Promise<S
     socket.write(Buffer.from([5, 1, method]))
     if ((await read(2))[1] !== method) throw new Error('unsupported authentication method')
     if (method === password) {
-      const [name = '', secret = ''] = [proxy.username, proxy.password].map(decodeURIComponent)
+      const [name = '', secret = ''] = [proxy.username, proxy.password].map(part => percentDecode(part))
       socket.write(Buffer.from([1, ...lengthPrefixed(name), ...lengthPrefixed(secret)]))
       if ((await read(2))[1] !== 0) throw new Error('authentication failed')
     }

@@ -1,7 +1,7 @@
 import { inspect, isDeepStrictEqual } from 'node:util'
 import type { Protocol } from '@carillon/model'
 import { canonicalAddress, type Family, familyOf, parseAddress } from '@carillon/runtime'
-import { checkKnownOptions, isRecord, isUnicast, sameList } from '@carillon/runtime/unstable'
+import { checkKnownOptions, isRecord, isUnicast, redactUrlsIn, sameList } from '@carillon/runtime/unstable'
 import { configErrors } from '../config-errors.ts'
 import { healthCheckError } from '../health-check.ts'
 import type {
@@ -67,7 +67,7 @@ const sourceFields: Readonly<Record<string, string>> = {
 
 const expected = (field: string, what: string, value: unknown): FieldError => ({
   field,
-  message: `must be ${what}, not ${inspect(value)}`,
+  message: `must be ${what}, not ${redactUrlsIn(inspect(value))}`,
 })
 
 /** Validates each entry by itself. Most entries share a policy, which is validated once. */

@@ -10,7 +10,7 @@ import type {
 } from '@carillon/model'
 import { roleOf } from '@carillon/model/unstable'
 import { CarillonError, canonicalAddress, type Family } from '@carillon/runtime'
-import { backOffMs, retryBackOff } from '@carillon/runtime/unstable'
+import { backOffMs, redactUrlsIn, retryBackOff } from '@carillon/runtime/unstable'
 import { EventEmitter } from 'eventemitter3'
 import { type AnnouncerDefinition, checkDefinition } from './announcer-definition.ts'
 
@@ -270,7 +270,7 @@ class DefinedAnnouncer implements ClosableAnnouncer {
     const level = entry.failures === 0 ? 'warn' : 'debug'
     this.#context.log[level]({ err: cause, announcer: this.name, address }, `cannot ${kind} the address`)
     if (kind === 'release' && (entry.isStale || !this.#desired.has(entry))) return
-    const message = `${this.name} cannot ${kind} ${address}: ${cause instanceof Error ? cause.message : String(cause)}`
+    const message = `${this.name} cannot ${kind} ${address}: ${redactUrlsIn(cause instanceof Error ? cause.message : String(cause))}`
     this.#setStatus(
       entry,
       failed(address, new CarillonError('CLAIM_FAILED', message, { address }, { cause })),

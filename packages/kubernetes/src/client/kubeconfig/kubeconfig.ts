@@ -1,5 +1,6 @@
 import { Buffer } from 'node:buffer'
 import type { Clock } from '@carillon/runtime'
+import { redactUrl } from '@carillon/runtime/unstable'
 import { sharedAccess } from '../access.ts'
 import { CachedValue } from '../cached-value.ts'
 import type { Access, Credentials, TlsMaterial } from '../credentials.ts'
@@ -82,7 +83,7 @@ function serverOf(cluster: KubeconfigEntry, user: KubeconfigEntry | undefined): 
   )
   const secure = cluster.flag('insecure-skip-tls-verify') || certificates.some(Boolean)
   const url = /^https?:\/\//i.test(server) ? server : `${secure ? 'https' : 'http'}://${server}`
-  if (!URL.canParse(url)) throw cluster.error(`server of ${cluster.label} is not a URL: ${server}`)
+  if (!URL.canParse(url)) throw cluster.error(`server of ${cluster.label} is not a URL: ${redactUrl(server)}`)
   return url
 }
 
@@ -91,7 +92,9 @@ function proxyOf(cluster: KubeconfigEntry, server: string, env: NodeJS.ProcessEn
   if (own === undefined) return environmentProxy(new URL(server), env)
   const proxy = proxyUrl(own)
   if (!proxy)
-    throw cluster.error(`proxy-url of ${cluster.label} is not http://, https:// or socks5://: ${own}`)
+    throw cluster.error(
+      `proxy-url of ${cluster.label} is not http://, https:// or socks5://: ${redactUrl(own)}`,
+    )
   return proxy
 }
 

@@ -2,6 +2,7 @@ import { Buffer } from 'node:buffer'
 import { request as httpRequest } from 'node:http'
 import { request as httpsRequest } from 'node:https'
 import { json } from 'node:stream/consumers'
+import { redactUrl } from '@carillon/runtime/unstable'
 import { type Fields, fieldsOf, textOf } from '../../fields.ts'
 import { readCredential } from '../in-cluster.ts'
 import type { KubeconfigEntry } from './entry.ts'
@@ -17,7 +18,9 @@ const marginMs = 10_000
 export function readResponse(url: string, status: number | undefined, body: unknown): Fields {
   const fields = fieldsOf(body)
   if (status === 200) return fields
-  throw new Error(`${url} returned ${status}: ${textOf(fields.error_description) || textOf(fields.error)}`)
+  throw new Error(
+    `${redactUrl(url)} returned ${status}: ${textOf(fields.error_description) || textOf(fields.error)}`,
+  )
 }
 
 /** Gets a JSON object, by POST if there is a form. */
@@ -27,6 +30,8 @@ function requestJson(
   form?: URLSearchParams,
   authorization?: string,
 ): Promise<Fields> {
+  // The error of `new URL` would contain the password.
+  if (!URL.canParse(url)) return Promise.reject(new Error(`${redactUrl(url)} is not a valid URL`))
   const options = {
     method: form ? 'POST' : 'GET',
     headers: {
@@ -69,6 +74,7 @@ export function openIdConnect(
   let token = config.text('id-token')
   let refreshToken = config.text('refresh-token')
   const [issuer, client] = ['idp-issuer-url', 'client-id'].map(key => config.text(key) ?? '')
+  const provider = redactUrl(issuer ?? 'OpenID Connect')
   const secret = config.text('client-secret')
   const caFile = config.file('idp-certificate-authority')
   const caData = config.pem('idp-certificate-authority-data')
@@ -92,13 +98,9 @@ export function openIdConnect(
   return async () => {
     if (token === undefined || now() >= expiryOf(token)) {
       if (refreshToken === undefined)
-        throw loginFailed(
-          user,
-          issuer ?? 'OpenID Connect',
-          'its id-token has expired: log in with kubectl again',
-        )
+        throw loginFailed(user, provider, 'its id-token has expired: log in with kubectl again')
       token = await refresh(refreshToken).catch(cause => {
-        throw loginFailed(user, issuer ?? 'OpenID Connect', (cause as Error).message, cause)
+        throw loginFailed(user, provider, (cause as Error).message, cause)
       })
     }
     const expiresAt = expiryOf(token)
