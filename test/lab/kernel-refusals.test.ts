@@ -33,7 +33,8 @@ describeLab('kernel state that the kernel refuses', ['nft', 'conntrack', 'curl']
   it('a refused DSR update is a fault, and clients reach the new Pods without DSR', async () => {
     await using lab = await DsrLab.build('refused-dsr', 2, 'lan')
     const refuse = await withRefusingNft(lab, 'n01')
-    await lab.setPods(['1.1'])
+    await lab.writePods(['1.1', '2.2'])
+    await lab.served('direct', ['1.1', '2.2'], true)
 
     await refuse('carillon-direct')
     await lab.writePods(['2.1'])

@@ -1,5 +1,6 @@
 import { readdir, readFile, readlink } from 'node:fs/promises'
 import { readSocketTable } from '@carillon/host/unstable'
+import { redactUrlsIn } from '@carillon/runtime/unstable'
 
 /** Content of a file in /proc or /sys; undefined if it is missing or unreadable. */
 export async function fileText(path: string): Promise<string | undefined> {
@@ -44,7 +45,7 @@ export async function holderOf(
       const inode = /^socket:\[(\d+)\]$/.exec(target)?.[1]
       if (inode === undefined || !inodes.has(inode)) continue
       const words = ((await fileText(`/proc/${pid}/cmdline`)) ?? '').split('\0').filter(word => word !== '')
-      return { pid: Number(pid), command: words.slice(0, 3).join(' ').slice(0, 120) }
+      return { pid: Number(pid), command: redactUrlsIn(words.slice(0, 3).join(' ')).slice(0, 120) }
     }
   }
   return undefined
