@@ -30,10 +30,9 @@ await main(async () => {
     const distribution = suite.kubernetes && newestKubernetes ? 'newest' : suite.kubernetes
     if (distribution && isPart) await stage('Kubernetes', () => installKubernetes(distribution))
     const env = { KUBEBUILDER_ASSETS: distribution && installedKubernetes(distribution) }
-    // Outside a part, which installs nothing, the tests run on the kernel of this machine.
-    const runner =
-      suite.isInGuest && isPart ? guestRunner(await stage('kernel', () => unpackKernel(kernel))) : run
-    await runSuite(suite, patterns, env, runner, results)
+    // Outside a part, the tests run on the kernel of this machine.
+    if (suite.isInGuest && isPart) await runInGuests(suite, patterns, kernel, results)
+    else await runSuite(suite, patterns, env, results)
   }
   const skippedIsFailed = isPart || process.env.CARILLON_TEST_ALL === '1'
   const { lines, hasPassed } = results.summary({ skippedIsFailed })
@@ -45,20 +44,34 @@ await main(async () => {
  * @param {Suite} suite
  * @param {readonly string[]} patterns
  * @param {NodeJS.ProcessEnv} env
- * @param {import('./lib/guest.mjs').Runner} runner
  * @param {Results} results
  */
-async function runSuite({ scripts = {}, runs, isRandom }, patterns, env, runner, results) {
+async function runSuite({ scripts = {}, runs, isRandom }, patterns, env, results) {
   await Promise.all(Object.entries(scripts).map(([name, args]) => stage(name, () => check(name, args))))
   const seed = process.env.CARILLON_SEED ?? (isRandom ? String(randomInt(1_000_000)) : undefined)
   if (seed !== undefined) console.log(`CARILLON_SEED=${seed}`)
   for (const projects of runs) {
     const node = isRandom && projects.includes('unit') ? await newestNode() : process.execPath
     const args = [...projects.flatMap(project => ['--project', project]), ...patterns]
-    results.add(
-      await stage(projects.join(', '), () => vitest(node, args, { ...env, CARILLON_SEED: seed }, runner)),
-    )
+    results.add(await stage(projects.join(', '), () => vitest(node, args, { ...env, CARILLON_SEED: seed })))
   }
+}
+
+/**
+ * Boots a guest for each test file, two at a time: an emulated CPU is several times slower than a real one.
+ * @param {Suite} suite
+ * @param {readonly string[]} patterns
+ * @param {string} kernel
+ * @param {Results} results
+ */
+async function runInGuests({ runs }, patterns, kernel, results) {
+  const runner = guestRunner(await stage('kernel', () => unpackKernel(kernel)))
+  const waiting = (await testFiles(patterns)).filter(({ project }) => runs.flat().includes(project)).values()
+  const work = async () => {
+    for (const { file, project } of waiting)
+      results.add(await stage(file, () => vitest(process.execPath, ['--project', project, file], {}, runner)))
+  }
+  await Promise.all([work(), work()])
 }
 
 async function newestNode() {

@@ -9,7 +9,7 @@ import { run } from './run.mjs'
 /** @typedef {(command: string, args: readonly string[], options: { env: NodeJS.ProcessEnv }) => Promise<{ code: number }>} Runner */
 
 /** Ends a guest that hangs. */
-const timeLimit = '40m'
+const timeLimit = '20m'
 
 /** @param {string} word */
 const quoted = word => `'${word.replaceAll("'", `'\\''`)}'`
@@ -67,6 +67,7 @@ export function guestRunner(kernel) {
     const folder = mkdtempSync(cache('guest-'))
     const script = join(folder, 'init.sh')
     const exitFile = join(folder, 'exit')
+    const consoleFile = join(folder, 'console')
     const variables = Object.entries({
       HOME: '/tmp',
       NO_COLOR: '1',
@@ -85,7 +86,7 @@ export function guestRunner(kernel) {
       // The guest's clock counts instructions, as on a CPU with 1 GHz. Timeouts therefore hold, however slow the emulation is.
       ['-icount', 'shift=0'],
       ['-m', '3072'],
-      ['-nodefaults', '-no-reboot', '-display', 'none', '-serial', 'stdio'],
+      ['-nodefaults', '-no-reboot', '-display', 'none', '-serial', `file:${consoleFile}`],
       ['-virtfs', `${share('root', '/')},readonly=on`],
       ['-virtfs', share('repository', root)],
       ['-kernel', kernel.image, '-initrd', kernel.initramfs],
@@ -93,6 +94,8 @@ export function guestRunner(kernel) {
     ]
     try {
       await run('timeout', ['--foreground', timeLimit, 'qemu-system-x86_64', ...options.flat()])
+      // Printed as a whole, because guests run side by side.
+      if (existsSync(consoleFile)) process.stdout.write(readFileSync(consoleFile))
       return { code: existsSync(exitFile) ? Number(readFileSync(exitFile, 'utf8')) : 1 }
     } finally {
       rmSync(folder, { recursive: true })

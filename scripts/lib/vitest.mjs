@@ -7,11 +7,18 @@ import { run, Stop } from './run.mjs'
 
 const program = at('node_modules/vitest/vitest.mjs')
 
-/** Lists the test files of all projects, relative to the repository. */
-export async function testFiles() {
-  const { code, output } = await run(process.execPath, [program, 'list', '--filesOnly', '--json'], {
-    capture: true,
-  })
+/**
+ * Lists the test files of all projects, relative to the repository.
+ * @param {readonly string[]} [patterns] parts of their paths
+ */
+export async function testFiles(patterns = []) {
+  const { code, output } = await run(
+    process.execPath,
+    [program, 'list', ...patterns, '--filesOnly', '--json'],
+    {
+      capture: true,
+    },
+  )
   if (code !== 0) throw new Stop(`${output}The test files cannot be listed.`)
   /** @type {{ file: string, projectName: string }[]} */
   const listed = JSON.parse(output.slice(output.search(/^\[$/m)))

@@ -1,4 +1,3 @@
-import { execFileSync } from 'node:child_process'
 import { rmSync, writeFileSync } from 'node:fs'
 import { env } from 'node:process'
 import { it, onTestFinished } from 'vitest'
@@ -12,12 +11,10 @@ describeLab('a kernel without the VXLAN module', ['nft', 'conntrack'], () => {
   it('serves DSR Services by DNAT, and reports the cause until the module is there', async context => {
     context.skip(
       env.CARILLON_GUEST !== '1',
-      'removes a kernel module, so it runs only in the guest of the part "kernels"',
+      'withholds a kernel module, so it runs only in the guest of the part "kernels"',
     )
     writeFileSync(blacklist, 'install vxlan false\n')
     onTestFinished(() => rmSync(blacklist, { force: true }))
-    // An earlier test may have loaded the module.
-    execFileSync('/run/modprobe', ['--remove', 'vxlan'])
     await using lab = await DsrLab.build('no-vxlan', 2)
     await lab.writePods(['2.1'])
     await lab.served('direct', ['2.1'], false)
