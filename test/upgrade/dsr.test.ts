@@ -5,7 +5,7 @@ import { describeLab } from '../lab/support/needs.ts'
 import { bin } from '../lab/support/speaker-lab.ts'
 import { SteadyClients } from '../lab/support/steady-clients.ts'
 import { broken, type Stream, streamsWhile } from '../lab/support/streams.ts'
-import { previousRelease } from '../support/previous-release.ts'
+import { buildRelease } from '../support/previous-release.ts'
 
 /** As kube-proxy's rules, these would reset a connection of another node. */
 const kubeProxy = `table ip kube-proxy {
@@ -16,14 +16,14 @@ const kubeProxy = `table ip kube-proxy {
   chain masquerading { type nat hook postrouting priority srcnat; meta mark 0x4000 masquerade; }
 }`
 
-describeLab(
-  'an upgrade from the previous release with DSR',
-  ['kubectl', 'nft', 'iptables', 'conntrack'],
-  () => {
-    it('fails no new connection, and keeps established TCP and UDP flows', async () => {
+describeLab('an upgrade with DSR', ['kubectl', 'nft', 'iptables', 'conntrack'], () => {
+  it.each(['420cbd9d', '65b9505a'])(
+    'from %s fails no new connection, and keeps established TCP and UDP flows',
+    async release => {
+      const program = await buildRelease(release)
       await using lab = await buildDsrCluster('dsr-upgrade')
       const { net } = lab.speakers
-      lab.speakers.program = previousRelease.program
+      lab.speakers.program = program
       lab.controller(0)
       for (const node of nodes) lab.speaker(node, '--direct-return', 'annotated')
       await waitForAllPods(lab)
@@ -60,6 +60,6 @@ describeLab(
       await clients.expectNoLoss('after the upgrade')
       for (const node of nodes)
         expect((await net.exec(node, 'nft', ['list chain netdev carillon-direct route'])).code, node).toBe(0)
-    })
-  },
-)
+    },
+  )
+})
