@@ -6,7 +6,7 @@ import { tunnelOverhead } from '../peer-endpoints.ts'
 import type { KernelReconciler } from '../reconciler/kernel-reconciler.ts'
 import { resourceIds } from '../reconciler/managed-resource.ts'
 import { type CounterName, type NodeRulesOptions, nodeChains, peerElements } from './rules/node-rules.ts'
-import { Ruleset } from './rules/ruleset.ts'
+import { Ruleset, type UpdateOptions } from './rules/ruleset.ts'
 import { directTable, type RulesPart } from './rules/syntax.ts'
 import type { VipRules } from './rules/vip-rules.ts'
 import { deviceMtu, type Mesh, tunnelKinds, tunnels } from './tunnels.ts'
@@ -84,12 +84,14 @@ export class DataPlane implements Disposable {
     this.#mesh = mesh
   }
 
+  /** Resolves to false if the update was interrupted. */
   async load(
     mesh: Mesh,
     links: readonly Link[],
     state: Pick<NodeRulesOptions, 'search' | 'unconfirmed' | 'expires'>,
     vips: ReadonlyMap<string, VipRules>,
-  ): Promise<void> {
+    how: UpdateOptions,
+  ): Promise<boolean> {
     const underlay = links.find(({ addresses }) => addresses.some(({ address }) => address === mesh.address))
     const options: Omit<NodeRulesOptions, 'mesh'> = {
       links: links.map(({ name }) => name),
@@ -102,7 +104,7 @@ export class DataPlane implements Disposable {
       const elements = this.#node?.mesh === mesh ? this.#node.rules.elements : peerElements(mesh)
       this.#node = { key, mesh, rules: { chains: nodeChains({ ...options, mesh }), elements } }
     }
-    await this.ruleset.update(this.#node.rules, vips)
+    return await this.ruleset.update(this.#node.rules, vips, how)
   }
 
   /** Removes the rules and tunnels. */

@@ -13,6 +13,7 @@ export const reasons = {
   unforwarded: (node: string): string =>
     `${node} drops DSR connections to its Pods: new connections go to other Pods, or do not use DSR`,
   noPods: 'DSR is not used: the Service has no ready Pod',
+  unannounced: 'DSR is not used: no node announces the VIP',
   relayed: (links: readonly string[]): string =>
     `this node sends its replies through the node that holds the VIP, because pings from the VIP get no response on ${links.join(' and ')}; connections still survive a failover`,
   repliesDropped:

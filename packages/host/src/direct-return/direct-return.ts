@@ -182,7 +182,7 @@ export class DirectReturn implements Disposable {
       return {
         service,
         because,
-        ...([known?.exception, reasons.noPods].includes(because) && { expected: true }),
+        ...([known?.exception, reasons.noPods, reasons.unannounced].includes(because) && { expected: true }),
       }
     })
   }
@@ -191,7 +191,9 @@ export class DirectReturn implements Disposable {
     const problem =
       service?.ports.map(({ address }) => this.#checks.problemOf(address)).find(Boolean) ?? service?.exception
     if (problem !== undefined) return problem
-    if (service?.ports.every(({ endpoints }) => endpoints.length === 0)) return reasons.noPods
+    // With the policy Local, only the Pods on the owner's node count.
+    if (service?.ports.every(({ endpoints }) => endpoints.length === 0))
+      return service.announcers.size === 0 ? reasons.unannounced : reasons.noPods
     const served = service?.ports.filter(port => this.#routing.hasTable(port)) ?? []
     if (served.length === 0) return reasons.noNode
     const addresses = [...new Set(served.map(({ address }) => address))]
@@ -244,7 +246,8 @@ export class DirectReturn implements Disposable {
     const { hasSynced } = this.#peers
     if (services.length > 0) {
       // On a busy node, the failure is confirmed by the time the tables are switched. Starting over saves a set of detours.
-      if ((await this.#loadRules(mesh, clientSide)) === 'tables') return await this.#apply()
+      const isComplete = await this.#loadRules(mesh, clientSide)
+      if (!isComplete) return await this.#apply()
     } else if (!isIdle) await this.#clear()
     this.#isReady = hasSynced
     this.#publish()
@@ -273,18 +276,23 @@ export class DirectReturn implements Disposable {
     reportRefusals?.([{ feature: 'direct server return (DSR)', cause, addresses: [...new Set(addresses)] }])
   }
 
-  /** Resolves to what it has loaded: all rules, or only the bucket tables after a node failure. */
-  async #loadRules(mesh: Mesh, clientSide: readonly Link[]): Promise<'all' | 'tables'> {
+  /** Resolves to whether all rules are loaded. A node failure interrupts an update, and switches only the bucket tables at first. */
+  async #loadRules(mesh: Mesh, clientSide: readonly Link[]): Promise<boolean> {
     const { search, unconfirmed } = this.#peers
+    const state = { search, unconfirmed, expires: this.#inspector?.renewRules !== undefined }
     const provenFor = (address: string): readonly string[] => this.#paths.provenFor(address)
-    const switched = this.#routing.switchTables(provenFor)
-    await this.#plane.load(
-      mesh,
-      clientSide,
-      { search, unconfirmed, expires: this.#inspector?.renewRules !== undefined },
-      switched ?? this.#routing.rules(provenFor),
-    )
-    return switched ? 'tables' : 'all'
+    const switched = this.#routing.switchTables(this.#plane.ruleset.loadedVips, provenFor)
+    if (!switched) {
+      const isInterrupted = (): boolean =>
+        this.#task.isPending && this.#peers.misses(this.#options.speakers())
+      return await this.#plane.load(mesh, clientSide, state, this.#routing.rules(provenFor), {
+        isInterrupted,
+      })
+    }
+    const mustFlood = !switched.hasValidDetours && (search === 'claims' || search === 'settling')
+    const interim = mustFlood ? ({ ...state, search: 'switching' } as const) : state
+    await this.#plane.load(mesh, clientSide, interim, switched.vips, { isFailover: true })
+    return false
   }
 
   /** Keeps its identity until a node or an address changes. */

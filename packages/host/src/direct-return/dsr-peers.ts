@@ -11,10 +11,11 @@ import type { Claims } from './buckets/detours.ts'
  * - `claims`: it follows the claims, and resets the connection if no claimant has it.
  * - `flood`: some claims are unknown, so it copies the packet to all nodes and resets nothing.
  * - `settling`: as `claims`, but other nodes may still be flooding, so a copy of a QUIC packet must not start a new flow.
+ * - `switching`: a failover has switched its tables ahead of their detours, so it floods TCP packets.
  * - `isolated`: it reaches neither a speaker nor a kernel, and cannot tell whether its peers have failed or it is cut off itself.
  *   It floods, and resets a connection only if the client keeps sending.
  */
-export type Search = 'claims' | 'flood' | 'settling' | 'isolated'
+export type Search = 'claims' | 'flood' | 'settling' | 'switching' | 'isolated'
 
 export interface DsrPeersOptions {
   readonly node: string
@@ -144,6 +145,11 @@ export class DsrPeers implements Disposable {
     this.#isSyncing &&= this.#awaitsClaims()
     this.#hasSynced ||= !this.#isSyncing
     this.#updateSearch()
+  }
+
+  /** Whether a peer that ran at the last `update` is missing from these speakers. */
+  misses(speakers: ReadonlyMap<string, boolean>): boolean {
+    return [...this.#running.keys()].some(name => !speakers.has(name))
   }
 
   publish(own: NodeClaims): void {

@@ -24,14 +24,24 @@ describe('withoutFailedNodes', () => {
 
   it('switches the table of a TCP port and the relay, and keeps the detours and the UDP port', () => {
     const now = routing('bc', 2048)
-    const { relay, ports: [tcp, udp] = [] } = withoutFailedNodes(before, now, ['a']) ?? {}
+    const switched = withoutFailedNodes(before, now, ['a'])
+    const { relay, ports: [tcp, udp] = [] } = switched?.routing ?? {}
+    expect(switched?.hasValidDetours).toBe(true)
     expect([relay, tcp?.table, tcp?.detours.firstSlot]).toEqual(['b', now.ports[0]?.table, 1024])
     expect(udp).toBe(before.ports[1])
   })
 
+  it('also switches if a Pod is added at the same time, which makes the detours invalid', () => {
+    const now = routing('bcc', 2048)
+    const switched = withoutFailedNodes(before, now, ['a'])
+    expect([switched?.routing.ports[0]?.table, switched?.hasValidDetours]).toEqual([
+      now.ports[0]?.table,
+      false,
+    ])
+  })
+
   it.each([
     ['a healthy node loses its Pod', 'bc', ['d']],
-    ['a Pod is added too', 'bcc', ['a']],
     ['the table is unchanged', 'abc', ['a']],
   ])('switches nothing if %s', (_, nodes, failed) => {
     expect(withoutFailedNodes(before, routing(nodes, 2048), failed)).toBeUndefined()

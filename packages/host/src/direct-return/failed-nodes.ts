@@ -4,33 +4,46 @@ import type { PortRouting, VipRouting } from './rules/vip-rules.ts'
 
 type PortTable = Omit<PortRouting, 'detours'>
 
-/** Whether only the `failed` nodes lose buckets of a TCP port, and at least one of them does. */
-function losesOnly(failed: readonly string[], before: PortTable, now: PortTable): boolean {
-  if (!before.table || !now.table || now.port.protocol !== 'tcp' || now.port.seed !== before.port.seed)
-    return false
-  const { owned } = now.table
-  const losers = [...before.table.owned].filter(
-    ([node, buckets]) => (buckets & ~(owned.get(node) ?? 0n)) !== 0n,
+/** Whether only the `failed` nodes lose buckets of a port. */
+const losesOnly = (failed: readonly string[], before: PortTable, now: PortTable): boolean =>
+  now.port.seed === before.port.seed &&
+  [...(before.table?.owned ?? [])].every(
+    ([node, buckets]) => failed.includes(node) || (buckets & ~(now.table?.owned.get(node) ?? 0n)) === 0n,
   )
-  return losers.length > 0 && losers.every(([node]) => failed.includes(node))
+
+/** The routing of a VIP during a failover, before its detours are written. */
+export interface SwitchedRouting {
+  readonly routing: VipRouting
+  /**
+   * Whether only failed nodes lose buckets. The detours then stay valid: they lead to all other claimants, and the failed nodes get
+   * a copy of what would be reset (see `DsrPeers.unconfirmed`).
+   */
+  readonly hasValidDetours: boolean
 }
 
+const usesAny = (nodes: readonly string[], { table }: PortTable): boolean =>
+  nodes.some(node => table?.owned.has(node))
+
 /**
- * The previous routing of a VIP, with the new tables of the ports that have only lost `failed` nodes. Undefined if there is no such port.
- *
- * The previous detours stay valid for these ports: they lead to all other claimants, and the failed nodes get a copy of what
- * would be reset (see `DsrPeers.unconfirmed`).
+ * The routing of a VIP in the kernel, with the new tables of the TCP ports that still send new connections to `failed` nodes.
+ * Undefined if there is no such port.
  */
 export function withoutFailedNodes(
   before: VipRouting,
   now: Omit<VipRouting, 'ports'> & { readonly ports: readonly PortTable[] },
   failed: readonly string[],
-): VipRouting | undefined {
+): SwitchedRouting | undefined {
+  let hasValidDetours = true
   const ports = before.ports.map(old => {
     const next = now.ports.find(({ port }) => port.key === old.port.key)
-    return next && losesOnly(failed, old, next) ? { ...next, detours: old.detours } : old
+    const isSwitched =
+      next?.table && old.port.protocol === 'tcp' && usesAny(failed, old) && !usesAny(failed, next)
+    if (!next || !isSwitched) return old
+    hasValidDetours &&= losesOnly(failed, old, next)
+    return { ...next, detours: old.detours }
   })
-  return ports.some((port, i) => port !== before.ports[i]) ? { ...now, ports } : undefined
+  if (ports.every((port, i) => port === before.ports[i])) return undefined
+  return { routing: { ...now, ports }, hasValidDetours }
 }
 
 /**

@@ -97,14 +97,17 @@ it('switches the bucket table once after a node failure, and keeps the detours u
   }
   const proven = (): readonly string[] => []
   assignPods(routing, healthy, ['a', 'b'])
-  expect(routing.switchTables(proven)).toBeUndefined()
-  const before = routing.rules(proven).get(address)
+  const loaded = routing.rules(proven)
+  expect(routing.switchTables(loaded, proven)).toBeUndefined()
+  const before = loaded.get(address)
   expect(before?.detours[0]?.elements['first-hop'].size).toBe(1)
 
   assignPods(routing, { ...healthy, state: 'down', unconfirmed: ['b'], takes: () => 'no' }, ['a', 'b'])
-  const switched = routing.switchTables(proven)?.get(address)
+  const { vips = new Map(), hasValidDetours } = routing.switchTables(loaded, proven) ?? {}
+  const switched = vips.get(address)
+  expect(hasValidDetours).toBe(true)
   expect(switched?.tables[0]?.elements()).toEqual([])
   expect(switched?.detours).toEqual(before?.detours)
-  expect(routing.switchTables(proven)).toBeUndefined()
+  expect(routing.switchTables(vips, proven)).toBeUndefined()
   expect(routing.rules(proven).get(address)?.detours[0]?.elements['first-hop'].size).toBe(0)
 })

@@ -1,5 +1,5 @@
 import type { Clock } from '@carillon/runtime'
-import { sameList } from '@carillon/runtime/unstable'
+import { sameList, sameMap } from '@carillon/runtime/unstable'
 import { type TargetEndpoint, withoutFailed } from '../accept/targets.ts'
 import type { Buckets } from './buckets/bucket.ts'
 import { type BucketTable, BucketTables } from './buckets/bucket-table.ts'
@@ -46,6 +46,13 @@ interface CachedRules {
   readonly rules: VipRules
 }
 
+/** The result of `Routing.switchTables`. */
+export interface SwitchedTables {
+  readonly vips: ReadonlyMap<string, VipRules>
+  /** Otherwise, this node must flood until it has written the detours. */
+  readonly hasValidDetours: boolean
+}
+
 interface Vip {
   readonly announcer: string | undefined
   readonly ports: AssignedPort[]
@@ -64,6 +71,8 @@ export class Routing {
   #ports: ReadonlyMap<string, AssignedPort> = new Map()
   #vips: ReadonlyMap<string, Vip> = new Map()
   #rules = new Map<string, CachedRules>()
+  /** What the rules of a VIP were rendered from. */
+  readonly #sources = new WeakMap<VipRules, Pick<CachedRules, 'routing' | 'mesh'>>()
 
   constructor(clock: Clock) {
     this.claims = new OwnClaims(clock)
@@ -124,26 +133,39 @@ export class Routing {
   }
 
   /**
-   * The first step after a node failure: the previous rules of each VIP, with the new bucket tables. New connections then work
-   * again without waiting for the detours, which may have a thousand elements for each port. Undefined if no table can be switched.
+   * The first step after a node failure: the rules in the kernel, with the new bucket tables. New connections then work again
+   * without waiting for the detours, which may have a thousand elements for each port. Undefined if no table can be switched.
+   *
+   * @param loaded the rules in the kernel, which lag behind `rules` after an interrupted update
    */
-  switchTables(provenFor: ProvenFor): ReadonlyMap<string, VipRules> | undefined {
+  switchTables(loaded: ReadonlyMap<string, VipRules>, provenFor: ProvenFor): SwitchedTables | undefined {
     if (!this.#input) return undefined
     const { mesh, peers } = this.#input
     const { unconfirmed } = peers
     if (unconfirmed.length === 0) return undefined
+    const vips = new Map(loaded)
     let hasSwitched = false
+    // An interrupted update has not written the detours for its claims.
+    let hasValidDetours = sameMap(loaded, this.#currentRules())
     for (const [address, { ports }] of this.#vips) {
-      const cached = this.#rules.get(address)
-      if (cached?.mesh !== mesh) continue
+      const rules = loaded.get(address)
+      const before = rules && this.#sources.get(rules)
+      if (before?.mesh !== mesh) continue
       const [relay, proven] = [this.relayOf(address), provenFor(address)]
       const now = { address, relay, proven, ports: ports.map(one => this.#withPods(one)) }
-      const routing = withoutFailedNodes(cached.routing, now, unconfirmed)
-      if (!routing) continue
-      this.#rules.set(address, { mesh, inputs: [], routing, rules: vipRules(routing, mesh) })
+      const switched = withoutFailedNodes(before.routing, now, unconfirmed)
+      if (!switched) continue
+      vips.set(address, this.#render(switched.routing, mesh))
       hasSwitched = true
+      hasValidDetours &&= switched.hasValidDetours
     }
-    return hasSwitched ? this.#currentRules() : undefined
+    return hasSwitched ? { vips, hasValidDetours } : undefined
+  }
+
+  #render(routing: VipRouting, mesh: Mesh): VipRules {
+    const rules = vipRules(routing, mesh)
+    this.#sources.set(rules, { routing, mesh })
+    return rules
   }
 
   /** The rules of each VIP. Those of an unchanged VIP keep their identity. */
@@ -174,7 +196,7 @@ export class Routing {
         detours: this.#detoursOf(one, relay, cached?.routing),
       }))
       const routing = { address, relay, proven, ports: routed }
-      this.#rules.set(address, { mesh, inputs, routing, rules: vipRules(routing, mesh) })
+      this.#rules.set(address, { mesh, inputs, routing, rules: this.#render(routing, mesh) })
     }
     this.#detours.retain([...this.#rules.values()].flatMap(({ rules }) => rules.detours))
     return this.#currentRules()

@@ -61,7 +61,7 @@ const decide = (action: Action): string => `meta priority set ${actionOf(action)
 const isAction = (action: Action): string => `meta priority ${actionOf(action)}`
 /** QUIC packets that cannot start a connection (RFC 9000 section 17.2, RFC 9369 section 3.2). */
 const isLaterQuic = 'udp dport 443 @th,64,8 & 0xa0 != 0x80'
-const floods = (search: Search): boolean => search === 'flood' || search === 'isolated'
+const floods = (search: Search): boolean => search !== 'claims' && search !== 'settling'
 const isProbe = ({ icmp }: FamilySyntax): string => `${icmp} type echo-reply @th,64,32 ${probeMagic}`
 
 /** The declarations of all sets and maps, other than the bucket tables. Names avoid words that some version of nft reserves. */

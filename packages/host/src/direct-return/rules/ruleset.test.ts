@@ -34,3 +34,45 @@ it('an overlapping chain has its old and its new rules while the VIPs change', a
     'add rule guard new',
   ])
 })
+
+it('stops between two transactions if it is interrupted, and a later update writes only the rest', async () => {
+  const inputs: string[] = []
+  const ruleset = new Ruleset(
+    async input => {
+      inputs.push(input)
+      return ''
+    },
+    () => false,
+  )
+  // Each VIP fills a transaction.
+  const large = (rule: string): ReadonlyMap<string, VipRules> =>
+    new Map(
+      ['a', 'b', 'c'].map(name => [
+        name,
+        {
+          chains: [{ table: 'ip', name, rules: Array(600).fill(rule) }],
+          elements: [],
+          tables: [],
+          detours: [],
+        },
+      ]),
+    )
+  const written = (): readonly string[] =>
+    inputs
+      .splice(0)
+      .flatMap(input =>
+        [...input.matchAll(/^flush chain ip carillon-direct (\w)$/gm)].map(([, name = '']) => name),
+      )
+  const [before, after] = [large('before'), large('after')]
+  await ruleset.update(node('old'), before)
+  written()
+  expect(await ruleset.update(node('old'), after, { isInterrupted: () => inputs.length > 0 })).toBe(false)
+  expect(written()).toEqual(['a'])
+  expect([...ruleset.loadedVips].map(([name, rules]) => rules === after.get(name))).toEqual([
+    true,
+    false,
+    false,
+  ])
+  expect(await ruleset.update(node('old'), after)).toBe(true)
+  expect(written()).toEqual(['b', 'c'])
+})

@@ -19,29 +19,48 @@ const maxTransactionSize = 4096
 /** The chains in the kernel, by `idOf`, and whether each is a base chain. */
 type KernelChains = Map<string, boolean>
 
+/** Options of `Ruleset.update`. */
+export interface UpdateOptions {
+  /** Checked between transactions. True ends the update, and leaves the remaining VIPs with their old rules. */
+  readonly isInterrupted?: () => boolean
+  /** The node's rules change before those of the VIPs, and nothing is cleaned up. */
+  readonly isFailover?: boolean
+}
+
 const noPart: VipRules = { chains: [], elements: [], tables: [], detours: [] }
+
+interface VipChange {
+  readonly address: string
+  readonly old: VipRules
+  readonly now: VipRules
+}
 
 /** The old and the new rules of each VIP whose rules differ. */
 function changesOf(
   before: ReadonlyMap<string, VipRules>,
   now: ReadonlyMap<string, VipRules>,
-): readonly (readonly [VipRules, VipRules])[] {
-  const changes: [VipRules, VipRules][] = []
-  for (const [address, rules] of before) if (!now.has(address)) changes.push([rules, noPart])
+): readonly VipChange[] {
+  const changes: VipChange[] = []
+  for (const [address, old] of before) if (!now.has(address)) changes.push({ address, old, now: noPart })
   for (const [address, rules] of now)
-    if (before.get(address) !== rules) changes.push([before.get(address) ?? noPart, rules])
+    if (before.get(address) !== rules)
+      changes.push({ address, old: before.get(address) ?? noPart, now: rules })
   return changes
 }
 
 /** The node's rules while those of the VIPs change; see `Chain.overlaps`. */
-const interimOf = (before: RulesPart, now: RulesPart): RulesPart => ({
-  ...before,
-  chains: before.chains.map(old => {
-    const next =
-      old.overlaps && now.chains.find(({ table, name }) => table === old.table && name === old.name)
-    return next ? { ...old, rules: [...new Set([...next.rules, ...old.rules])] } : old
-  }),
-})
+function interimOf(before: RulesPart, now: RulesPart, isFailover: boolean): RulesPart {
+  const rulesIn = ({ chains }: RulesPart, { table, name }: Chain): readonly string[] =>
+    chains.find(chain => chain.table === table && chain.name === name)?.rules ?? []
+  return {
+    elements: now.elements,
+    chains: (isFailover ? now : before).chains.map(chain =>
+      chain.overlaps
+        ? { ...chain, rules: [...new Set([...rulesIn(now, chain), ...rulesIn(before, chain)])] }
+        : chain,
+    ),
+  }
+}
 
 /** Parses the output of `list chains`. */
 function chainsIn(printed: string): KernelChains {
@@ -109,6 +128,11 @@ export class Ruleset {
     return Object.fromEntries(counterNames.map(name => [name, sum(name)])) as Record<CounterName, number>
   }
 
+  /** The rules of the VIPs in the kernel. Empty if the next update rewrites them all. */
+  get loadedVips(): ReadonlyMap<string, VipRules> {
+    return this.#isInvalid || !this.#loaded ? new Map() : this.#loaded.vips
+  }
+
   /** Makes the next update rewrite all rules. */
   invalidate(): void {
     this.#isInvalid = true
@@ -129,18 +153,26 @@ export class Ruleset {
     this.#chains = new Map()
   }
 
-  /** Parts are compared by identity first, so pass the same object for an unchanged part. */
-  async update(node: RulesPart, vips: ReadonlyMap<string, VipRules>): Promise<void> {
+  /** Parts are compared by identity first, so pass the same object for an unchanged part. Resolves to false if interrupted. */
+  async update(
+    node: RulesPart,
+    vips: ReadonlyMap<string, VipRules>,
+    options: UpdateOptions = {},
+  ): Promise<boolean> {
     if (this.#isInvalid) this.#forget()
     try {
-      await this.#update(node, vips)
+      return await this.#update(node, vips, options)
     } catch (error) {
       this.#forget()
       throw error
     }
   }
 
-  async #update(node: RulesPart, vips: ReadonlyMap<string, VipRules>): Promise<void> {
+  async #update(
+    node: RulesPart,
+    vips: ReadonlyMap<string, VipRules>,
+    { isInterrupted, isFailover = false }: UpdateOptions,
+  ): Promise<boolean> {
     const found = await this.found()
     const chains = this.#chains as KernelChains
     const before = this.#loaded
@@ -149,22 +181,28 @@ export class Ruleset {
       const input = transaction.size >= minSize ? transaction.take() : ''
       if (input !== '') await this.#load(input)
     }
+    // Right after a commit, the kernel has exactly what this update has recorded. A first update cannot stop halfway.
+    const mustStop = (): boolean => before !== undefined && transaction.isEmpty && isInterrupted?.() === true
     const changes = changesOf(before?.vips ?? new Map(), vips)
-    const tables = new Map(changes.flatMap(([, now]) => now.tables.map(table => [table.name, table])))
+    const tables = new Map(changes.flatMap(({ now }) => now.tables.map(table => [table.name, table])))
     if (!before) this.#declare(transaction, found)
     for (const table of tables.values()) {
       if (!chains.has(idOf('netdev', table.name))) this.#addTable(transaction, table)
       await commit(maxTransactionSize)
+      if (mustStop()) return false
     }
     if (!before) this.#flush(transaction)
     for (const { name, rules } of tables.values())
       if (!this.#users.has(idOf('netdev', name)))
         this.#writeChain(transaction, { table: 'netdev', name, rules }, false)
     changeElements(transaction, before?.node ?? noPart, node)
-    const interim = before ? interimOf(before.node, node) : node
+    const interim = before ? interimOf(before.node, node, isFailover) : node
     this.#changeChains(transaction, before?.node ?? noPart, interim)
-    for (const [old, now] of changes) {
+    const written = new Map(before?.vips)
+    for (const { address, old, now } of changes) {
       for (const detours of now.detours) {
+        // After an interrupted update, another VIP may already have newer detours in these slots.
+        if (old.detours.includes(detours)) continue
         changeDetours(transaction, this.#detours.get(detours.firstSlot), detours)
         this.#detours.set(detours.firstSlot, detours)
       }
@@ -174,20 +212,30 @@ export class Ruleset {
       for (const { name } of old.tables) this.#count(idOf('netdev', name), -1)
       // Rules of an earlier process are replaced at once, because their slots are numbered differently.
       if (before || found !== 'current') await commit(maxTransactionSize)
+      if (now === noPart) written.delete(address)
+      else written.set(address, now)
+      if (!mustStop()) continue
+      this.#loaded = { node: interim, vips: written }
+      return false
     }
     // The node's chains may stop flooding, which needs the detours of all VIPs.
     this.#changeChains(transaction, interim, node)
+    if (!isFailover) await this.#cleanUp(transaction, vips)
+    await commit(0)
+    this.#loaded = { node, vips }
+    return true
+  }
+
+  /** Deletes obsolete chains and detours, one transaction at a time, so that they delay no failover. */
+  async #cleanUp(transaction: Transaction, vips: ReadonlyMap<string, VipRules>): Promise<void> {
     if (transaction.commands.length > 0) this.#collectGarbage(transaction)
-    // Obsolete detours are deleted last, and one transaction at a time, so that they delay no failover.
     for (const detours of this.#unusedDetours(vips)) {
       changeDetours(transaction, detours, undefined)
       this.#detours.delete(detours.firstSlot)
       if (transaction.size < maxTransactionSize) continue
-      await commit(0)
+      await this.#load(transaction.take())
       if (this.#isUpdatePending()) break
     }
-    await commit(0)
-    this.#loaded = { node, vips }
   }
 
   #declare({ declarations: commands }: Transaction, found: string): void {

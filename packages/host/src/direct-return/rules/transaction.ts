@@ -28,6 +28,10 @@ export class Transaction {
   /** Approximates the memory that nft needs, in kB. */
   size = 0
 
+  get isEmpty(): boolean {
+    return this.declarations.length + this.commands.length === 0
+  }
+
   addRules(chain: string, rules: readonly string[]): void {
     this.commands.push(...rules.map(rule => `add rule ${chain} ${rule}`))
     this.size += kilobytesPerRule * rules.length
