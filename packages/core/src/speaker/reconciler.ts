@@ -266,7 +266,7 @@ export class Reconciler implements Disposable {
 
   /** Applies `EndpointDelay` to the snapshot, unless an older speaker would then elect from different endpoints. */
   #withDelayedEndpoints(snapshot: Snapshot, rules = latestProtocolVersion): Snapshot {
-    const endpointSlices = this.#endpointDelay?.update(snapshot.endpointSlices)
+    const endpointSlices = this.#endpointDelay?.update(snapshot.endpointSlices, rules)
     if (
       !endpointSlices ||
       endpointSlices === snapshot.endpointSlices ||

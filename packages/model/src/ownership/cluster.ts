@@ -16,6 +16,8 @@ export interface NodeFacts {
   readonly excluded: boolean
   /** The node is being deleted, or the cluster autoscaler is about to delete it. */
   readonly leaving: boolean
+  /** Only for a node that is not alive: the keys of the taints that may keep a speaker off it. */
+  readonly taints?: string
   /** The conditions that the node's speaker publishes. If undefined, the node is assumed to be fully capable. */
   readonly inability: NodeConditions | undefined
   /** The node's election config diverges from this plan's, so it is not a candidate in this plan. */
@@ -79,6 +81,13 @@ function exclusionOf({ metadata, spec }: Node, rules: number): Pick<NodeFacts, '
   }
 }
 
+/** Skips the taints that Kubernetes derives from a node's state, which are a result of a failure and not its cause. */
+const untoleratedTaintsOf = ({ spec }: Node): string =>
+  spec.taints
+    .filter(({ key, effect }) => effect !== 'PreferNoSchedule' && !key.startsWith('node.kubernetes.io/'))
+    .map(({ key }) => key)
+    .join(', ')
+
 function sameLabels(a: LabelMap | undefined, b: LabelMap | undefined): boolean {
   if (a === b) return true
   if (!a || !b) return false
@@ -94,6 +103,7 @@ function sameFacts(a: NodeFacts, b: NodeFacts): boolean {
     a.excluded === b.excluded &&
     a.leaving === b.leaving &&
     a.apart === b.apart &&
+    a.taints === b.taints &&
     sameInability(a.inability, b.inability) &&
     sameLabels(a.labels, b.labels)
   )
@@ -134,10 +144,13 @@ export function cluster(inputs: ClusterInputs, previous: Cluster = new Map()): C
   for (const node of nodes) {
     const { metadata, status } = node
     const { excluded, leaving } = exclusionOf(node, rules)
+    const isAlive = alive === undefined || alive.has(metadata.name)
+    const taints = isAlive ? '' : untoleratedTaintsOf(node)
     add({
       name: metadata.name,
       labels: metadata.labels,
-      alive: alive === undefined || alive.has(metadata.name),
+      alive: isAlive,
+      ...(taints !== '' && { taints }),
       ...reported(metadata.name),
       networkUnavailable: status.conditions.some(
         condition => condition.type === 'NetworkUnavailable' && condition.status === 'True',

@@ -8,6 +8,8 @@ export interface ReadyEndpoints {
   readonly serving: boolean
   /** Nodes with a ready endpoint. If undefined, every node is assumed to have a ready endpoint. */
   readonly nodes: ReadonlySet<string> | undefined
+  /** Those of `nodes` whose endpoints all terminate. Absent if there are none, or no other node has a ready endpoint. */
+  readonly terminating?: ReadonlySet<string>
 }
 
 /** Summary of the ready endpoints of a Service. */
@@ -15,6 +17,10 @@ export interface Endpoints extends ReadyEndpoints {
   /** Only the endpoints that have an address. As in MetalLB, BGP uses these, while layer 2 counts all endpoints. */
   readonly addressed: ReadyEndpoints
 }
+
+/** Ready, which is the default, and so not terminating. */
+export const isReadyEndpoint = ({ conditions }: Pick<Endpoint, 'conditions'>): boolean =>
+  conditions.ready !== false
 
 /** Ready (the default), or terminating but still serving. */
 export function canServe({ conditions }: Pick<Endpoint, 'conditions'>): boolean {
@@ -29,28 +35,33 @@ export function canServe({ conditions }: Pick<Endpoint, 'conditions'>): boolean 
 export function chosenEndpoints<Item extends Pick<Endpoint, 'conditions'>>(
   endpoints: readonly Item[],
 ): readonly Item[] {
-  const ready = endpoints.filter(({ conditions }) => conditions.ready !== false)
+  const ready = endpoints.filter(isReadyEndpoint)
   return ready.length > 0 ? ready : endpoints.filter(canServe)
+}
+
+const nodesOf = (endpoints: readonly Endpoint[]): Set<string> =>
+  new Set(endpoints.flatMap(({ nodeName }) => nodeName ?? []))
+
+/** @param serving endpoints that pass `canServe` */
+function summaryOf(serving: readonly Endpoint[], rules: number): ReadyEndpoints {
+  const summary = { serving: serving.length > 0, nodes: nodesOf(serving) }
+  if (rules < protocolVersions.terminatingEndpoints || serving.every(isReadyEndpoint)) return summary
+  const ready = nodesOf(serving.filter(isReadyEndpoint))
+  if (ready.size === 0 || ready.size === summary.nodes.size) return summary
+  return { ...summary, terminating: new Set([...summary.nodes].filter(name => !ready.has(name))) }
 }
 
 /** Summarises the EndpointSlices of one Service. FQDN slices are skipped, because kube-proxy ignores them. */
 export function summarise(slices: Iterable<EndpointSlice>, rules = latestProtocolVersion): Endpoints {
-  const nodes = new Set<string>()
-  const addressedNodes = new Set<string>()
-  let serving = false
-  let addressedServing = false
-  for (const slice of slices) {
-    if (rules >= protocolVersions.kubernetesEligibility && slice.addressType === 'FQDN') continue
-    for (const endpoint of slice.endpoints) {
-      if (!canServe(endpoint)) continue
-      serving = true
-      if (endpoint.nodeName !== undefined) nodes.add(endpoint.nodeName)
-      if (endpoint.addresses.length === 0) continue
-      addressedServing = true
-      if (endpoint.nodeName !== undefined) addressedNodes.add(endpoint.nodeName)
-    }
+  const serving = [...slices]
+    .filter(({ addressType }) => rules < protocolVersions.kubernetesEligibility || addressType !== 'FQDN')
+    .flatMap(({ endpoints }) => endpoints.filter(canServe))
+  const addressed = serving.filter(({ addresses }) => addresses.length > 0)
+  const summary = summaryOf(serving, rules)
+  return {
+    ...summary,
+    addressed: addressed.length === serving.length ? summary : summaryOf(addressed, rules),
   }
-  return { serving, nodes, addressed: { serving: addressedServing, nodes: addressedNodes } }
 }
 
 const all: ReadyEndpoints = { serving: true, nodes: undefined }

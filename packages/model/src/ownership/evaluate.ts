@@ -4,6 +4,7 @@ import type { Service } from '../resources/index.ts'
 import type { HealthCheckFailures } from './bgp/health-check-failures.ts'
 import { bgpIntent } from './bgp/intent.ts'
 import type { BgpPools } from './bgp/pools.ts'
+import type { Cluster } from './cluster.ts'
 import type { EndpointIndex } from './endpoints.ts'
 import { type Layer2Pools, layer2Intent } from './layer2/intent.ts'
 import type { SubnetIndex } from './layer2/subnet-index.ts'
@@ -14,6 +15,7 @@ export interface EvaluationInputs {
   readonly layer2Pools: Layer2Pools
   readonly bgpPools: BgpPools
   readonly endpoints: EndpointIndex
+  readonly nodes: Cluster
   readonly subnets: SubnetIndex
   readonly healthFailures: HealthCheckFailures
   readonly nodeAddresses?: NodeAddresses
@@ -52,6 +54,9 @@ export function evaluate(
     : undefined
   const bgp =
     bgpPool &&
-    inputs.healthFailures.applyTo(bgpIntent(service, addresses, bgpPool, endpoints, nodeAddresses), addresses)
+    inputs.healthFailures.applyTo(
+      bgpIntent(service, addresses, bgpPool, endpoints, inputs.nodes, nodeAddresses),
+      addresses,
+    )
   return { key, service, assignment, pooled, layer2, bgp, ...unelected }
 }

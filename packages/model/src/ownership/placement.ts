@@ -50,7 +50,7 @@ export class Placement {
   /**
    * Why the owner beat the next candidate. Undefined if there is no other candidate.
    *
-   * - `place`: the other candidates are in hold-down, reach the clients less well, or lack local endpoints.
+   * - `place`: the other candidates are in hold-down, reach the clients less well, or lack ready local endpoints.
    * - `preference`: an advertisement prefers the owner.
    * - `digest`: the owner has the smallest hash.
    * - `claim`: the ranking was overridden by `--sticky`, by `--spread`, or to keep a Service's addresses on

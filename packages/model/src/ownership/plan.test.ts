@@ -103,6 +103,31 @@ describe('the owner of a Service', () => {
     )
   })
 
+  describe('with the policy Local and a terminating Pod on node-c', () => {
+    const rollout = inputs({
+      services: [service('web', { local: true })],
+      slices: [slice('web', ['node-b', { node: 'node-c', ready: false, serving: true }])],
+    })
+    const ownerWith = (more: Partial<PlanInputs>) =>
+      plan({ ...rollout, ...more }).services.get('default/web')?.owner
+
+    it('is the node with the ready Pod, and node-c is its standby', () => {
+      expect(verdicts(plan(rollout))).toContain('node-b speaks, node-c terminatingEndpoints')
+      expect(plan(rollout).services.get('default/web')?.succession()).toEqual(['node-b', 'node-c'])
+    })
+
+    it('is the node with the ready Pod, even in hold-down or against a sticky owner', () => {
+      const [address = ''] = plan(rollout).addresses.keys()
+      expect(ownerWith({ held: new Set(['node-b']) })).toBe('node-b')
+      expect(ownerWith({ incumbents: new Map([[address, 'node-c']]) })).toBe('node-b')
+    })
+
+    it('is node-c if the other node is down, or if a speaker has the rule of MetalLB', () => {
+      expect(ownerWith({ alive: new Set(['node-a', 'node-c']) })).toBe('node-c')
+      expect([ownerWith({ rules: 1 }), ownerWith({ rules: 8 })]).toEqual(['node-c', 'node-c'])
+    })
+  })
+
   it('is a node that an advertisement includes', () => {
     const nodes = [
       node('node-a'),
@@ -584,14 +609,19 @@ const anySlice = fc
   .tuple(
     fc.constantFrom(...serviceNames),
     some(nodeNames),
+    some(nodeNames),
     flags,
     fc.constantFrom<string[]>([], ['10.9.0.1']),
     fc.constantFrom('IPv4', 'IPv4', 'FQDN'),
   )
-  .map(([name, hosts, ready, addresses, addressType]) => ({
+  .map(([name, hosts, terminating, ready, addresses, addressType]) => ({
     ...slice(
       name,
-      hosts.map(host => ({ node: host, ready, addresses })),
+      hosts.map(host => ({
+        node: host,
+        addresses,
+        ...(terminating.includes(host) ? { ready: false, serving: true } : { ready }),
+      })),
     ),
     addressType,
   }))

@@ -144,6 +144,12 @@ export class ServicePlan {
     return [...(bgp ? (['bgp'] as const) : []), ...(layer2 ? (['layer2'] as const) : [])]
   }
 
+  /** With `externalTrafficPolicy: Local`, the nodes that have an endpoint that can serve. Otherwise empty. */
+  get endpointNodes(): readonly string[] {
+    const { layer2, bgp } = this.#record
+    return [...(layer2?.locals ?? bgp?.locals ?? [])].sort()
+  }
+
   /** The assigned addresses that no node announces by any protocol. */
   get unannounced(): readonly string[] {
     return this.unannouncedWithout(noPeers)
@@ -247,7 +253,10 @@ export class ServicePlan {
     const reaches = (conditions: NodeFacts['inability']): boolean =>
       layer2 !== undefined && isInSubnet(conditions, layer2.surroundings)
     const isElsewhere = !reaches(facts.inability) && reaches(this.#state.cluster.get(owner)?.inability)
-    return ineligible ?? (facts.held ? 'heldDown' : isElsewhere ? 'otherSubnet' : 'notOwner')
+    if (ineligible) return ineligible
+    const isTerminating = (node: string): boolean => layer2?.terminating?.has(node) === true
+    if (isTerminating(facts.name) && !isTerminating(owner)) return 'terminatingEndpoints'
+    return facts.held ? 'heldDown' : isElsewhere ? 'otherSubnet' : 'notOwner'
   }
 
   /** The ranked candidates of `placement`. */

@@ -175,6 +175,7 @@ export class Planner {
       layer2Pools: this.#layer2Pools,
       bgpPools: this.#bgpPools,
       endpoints: this.#endpoints,
+      nodes,
       subnets: segments,
       healthFailures: unserved,
       standalone,
@@ -193,6 +194,8 @@ export class Planner {
         known?.service === service &&
         known.assignment === assignment &&
         !changed.has(key) &&
+        // Whether terminating endpoints withdraw depends on the other nodes.
+        (nodes === this.#state.cluster || !known.bgp?.terminating) &&
         !changedPools.has(assignment.pool)
       records.set(key, isUnchanged ? known : evaluate(key, service, assignment, common))
     }

@@ -33,7 +33,9 @@ export const protocolVersions = {
   syncGroups: 8,
   /** Speakers with direct server return exchange the hash buckets in which they have connections. */
   bucketClaims: 8,
+  /** With `externalTrafficPolicy: Local`, a node whose Pods all terminate announces only if no eligible node has a ready Pod. */
+  terminatingEndpoints: 9,
 } as const
 
 /** The highest election protocol version that this release supports. */
-export const latestProtocolVersion: number = protocolVersions.syncGroups
+export const latestProtocolVersion: number = protocolVersions.terminatingEndpoints

@@ -96,3 +96,17 @@ it('names an interface that no node has, and the unannounced address of a pair',
     '2001:db8::1 noPeer: no node announces 2001:db8::1: no BGP session carries IPv6',
   ])
 })
+
+it('names the node and its taint if the only Pod of a Local Service is on a node without a speaker', () => {
+  const edge = node('edge')
+  const taints = [{ key: 'dedicated', value: 'ingress', effect: 'NoSchedule' }]
+  const [reason] = reasonsIn({
+    nodes: [node('node-a'), { ...edge, spec: { ...edge.spec, taints } }],
+    alive: ['node-a'],
+    services: [service('web', { local: true })],
+    slices: [slice('web', ['edge'])],
+  })
+  expect(reason).toContain(
+    'node "edge" has a Pod of the Service, but no running speaker; the node has the taint dedicated',
+  )
+})

@@ -79,6 +79,19 @@ const textOf = (because: SilenceReason, protocol: Protocol): ReasonText =>
       }
     : (everywhere[because] ?? reasonText(because, protocol))
 
+/** The text for `noLocalEndpoints`, which names a node that has a Pod but no speaker. */
+function localEndpointsText(plan: Plan, service: ServicePlan): ReasonText {
+  const node = service.endpointNodes.find(name => plan.nodes.get(name)?.alive === false)
+  if (node === undefined) return textOf('noLocalEndpoints', 'layer2')
+  const sentence = `externalTrafficPolicy is Local, and node "${node}" has a Pod of the Service, but no running speaker`
+  const { taints } = plan.nodes.get(node) ?? {}
+  if (taints === undefined) return { sentence, advice: reasonText('notAlive', 'layer2').advice }
+  return {
+    sentence: `${sentence}; the node has the taint ${taints}`,
+    advice: 'add a toleration to the speakers, with speaker.tolerations in the chart',
+  }
+}
+
 /** The reason of the node that passes the most eligibility checks. */
 function closestFailure(
   service: ServicePlan,
@@ -122,6 +135,8 @@ export function whyUnannounced(plan: Plan, service: ServicePlan, address: string
   const failure = closestFailure(service, nodes)
   const family = familyOf(address)
   const isElected = failure && ['cannotAnnounce', 'notOwner', 'otherSubnet'].includes(failure.because)
+  if (failure?.because === 'noLocalEndpoints')
+    return silent(failure.because, localEndpointsText(plan, service))
   if (failure && !isElected) return silent(failure.because, textOf(failure.because, failure.protocol))
   if (!protocols.includes('layer2')) {
     if (failure?.because === 'notOwner') return silent('notOwner', textOf('notOwner', 'bgp'))

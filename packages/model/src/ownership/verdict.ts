@@ -85,6 +85,11 @@ export const reasons = {
     sentence: 'externalTrafficPolicy is Local and no endpoint on the node can serve',
     advice: 'check the Pods of the Service on that node, or set externalTrafficPolicy to Cluster',
   },
+  terminatingEndpoints: {
+    sentence:
+      'externalTrafficPolicy is Local, the Pods on the node are terminating, and another node has a ready Pod',
+    advice: 'it takes over only if no eligible node has a ready Pod',
+  },
   addressOfNode: {
     sentence: 'the address belongs to a node, which would become unreachable if another node announced it',
     advice: 'give the Service another address, and exclude node addresses from the IPAddressPool',

@@ -147,7 +147,27 @@ function evaluate(
     if (because === undefined) announced.push(...routes)
     else silent.push(`${place.name} ${because}`)
   }
-  return withoutUnserved(announced, silent, world)
+  const isReady = (node: string): boolean =>
+    healthy.some(({ nodeName, conditions }) => nodeName === node && conditions.ready !== false)
+  const prefersReady =
+    service.spec.externalTrafficPolicy === 'Local' &&
+    (world.rules ?? latestProtocolVersion) >= protocolVersions.terminatingEndpoints &&
+    announced.some(({ node }) => isReady(node))
+  if (!prefersReady) return withoutUnserved(announced, silent, world)
+  const drained = silent
+    .filter(line => line.endsWith(' cannotAnnounce'))
+    .map(line => line.split(' ')[0] ?? '')
+  const terminating = new Set(
+    [...announced.map(({ node }) => node), ...drained].filter(node => !isReady(node)),
+  )
+  return withoutUnserved(
+    announced.filter(({ node }) => !terminating.has(node)),
+    [
+      ...silent.filter(line => !terminating.has(line.split(' ')[0] ?? '')),
+      ...[...terminating].map(node => `${node} terminatingEndpoints`),
+    ],
+    world,
+  )
 }
 
 /** Unhealthy nodes withdraw an address if any healthy node announces it. */

@@ -53,3 +53,15 @@ it('does not delay initial endpoints, new Services, or nodes that already had an
   expect(nodes([sliceOn('web', 'n1', 'n2'), sliceOn('mail', 'n1', 'n3')])).toEqual(['n1,n2', 'n1,n3'])
   expect(nodes([sliceOn('web', 'n1', 'n2'), sliceOn('mail', 'n3')])).toEqual(['n1,n2', 'n3'])
 })
+
+it('does not keep a VIP on a terminating endpoint, unless an older speaker would', () => {
+  const rolled = (rules: number) => {
+    const delay = new EndpointDelay(new FakeClock(), () => {})
+    delay.update([sliceOn('web', 'n1')], rules)
+    const slice = sliceOn('web', 'n1', 'n2')
+    const conditions = { ready: false, serving: true }
+    const endpoints = slice.endpoints.map((endpoint, i) => (i === 0 ? { ...endpoint, conditions } : endpoint))
+    return delay.update([{ ...slice, endpoints }], rules)[0]?.endpoints.map(({ nodeName }) => nodeName)
+  }
+  expect([rolled(8), rolled(9)]).toEqual([['n1'], ['n1', 'n2']])
+})

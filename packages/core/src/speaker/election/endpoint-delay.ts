@@ -1,15 +1,18 @@
 import type { ServiceEndpoint as Endpoint, EndpointSlice } from '@carillon/model'
-import { canServe } from '@carillon/model/unstable'
+import { canServe, isReadyEndpoint, latestProtocolVersion, protocolVersions } from '@carillon/model/unstable'
 import type { Clock } from '@carillon/runtime'
 import { Debounce, diffLists, objectKey } from '@carillon/runtime/unstable'
 import { kubeProxySyncMs } from '../timeouts.ts'
 
 const keyOf = ({ metadata }: EndpointSlice): string => objectKey(metadata)
 
-const nodesOf = ({ endpoints }: EndpointSlice): ReadonlySet<string> =>
+/** Whether an endpoint makes its node a full candidate. */
+type Counts = (endpoint: Endpoint) => boolean
+
+const nodesOf = ({ endpoints }: EndpointSlice, counts: Counts): ReadonlySet<string> =>
   new Set(
     endpoints.flatMap(endpoint =>
-      canServe(endpoint) && endpoint.nodeName !== undefined ? [endpoint.nodeName] : [],
+      counts(endpoint) && endpoint.nodeName !== undefined ? [endpoint.nodeName] : [],
     ),
   )
 
@@ -21,8 +24,8 @@ interface DelayedSlice {
 }
 
 /**
- * Hides the first endpoints of a node from the election until kube-proxy has had time to program them. An
- * address that moved to the node earlier would drop connections. If the slice has no other serving endpoint,
+ * Hides the first ready endpoints of a node from the election until kube-proxy has had time to program them. An
+ * address that moved to the node earlier would drop connections. If the slice has no other ready endpoint,
  * new endpoints count immediately.
  */
 export class EndpointDelay implements Disposable {
@@ -39,10 +42,12 @@ export class EndpointDelay implements Disposable {
   }
 
   /** Returns the slices without the hidden endpoints. Nothing is hidden in a slice that is seen for the first time. */
-  update(slices: readonly EndpointSlice[]): readonly EndpointSlice[] {
+  update(slices: readonly EndpointSlice[], rules: number = latestProtocolVersion): readonly EndpointSlice[] {
+    // Older speakers do not tell terminating endpoints from ready endpoints.
+    const counts = rules < protocolVersions.terminatingEndpoints ? canServe : isReadyEndpoint
     const now = this.#clock.now()
     const isSame = slices === this.#slices
-    if (!isSame) this.#trackNewEndpoints(slices, now)
+    if (!isSame) this.#trackNewEndpoints(slices, counts, now)
     const hasExpired = this.#expire(now)
     if (isSame && !hasExpired) return this.#visible
     this.#visible =
@@ -50,21 +55,21 @@ export class EndpointDelay implements Disposable {
         ? slices
         : slices.map(slice => {
             const delayed = this.#delayed.get(keyOf(slice))
-            return delayed?.slice === slice ? withoutEndpointsOn(slice, delayed.nodes) : slice
+            return delayed?.slice === slice ? withoutEndpointsOn(slice, delayed.nodes, counts) : slice
           })
     return this.#visible
   }
 
-  #trackNewEndpoints(slices: readonly EndpointSlice[], now: number): void {
+  #trackNewEndpoints(slices: readonly EndpointSlice[], counts: Counts, now: number): void {
     const { removed, added } = diffLists(this.#slices ?? slices, slices)
     this.#slices = slices
-    const before = new Map(removed.map(slice => [keyOf(slice), nodesOf(slice)]))
+    const before = new Map(removed.map(slice => [keyOf(slice), nodesOf(slice, counts)]))
     const after = new Map(added.map(slice => [keyOf(slice), slice]))
     for (const key of before.keys()) if (!after.has(key)) this.#delayed.delete(key)
     for (const [key, slice] of after) {
       const previousNodes = before.get(key)
       if (!previousNodes) continue
-      const currentNodes = nodesOf(slice)
+      const currentNodes = nodesOf(slice, counts)
       const nodes = this.#delayed.get(key)?.nodes ?? new Map<string, number>()
       for (const node of nodes.keys()) if (!currentNodes.has(node)) nodes.delete(node)
       for (const node of currentNodes) if (!previousNodes.has(node)) nodes.set(node, now + kubeProxySyncMs)
@@ -95,8 +100,12 @@ export class EndpointDelay implements Disposable {
   }
 }
 
-function withoutEndpointsOn(slice: EndpointSlice, nodes: ReadonlyMap<string, number>): EndpointSlice {
+function withoutEndpointsOn(
+  slice: EndpointSlice,
+  nodes: ReadonlyMap<string, number>,
+  counts: Counts,
+): EndpointSlice {
   const isDelayed = ({ nodeName }: Endpoint): boolean => nodeName !== undefined && nodes.has(nodeName)
   const endpoints = slice.endpoints.filter(endpoint => !isDelayed(endpoint))
-  return endpoints.some(canServe) ? { ...slice, endpoints } : slice
+  return endpoints.some(counts) ? { ...slice, endpoints } : slice
 }

@@ -107,6 +107,15 @@ describe('BGP eligibility', () => {
     expect(verdicts(plan(bgp([{}], { ...local, slices: [] })))).toBe(everybody('noLocalEndpoints'))
   })
 
+  it('withdraws a Local Service from a node whose Pods terminate, while an eligible node has a ready Pod', () => {
+    const slices = [slice('web', ['node-b', { node: 'node-c', ready: false, serving: true }])]
+    const rollout = bgp([{}], { services: [service('web', { local: true })], slices })
+    expect(verdicts(plan(rollout))).toContain('node-b speaks, node-c terminatingEndpoints')
+    expect(plan(rollout).advertisementsFor('node-c', 'each')).toEqual([])
+    expect(verdicts(plan({ ...rollout, alive: new Set(['node-c']) }))).toContain('node-c speaks')
+    expect(verdicts(plan({ ...rollout, rules: 8 }))).toContain('node-b speaks, node-c speaks')
+  })
+
   it('announces a standalone Service without EndpointSlices from every node', () => {
     const world: ClusterSketch = { nodes: [], alive: ['node-a', 'node-b'], standalone: true, slices: [] }
     expect(verdicts(plan(bgp([{}], world)))).toBe('node-a speaks, node-b speaks')

@@ -2,7 +2,7 @@ import { type Family, familyOf, formatAddress, maskAddress, parseAddress } from 
 import { sameSet } from '@carillon/runtime/unstable'
 import type { NodeAddresses } from '../../node-addresses.ts'
 import type { Service } from '../../resources/index.ts'
-import type { NodeFacts } from '../cluster.ts'
+import type { Cluster, NodeFacts } from '../cluster.ts'
 import type { Endpoints } from '../endpoints.ts'
 import type { EligibilityCheck, SilenceReason } from '../verdict.ts'
 import type { BgpPolicy } from './policy.ts'
@@ -23,6 +23,8 @@ export interface BgpIntent {
   readonly serving: boolean
   /** The only eligible nodes (externalTrafficPolicy Local); undefined: no such restriction. */
   readonly locals: ReadonlySet<string> | undefined
+  /** Those of `locals` whose endpoints all terminate, and whether they withdraw because an eligible node has a ready endpoint. */
+  readonly terminating?: { readonly nodes: ReadonlySet<string>; readonly withdraw: boolean }
   /** Distinct prefixes. */
   readonly routes: readonly Route[]
   /** Routes that must not be announced because they lead to a node itself. */
@@ -64,6 +66,7 @@ export function bgpIntent(
   addresses: readonly string[],
   pool: BgpPool,
   { addressed }: Endpoints,
+  cluster: Cluster,
   nodeAddresses?: NodeAddresses,
 ): BgpIntent {
   const policy = pool.policyFor(metadata.labels)
@@ -74,7 +77,14 @@ export function bgpIntent(
   const withheld = nodeIps.length === 0 ? none : routesOf(nodeIps, policy).filter(isHost)
   const routes =
     withheld.length === 0 ? all : all.filter(({ prefix }) => withheld.every(route => route.prefix !== prefix))
-  return { policy, serving: addressed.serving, locals, routes, withheld }
+  const intent = { policy, serving: addressed.serving, locals, routes, withheld }
+  const nodes = addressed.terminating
+  if (!locals || !nodes) return intent
+  const withdraw = [...locals].some(name => {
+    const facts = cluster.get(name)
+    return !nodes.has(name) && facts !== undefined && bgpIneligibleReason(intent, facts) === undefined
+  })
+  return { ...intent, terminating: { nodes, withdraw } }
 }
 
 const sameRoutes = (a: readonly Route[], b: readonly Route[]): boolean =>
@@ -84,6 +94,8 @@ const sameRoutes = (a: readonly Route[], b: readonly Route[]): boolean =>
 export function sameBgpIntent(a: BgpIntent | undefined, b: BgpIntent | undefined): boolean {
   if (a === b) return true
   if (!a || !b || a.policy !== b.policy || a.serving !== b.serving) return false
+  if (a.terminating?.withdraw !== b.terminating?.withdraw) return false
+  if (!sameSet(a.terminating?.nodes, b.terminating?.nodes)) return false
   if (a.unserved || b.unserved)
     for (const { prefix } of a.routes)
       if (!sameSet(a.unserved?.get(prefix), b.unserved?.get(prefix))) return false
@@ -93,12 +105,18 @@ export function sameBgpIntent(a: BgpIntent | undefined, b: BgpIntent | undefined
 const isLocal = ({ locals }: BgpIntent, { name }: NodeFacts): boolean =>
   locals === undefined || locals.has(name)
 
+const takesNewConnections = ({ terminating }: BgpIntent, { name }: NodeFacts): boolean =>
+  !terminating?.withdraw || !terminating.nodes.has(name)
+
 const isHealthy = ({ unserved }: BgpIntent, { name }: NodeFacts, prefix: string): boolean =>
   unserved?.get(prefix)?.has(name) !== true
 
 /** Whether the endpoints and health checks allow the node to announce a prefix of the intent. */
 export const canServeFrom = (intent: BgpIntent, facts: NodeFacts, prefix: string): boolean =>
-  intent.serving && isLocal(intent, facts) && isHealthy(intent, facts, prefix)
+  intent.serving &&
+  isLocal(intent, facts) &&
+  takesNewConnections(intent, facts) &&
+  isHealthy(intent, facts, prefix)
 
 const offersAny = (policy: BgpPolicy, routes: readonly Route[], labels: NodeFacts['labels']): boolean =>
   routes.some(({ family, length }) => policy.offer(labels, family, length) !== undefined)
@@ -110,7 +128,7 @@ const passesPolicy =
 
 /**
  * The eligibility checks of BGP in order, the first failure being the reason. The order is MetalLB's, with
- * `notAlive` before, and `addressOfNode`, `noPeer` and `cannotAnnounce` after.
+ * `notAlive` before, and `addressOfNode`, `noPeer`, `terminatingEndpoints` and `cannotAnnounce` after.
  */
 export const bgpChecks: readonly EligibilityCheck<BgpIntent>[] = [
   { because: 'notAlive', passes: (_, { alive }) => alive },
@@ -128,6 +146,7 @@ export const bgpChecks: readonly EligibilityCheck<BgpIntent>[] = [
       !offersAny(policy, withheld, labels) || offersAny(policy, routes, labels),
   },
   { because: 'noPeer', passes: ({ policy, routes }, { labels }) => offersAny(policy, routes, labels) },
+  { because: 'terminatingEndpoints', passes: takesNewConnections },
   {
     because: 'cannotAnnounce',
     passes: (intent, facts) =>

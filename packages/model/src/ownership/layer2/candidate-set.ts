@@ -42,6 +42,8 @@ export interface ElectionScope {
   readonly ads: readonly Layer2Ad[]
   /** The only eligible nodes; undefined: no such restriction. */
   readonly locals: ReadonlySet<string> | undefined
+  /** Those of `locals` whose endpoints all terminate. They rank below all other nodes. */
+  readonly terminating?: ReadonlySet<string> | undefined
   /** Nodes with local endpoints for every Service on a shared address. They outrank the other nodes. */
   readonly servingAll: ReadonlySet<string> | undefined
   /** The published subnets that contain the addresses. */
@@ -58,22 +60,30 @@ export const reachabilityBonus: number = 2 ** 41
 /** Score bonus for a node that is not in hold-down. Exceeds the bonus for the highest reachability. */
 const notHeldDownBonus = (maxReachability + 1) * reachabilityBonus
 
+/**
+ * Scales the bonus of a node whose endpoints all terminate to below any other bonus. The scores of all other nodes must stay as they
+ * are, because speakers of different versions compare them.
+ */
+const terminatingScale = 2 ** -8
+
 /** The highest priority level: the score of a node in units of `reachabilityBonus`. */
 export const maxPriorityLevel: number = 2 * maxReachability + 1
 
 /**
  * The part of a node's score that outweighs all advertisement preferences. From most to least significant:
- * not in hold-down, reachability, local endpoints for every Service on the address.
+ * a ready endpoint, not in hold-down, reachability, local endpoints for every Service on the address.
  */
 export function priorityBonus(
-  { ads, servingAll, surroundings, family }: Omit<ElectionScope, 'locals'>,
+  { ads, terminating, servingAll, surroundings, family }: Omit<ElectionScope, 'locals'>,
   facts: NodeFacts,
 ): number {
   const level = reachability(facts.inability, surroundings, family, () =>
     usesAllInterfaces(ads, family, facts),
   )
   const isServingAll = servingAll?.has(facts.name) === true
-  return (facts.held ? 0 : notHeldDownBonus) + level * reachabilityBonus + (isServingAll ? servesAllBonus : 0)
+  const bonus =
+    (facts.held ? 0 : notHeldDownBonus) + level * reachabilityBonus + (isServingAll ? servesAllBonus : 0)
+  return terminating?.has(facts.name) ? bonus * terminatingScale : bonus
 }
 
 /** The candidates of an election. */
@@ -117,7 +127,7 @@ export function candidatesFor(scope: ElectionScope, cluster: Cluster): Candidate
   return { scores, top, topScore }
 }
 
-/** Whether a sticky owner may keep its address: no candidate beats it on hold-down or reachability. */
+/** Whether a sticky owner may keep its address: no candidate beats it on ready endpoints, hold-down or reachability. */
 export function mayKeep({ scores, topScore, step = reachabilityBonus }: CandidateSet, node: string): boolean {
   const stepOf = (score: number): number => Math.floor(score / step)
   const score = scores.get(node)

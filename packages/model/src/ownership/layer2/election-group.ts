@@ -9,12 +9,13 @@ import { TopCandidates } from './top-candidates.ts'
 const openKeys = new WeakMap<ElectionScope['ads'], Map<string, string>>()
 
 /** A key of the scope's content: Services of different pools and advertisements may share their candidates. */
-export function electionGroupKey({ ads, locals, servingAll, surroundings, family }: ElectionScope): string {
+export function electionGroupKey(scope: ElectionScope): string {
+  const { ads, locals, terminating, servingAll, surroundings, family } = scope
   const isOpen = !locals && !servingAll
   const place = `${family} ${surroundings.key}`
   const known = isOpen ? openKeys.get(ads)?.get(place) : undefined
   if (known !== undefined) return known
-  const names = [locals, servingAll].map(set => set && [...set].sort())
+  const names = [locals, terminating, servingAll].map(set => set && [...set].sort())
   const key = JSON.stringify([place, ads.map(({ text }) => text).sort(), names])
   if (isOpen) openKeys.set(ads, new Map(openKeys.get(ads)).set(place, key))
   return key
@@ -131,7 +132,10 @@ export class ElectionGroup {
    * later than the node, and must not cause a second move.
    */
   bestAmong(nodes: Cluster): readonly string[] {
-    return candidatesIn({ ...this.#scope, locals: undefined, servingAll: undefined }, nodes).top
+    return candidatesIn(
+      { ...this.#scope, locals: undefined, terminating: undefined, servingAll: undefined },
+      nodes,
+    ).top
   }
 
   /** Whether `node` wins the address if `winner` fails. `node` must be a top candidate without `winner`. */

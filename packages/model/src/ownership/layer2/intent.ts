@@ -23,6 +23,8 @@ export interface Layer2Intent {
   readonly refused: SilenceReason | undefined
   /** The only eligible nodes (externalTrafficPolicy Local); undefined: no such restriction. */
   readonly locals: ReadonlySet<string> | undefined
+  /** Those of `locals` whose endpoints all terminate. They rank below all other nodes. */
+  readonly terminating?: ReadonlySet<string> | undefined
   /** Nodes with local endpoints for every Service on a shared address. They outrank the other nodes. */
   readonly servingAll: ReadonlySet<string> | undefined
   /** The published subnets that contain the Service's addresses. Nodes attached to them are preferred. */
@@ -125,7 +127,8 @@ export function layer2Intent(
   const all = [...new Set(addresses.map(familyOf))]
   const families = sharedFamilies.of(all.join(), all)
   const locals = local ? endpoints.nodes : undefined
-  return intern({ ads, refused, locals, servingAll: undefined, surroundings, families })
+  const terminating = local ? endpoints.terminating : undefined
+  return intern({ ads, refused, locals, terminating, servingAll: undefined, surroundings, families })
 }
 
 /** The nodes with local endpoints for all of the Services. Undefined if the Services have the same eligible nodes. */
@@ -143,7 +146,11 @@ export function sameLayer2Intent(a: Layer2Intent | undefined, b: Layer2Intent | 
   if (!a || !b || a.refused !== b.refused || a.ads.length !== b.ads.length) return false
   if (!a.ads.every((ad, i) => ad === b.ads[i]) || a.families.join() !== b.families.join()) return false
   if (a.surroundings.key !== b.surroundings.key) return false
-  return sameSet(a.locals, b.locals) && sameSet(a.servingAll, b.servingAll)
+  return (
+    sameSet(a.locals, b.locals) &&
+    sameSet(a.terminating, b.terminating) &&
+    sameSet(a.servingAll, b.servingAll)
+  )
 }
 
 /**

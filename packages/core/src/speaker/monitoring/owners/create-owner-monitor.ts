@@ -59,7 +59,10 @@ export function createOwnerMonitor(
       // A node that is ineligible for any other reason is probably on another segment.
       const isNear = ({ name }: Member): boolean => {
         const verdict = planned?.verdict(name)
-        return verdict?.speak === false && ['notOwner', 'noLocalEndpoints'].includes(verdict.because)
+        return (
+          verdict?.speak === false &&
+          ['notOwner', 'noLocalEndpoints', 'terminatingEndpoints'].includes(verdict.because)
+        )
       }
       return readers()
         .filter(isNear)
