@@ -72,6 +72,7 @@ export default defineConfig({
       project('apiserver', realApiServer, 'test/apiserver', 'test/kube/conformance'),
       project('cluster', cluster, 'test/cluster'),
       project('integrations', cluster, 'test/integrations'),
+      project('ingress', cluster, 'test/ingress'),
       project('k3s', k3s, 'test/k3s'),
       project('k3s-ha', k3s, 'test/k3s-ha'),
       project(

@@ -20,7 +20,7 @@ import { table } from './lib/table.mjs'
 /** @typedef {{ results: Measurement['results'], peers: string[], versions: string[] }} TopicResults */
 
 /** Topics that need a real Kubernetes cluster. */
-const inCluster = ['clients', 'connections', 'metallb', 'speed']
+const inCluster = ['clients', 'connections', 'ingress', 'metallb', 'speed']
 
 await main(async () => {
   const all = readdirSync(at('bench'))

@@ -25,6 +25,7 @@ jobs:
             apiserver,
             cluster,
             integrations,
+            ingress,
             k3s,
             k3s-ha,
             upgrade,

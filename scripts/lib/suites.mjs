@@ -36,6 +36,7 @@ export const parts = {
   apiserver: { runs: [['apiserver']], kubernetes: 'current-etcd' },
   cluster: { runs: [['cluster']], ...inCluster },
   integrations: { runs: [['integrations']], ...inCluster },
+  ingress: { runs: [['ingress']], ...inCluster },
   k3s: { runs: [['k3s']], ...inCluster },
   'k3s-ha': { runs: [['k3s-ha']], ...inCluster },
   upgrade: { runs: [['upgrade']], ...inCluster },

@@ -184,6 +184,7 @@ export const programs = [
     for: ['cluster', 'lab'],
     why: 'is called by kube-proxy, and lists flows in lab tests',
   },
+  { command: 'gtlsclient', debian: 'ngtcp2-client', for: ['cluster'], why: 'is an HTTP/3 client' },
   { command: 'ipset', debian: 'ipset', for: ['cluster'], why: 'is called by kube-router' },
   { command: 'curl', debian: 'curl', for: ['cluster', 'lab'], why: 'is a client of Services' },
   {

@@ -4,8 +4,8 @@ import { planOf } from '../acceptance/carillon.ts'
 import { l2, node, pool } from '../acceptance/manifests.ts'
 import { snippets } from './support/snippets.ts'
 
-const [service, gateway] = snippets('docs/ingress.md', 'Pinning the IP of an Ingress or Gateway', 'yaml').map(
-  text => parse(text),
+const [service, gateway] = ['Expose the Ingress controller', 'Gateway API'].map(heading =>
+  parse(snippets('docs/ingress.md', heading, 'yaml').join()),
 )
 
 it.each([

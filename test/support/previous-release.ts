@@ -1,5 +1,5 @@
 import { execFile } from 'node:child_process'
-import { existsSync, rmSync, writeFileSync } from 'node:fs'
+import { existsSync, renameSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { execPath } from 'node:process'
@@ -11,7 +11,7 @@ const repository = fileURLToPath(new URL('../../', import.meta.url))
 /** Outside the repository, where the checkout could resolve the current packages. Later runs reuse the build. */
 const folderOf = (release: string): string => join(tmpdir(), `carillon-release-${release}`)
 const folder = folderOf(commit)
-const archive = join(folder, '.git', 'image.tar')
+const archiveOf = (release: string): string => join(folderOf(release), '.git', 'image.tar')
 
 const run = (command: string, args: readonly string[], cwd: string): Promise<unknown> =>
   promisify(execFile)(command, args, { cwd, timeout: 15 * 60_000, maxBuffer: 1 << 26 })
@@ -21,29 +21,39 @@ export const previousRelease = {
   program: join(folder, 'packages/cli/bin/carillon.js'),
   kustomization: join(folder, 'deploy/kustomize/base'),
   image: `carillon:0.1.0-${commit.slice(0, 7)}`,
-  archive,
+  archive: archiveOf(commit),
 } as const
 
-/** Builds a release from the git history, runs further scripts in it, and returns its program. */
-export async function buildRelease(
-  release: string,
-  ...scripts: readonly (readonly string[])[]
-): Promise<string> {
+/** Builds a release from the git history, and returns its program. */
+export async function buildRelease(release: string): Promise<string> {
   const cwd = folderOf(release)
   const builtMarker = join(cwd, '.git', 'built')
   if (!existsSync(builtMarker)) {
     rmSync(cwd, { recursive: true, force: true })
     await run('git', ['clone', '--no-checkout', repository, cwd], repository)
     await run('git', ['checkout', release], cwd)
-    for (const script of [['scripts/build.mjs'], ...scripts]) await run(execPath, script, cwd)
+    await run(execPath, ['scripts/build.mjs'], cwd)
     writeFileSync(builtMarker, '')
   }
   return join(cwd, 'packages/cli/bin/carillon.js')
 }
 
+/** Builds a release with its image. Returns the image archive and the folder of its chart. */
+export async function buildReleaseImage(
+  release: string,
+): Promise<{ readonly archive: string; readonly chart: string }> {
+  await buildRelease(release)
+  const cwd = folderOf(release)
+  const archive = archiveOf(release)
+  if (!existsSync(archive)) {
+    await run(execPath, ['scripts/image.mjs', '--with', 'none', '--save', `${archive}.new`], cwd)
+    renameSync(`${archive}.new`, archive)
+  }
+  return { archive, chart: join(cwd, 'deploy/helm/carillon') }
+}
+
 /** A global setup for vitest. */
 export async function setup(): Promise<void> {
   // Without root, the upgrade tests are skipped.
-  if (process.getuid?.() === 0)
-    await buildRelease(commit, ['scripts/image.mjs', '--with', 'none', '--save', archive])
+  if (process.getuid?.() === 0) await buildReleaseImage(commit)
 }

@@ -23,7 +23,8 @@ const connect = () => {
   open++
   const request = get(urls[url], { agent: false }, response => {
     response.resume()
-    response.on('end', () => end())
+    const { statusCode = 0 } = response
+    response.on('end', () => end(statusCode < 400 ? undefined : new Error(`HTTP ${statusCode}`)))
     response.on('error', end)
   })
   const timer = setTimeout(() => request.destroy(new Error('no answer within a second')), timeoutMs)

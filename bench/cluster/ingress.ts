@@ -1,0 +1,53 @@
+import { setTimeout as pause } from 'node:timers/promises'
+import { it } from 'vitest'
+import { IngressCluster, type Variant, variants } from '../../test/ingress/support/ingress-cluster.ts'
+import { record, runs } from './support/measurements.ts'
+
+// For `npm run bench -- ingress`.
+
+const services = 50
+/** After a node's return, its peers write detours for about eleven seconds. */
+const restMs = 15_000
+
+/** Cuts off n2 at rest, and n3 as soon as n2 serves again. */
+async function measureFailures(lab: IngressCluster, product: string, variant: Variant): Promise<void> {
+  const addresses = await lab.addServices(services, variant)
+  for (let run = 0; run < runs; run++) {
+    await pause(restMs)
+    for (const [node, when] of [
+      ['n2', 'at rest'],
+      ['n3', 'after a return'],
+    ] as const) {
+      await lab.settle(addresses)
+      const [outcome] = await lab.observe([addresses], () => lab.fail(node))
+      await lab.cluster.cut(node, false)
+      const name = `node failure, ${services} Services, ${when}: ${variant}`
+      record({ name, product, value: outcome?.lastFailureMs ?? Number.NaN, unit: 'ms' })
+    }
+  }
+}
+
+it.each([
+  ['Carillon', undefined],
+  ['Carillon 0.2.0', '65b9505a'],
+])('measures the failed requests behind Traefik with %s', { timeout: 3600_000 }, async (product, release) => {
+  await using lab = await IngressCluster.start(release)
+  const measure = async (event: string, act: () => Promise<unknown>): Promise<void> => {
+    await lab.settle()
+    const outcomes = await lab.observeVariants(act)
+    for (const variant of variants)
+      record({ name: `${event}: ${variant}`, product, value: outcomes[variant].failed, unit: 'requests' })
+  }
+  await measure('after the installation', () => pause(3000))
+  await measure('node failure', () => lab.fail('n2'))
+  await lab.cluster.cut('n2', false)
+  for (const variant of ['Cluster, DSR', 'Cluster'] as const) await measureFailures(lab, product, variant)
+  await lab.cluster.kubectl(
+    'delete',
+    'service',
+    ...Array.from({ length: services - variants.length }, (_, i) => `more-${i}`),
+  )
+  await measure('graceful rollout', () => lab.rollOut())
+  await measure('rollout', () => lab.rollOut())
+  await measure('drain', () => lab.drain())
+})
