@@ -38,11 +38,24 @@ cluster() { kubectl config view --flatten -o "jsonpath={.clusters[0].cluster.$1}
 cluster certificate-authority-data | base64 -d > ca.crt
 KUBERNETES_SERVICE_HOST=127.0.0.1 KUBERNETES_SERVICE_PORT=$(cluster server | sed 's/.*://') node apply.mjs .`
 
+const helmOf = (major: number): string =>
+  major === 3 ? join(kubernetesPrograms(), 'helm') : clusterProgram('helm')
+
+/**
+ * Installs the chart of a commit, which stays in the folder `old`. The hooks of 2bc3f564 can run before their
+ * CRDs are established, so kubectl creates them.
+ */
+const installEarlier = (commit: string, major: number, values: string): string => `mkdir old
+git -C node_modules/.. archive ${commit}:deploy/helm/carillon | tar -xC old
+${helmOf(major)} install carillon old -n metallb-system --no-hooks ${values}
+kubectl wait --for condition=Established crd --all
+hooks=$(helm get hooks carillon -n metallb-system)
+[ -z "$hooks" ] || echo "$hooks" | kubectl ${major === 3 ? 'create' : 'apply --server-side'} --field-manager helm -f -`
+
 /** A cluster without Carillon's CRDs. */
 async function freshCluster(major = 4) {
   const cluster = await startCluster()
-  const helm = major === 3 ? join(kubernetesPrograms(), 'helm') : clusterProgram('helm')
-  const shell = new GuideShell(cluster.kubeconfig(), { helm })
+  const shell = new GuideShell(cluster.kubeconfig(), { helm: helmOf(major) })
   await shell.run('kubectl get namespace metallb-system || kubectl create namespace metallb-system')
   expect(await shell.run('kubectl get crds -o name')).not.toContain('metallb.io')
   const kinds = [
@@ -52,19 +65,22 @@ async function freshCluster(major = 4) {
     'v1beta2/bgppeers',
   ]
   const paths = kinds.map(kind => `/apis/metallb.io/${kind.replace('/', '/namespaces/metallb-system/')}`)
-  /** The specs of the configuration objects, by kind and name. */
-  const objects = async (): Promise<Json> => {
+  /** A part of each configuration object, by kind and name. */
+  const read = async (part: (object: Json) => unknown): Promise<Json> => {
     // The API server responds with 429 until the watch cache of a new CRD is ready.
     const lists = await eventually('the lists', () =>
       Promise.all(paths.map(path => cluster.api.get(path))).catch(() => undefined),
     )
     const items = lists.flatMap(list => list.items)
-    return Object.fromEntries(items.map(({ kind, metadata, spec }) => [`${kind} ${metadata.name}`, spec]))
+    return Object.fromEntries(items.map(item => [`${item.kind} ${item.metadata.name}`, part(item)]))
   }
+  const objects = () => read(({ spec }) => spec)
   return {
     api: cluster.api,
     shell,
     objects,
+    /** An object that was deleted at any time has another UID, or none. */
+    uids: () => read(({ metadata }) => metadata.uid),
     names: async () => Object.keys(await objects()),
     async [Symbol.asyncDispose]() {
       await shell.run('helm uninstall carillon --namespace metallb-system --ignore-not-found')
@@ -116,6 +132,9 @@ it.for([3, 4])(
       metadata: { uid },
       spec: { addresses: ['192.0.2.0/26'] },
     })
+    // The Job's patches do not conflict with a later server-side apply.
+    await shell.run(`helm upgrade ${release} ${pool('lan', '192.0.2.0/25')}`)
+    expect((await api.get(`${pools}/lan`)).spec.addresses).toEqual(['192.0.2.0/25'])
   },
 )
 
@@ -189,17 +208,57 @@ describe.skipIf(noClusterPrograms).each([3, 4])('Helm %i', major => {
   it('upgrades a release of 2bc3f564, whose objects are hooks', async () => {
     await using cluster = await freshCluster(major)
     const { api, shell, names } = cluster
-    // That chart's hooks can run before their CRDs are established, so they are applied by hand.
-    await shell.run(`mkdir old; git -C node_modules/.. archive 2bc3f564:deploy/helm/carillon | tar -xC old
-      helm install carillon old -n metallb-system --no-hooks ${pool('lan', small)} ${pool('old', '198.51.100.0/28')}
-      kubectl wait --for condition=Established crd --all
-      helm get hooks carillon -n metallb-system | kubectl ${major === 3 ? 'create' : 'apply --server-side'} --field-manager helm -f -`)
+    await shell.run(
+      installEarlier('2bc3f564', major, `${pool('lan', small)} ${pool('old', '198.51.100.0/28')}`),
+    )
     const { uid } = (await api.get(lan)).metadata
     await shell.run(`${editCrds}\nhelm upgrade ${release} ${pool('lan', large)}\n${runJob}`)
     expect(await api.get(lan)).toMatchObject({ metadata: { uid }, spec: { addresses: [large] } })
     expect(await names()).toEqual(['IPAddressPool lan', 'L2Advertisement carillon'])
     expect((await api.get(crd('ipaddresspools'))).spec.names.shortNames).toEqual(['later'])
   })
+
+  describe.each(major === 3 ? [3] : [3, 4])(
+    "the upgrade guide's way back to 2bc3f564, installed by Helm %i",
+    installer => {
+      const [prepare = '', rollback = '', downgrade = ''] = snippets(
+        'docs/upgrading.md',
+        'Helm rollback to 2bc3f564',
+      )
+      const upgrade = `helm upgrade ${release} ${pool('lan', large)}`
+      const stepsOf = async (cluster: Awaited<ReturnType<typeof freshCluster>>) => {
+        await cluster.shell.run(installEarlier('2bc3f564', installer, pool('lan', small)))
+        const uids = await cluster.uids()
+        expect(Object.keys(uids)).toEqual(['IPAddressPool lan', 'L2Advertisement carillon'])
+        return async (script: string, range: string) => {
+          await cluster.shell.run(`${script}\n${runJob}`)
+          expect(await cluster.uids(), script).toEqual(uids)
+          expect((await cluster.api.get(lan)).spec.addresses, script).toEqual([range])
+        }
+      }
+
+      it('keeps every object through an automatic and a manual rollback', async () => {
+        await using cluster = await freshCluster(major)
+        const step = await stepsOf(cluster)
+        await step(prepare, small)
+        const generations = "kubectl -n metallb-system get ds,deploy -o 'jsonpath={..metadata.generation}'"
+        expect(await cluster.shell.run(generations)).toBe('1 1')
+        // No Pod becomes ready, so the upgrade fails.
+        const automatic = `${upgrade} ${major === 3 ? '--atomic' : '--rollback-on-failure'} --timeout 2s`
+        await expect(cluster.shell.run(automatic)).rejects.toThrow('UPGRADE FAILED')
+        await step('', small)
+        await step(upgrade, large)
+        await step(rollback, small)
+      })
+
+      it('keeps every object if the release was upgraded without preparation', async () => {
+        await using cluster = await freshCluster(major)
+        const step = await stepsOf(cluster)
+        await step(upgrade, large)
+        await step(downgrade, small)
+      })
+    },
+  )
 
   it('installs as a conditional dependency', async () => {
     await using cluster = await freshCluster(major)
@@ -226,6 +285,51 @@ describe.skipIf(noClusterPrograms).each([3, 4])('Helm %i', major => {
     expect(after).toEqual(major === 3 ? before : { ...before, metadata: after.metadata })
   })
 })
+
+it.skipIf(noClusterPrograms).each(['2bc3f564', '65b9505a'])(
+  'Helm 4 changes, adds and removes pools of a release that Helm 3 installed from %s',
+  async commit => {
+    await using cluster = await freshCluster(4)
+    const { shell, objects, uids } = cluster
+    await shell.run(
+      installEarlier(commit, 3, `${pool('lan', '192.0.2.0/28')} ${pool('old', '198.51.100.0/28')}`),
+    )
+    const { 'IPAddressPool old': _, ...kept } = await uids()
+    // With --reuse-values, the values that later charts have added are missing.
+    await shell.run(
+      `helm upgrade ${release} --reuse-values --set metrics.enabled=true --dry-run=server > /dev/null`,
+    )
+    const changes = `${pool('lan', '192.0.2.0/27')} ${pool('new', '203.0.113.0/28')}`
+    await shell.run(`helm upgrade ${release} ${changes}\n${runJob}`)
+    expect(await shell.run('helm get metadata carillon -n metallb-system')).toContain('client-side apply')
+    expect(await objects()).toEqual({
+      'IPAddressPool lan': expect.objectContaining({ addresses: ['192.0.2.0/27'] }),
+      'IPAddressPool new': expect.objectContaining({ addresses: ['203.0.113.0/28'] }),
+      'L2Advertisement carillon': { ipAddressPools: ['lan', 'new'] },
+    })
+    await shell.run(`helm upgrade ${release} ${pool('lan', '192.0.2.0/26')}\n${runJob}`)
+    expect(await objects()).toEqual({
+      'IPAddressPool lan': expect.objectContaining({ addresses: ['192.0.2.0/26'] }),
+      'L2Advertisement carillon': { ipAddressPools: ['lan'] },
+    })
+    expect(await uids()).toEqual(kept)
+  },
+)
+
+it.skipIf(noClusterPrograms)(
+  "with kustomize as post-renderer, an uninstall keeps exactly the objects that have the README's annotation",
+  async () => {
+    // Helm 4 accepts only plugins as post-renderers.
+    await using cluster = await freshCluster(3)
+    const [values] = snippets('deploy/helm/carillon/README.md', 'GitOps and post-renderers', 'yaml')
+    await cluster.shell.run(`mkdir post; echo 'resources: [all.yaml]' > post/kustomization.yaml
+      printf '#!/bin/sh\\ncat > post/all.yaml; kubectl kustomize post' > render; chmod +x render
+      echo '${values}' | helm install ${release} --post-renderer ./render --values - ${pool('plain', '198.51.100.0/28')}`)
+    expect(await cluster.names()).toEqual(['IPAddressPool lan', 'IPAddressPool plain', 'L2Advertisement lan'])
+    await cluster.shell.run('helm uninstall carillon -n metallb-system')
+    expect(await cluster.names()).toEqual(['IPAddressPool lan', 'L2Advertisement lan'])
+  },
+)
 
 it.skipIf(noClusterPrograms).each(Array.from({ length: 30 }, (_, i) => [i + 1, 3 + (i % 2)]))(
   'first install %i, with Helm %i, creates the pool after its CRD',

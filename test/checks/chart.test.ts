@@ -7,7 +7,7 @@ import { beforeEach, describe, expect, it } from 'vitest'
 import { parse } from 'yaml'
 import { chartFolder, helm, helmAsync, rendered, renderedText } from '../kube/support/chart.ts'
 import type { Json } from '../kube/support/json.ts'
-import { kustomized, objectsOf, withComponents } from '../kube/support/kustomize.ts'
+import { kustomized, kustomizedFiles, objectsOf, withComponents } from '../kube/support/kustomize.ts'
 import { noClusterPrograms } from '../support/cluster-programs.ts'
 
 const namespace = 'metallb-system'
@@ -274,6 +274,32 @@ describe('Helm chart', () => {
       stringData: { password: 'p{{w' },
     })
     expect(JSON.stringify(named('Role', 'carillon-controller').rules)).toContain('["key"]')
+  })
+
+  it("keeps Argo CD's Delete=false on the configuration objects through kustomize, unless crds.keep is false", () => {
+    const key = 'argocd.argoproj.io/sync-options'
+    const ipAddressPools = {
+      lan: { addresses: ['192.0.2.0/28'] },
+      other: { addresses: ['192.0.2.16/28'], annotations: { [key]: 'Prune=false' } },
+      own: { addresses: ['192.0.2.32/28'], annotations: { [key]: 'Delete=confirm' } },
+    }
+    const options = (keep: boolean): Json => {
+      const objects = kustomizedFiles({
+        'kustomization.yaml': 'resources: [all.yaml]',
+        'all.yaml': renderedText({ ipAddressPools, crds: { keep } }),
+      }).filter(({ apiVersion }) => apiVersion === 'metallb.io/v1beta1')
+      return Object.fromEntries(objects.map((one: Json) => [keyOf(one), one.metadata.annotations[key]]))
+    }
+    expect(options(true)).toEqual({
+      'IPAddressPool lan': 'Delete=false',
+      'IPAddressPool other': 'Prune=false,Delete=false',
+      'IPAddressPool own': 'Delete=confirm',
+      'L2Advertisement carillon': 'Delete=false',
+    })
+    expect(options(false)).toEqual({
+      'IPAddressPool other': 'Prune=false',
+      'IPAddressPool own': 'Delete=confirm',
+    })
   })
 
   it('rejects invalid values and names each of them', () => {

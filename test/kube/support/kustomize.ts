@@ -45,6 +45,17 @@ export const objectsOf = (text: string): readonly NewObject[] =>
 /** Renders a kustomization and returns the objects. @throws Error if kustomize fails */
 export const kustomized = (path: string): readonly NewObject[] => objectsOf(kustomizedText(path))
 
+/** Renders a kustomization that consists of these files, by name. @throws Error if kustomize fails */
+export function kustomizedFiles(files: Readonly<Record<string, string>>): readonly NewObject[] {
+  const home = mkdtempSync(join(tmpdir(), 'carillon-'))
+  try {
+    for (const [name, text] of Object.entries(files)) writeFileSync(join(home, name), text)
+    return kustomized(home)
+  } finally {
+    rmSync(home, { recursive: true })
+  }
+}
+
 /** The objects of the base with some of its components. */
 export function withComponents(...names: readonly string[]): readonly NewObject[] {
   const home = mkdtempSync(join(tmpdir(), 'carillon-'))

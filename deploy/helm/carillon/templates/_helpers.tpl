@@ -197,6 +197,21 @@ resources:
 {{- $advertisement := dict "carillon" (dict "ipAddressPools" (keys $all.ipAddressPools | sortAlpha)) }}
 {{- $_ := set $all (ternary "bgpAdvertisements" "l2Advertisements" (hasKey $all "bgpPeers")) $advertisement }}
 {{- end }}
+{{- /* Argo CD unwraps the List that has Helm's `keep` policy. Its own option keeps an object when the Application is deleted, and still allows pruning. */}}
+{{- if .Values.crds.keep }}
+{{- $all = deepCopy $all }}
+{{- range $objects := $all }}
+{{- range $fields := $objects }}
+{{- $annotations := $fields.annotations | default dict }}
+{{- $options := get $annotations "argocd.argoproj.io/sync-options" }}
+{{- /* A Delete option from the values takes precedence. */}}
+{{- if not (contains "Delete=" $options) }}
+{{- $_ := set $annotations "argocd.argoproj.io/sync-options" (list $options "Delete=false" | compact | join ",") }}
+{{- end }}
+{{- $_ := set $fields "annotations" $annotations }}
+{{- end }}
+{{- end }}
+{{- end }}
 {{- toJson $all }}
 {{- end }}
 

@@ -1,6 +1,8 @@
 {{- /*
-A Job for the updates that Helm does not make: those of the initial CRDs, and those of an object that Helm 3 adopts, in a reinstall or from
-a hook of an earlier chart. The Job is no hook, so Helm does not wait for its image, and a rollback runs the Job of its revision again.
+A Job for the updates that Helm does not make: those of the initial CRDs, and those of an object that the release adopts, in a reinstall or
+from a hook of an earlier chart. Client-side apply leaves an adopted object unchanged. A template cannot detect the apply method, and Helm 4
+keeps client-side apply for a release of Helm 3, so the Job updates adopted objects with every version of Helm.
+The Job is no hook, so Helm does not wait for its image, and a rollback runs the Job of its revision again.
 */}}
 {{- $crds := (include "carillon.crds" . | fromJson).initial }}
 {{- $configuration := include "carillon.configuration" . | fromJson }}
@@ -10,7 +12,7 @@ a hook of an earlier chart. The Job is no hook, so Helm does not wait for its im
 {{- if $.Capabilities.APIVersions.Has (printf "%s/%s" .apiVersion .kind) }}
 {{- range $name, $fields := get $configuration .value | default dict }}
 {{- $live := lookup $entry.apiVersion $entry.kind $.Release.Namespace $name }}
-{{- if and $live (hasPrefix "v3" $.Capabilities.HelmVersion.Version) (or $.Release.IsInstall (dig "metadata" "annotations" "helm.sh/hook" "" $live)) }}
+{{- if and $live (or $.Release.IsInstall (dig "metadata" "annotations" "helm.sh/hook" "" $live)) }}
 {{- $path := printf "/apis/%s/namespaces/%s/%s/%s" $entry.apiVersion $.Release.Namespace (lower $entry.value) $name }}
 {{- $specs = append $specs (dict "path" $path "labels" ($fields.labels | default dict) "annotations" ($fields.annotations | default dict) "spec" (omit $fields "labels" "annotations")) }}
 {{- $rules = append $rules (dict "apiGroups" (list "metallb.io") "resources" (list (lower $entry.value)) "resourceNames" (list $name) "verbs" (list "patch")) }}
