@@ -51,6 +51,11 @@ controller:
   priorityClassName: system-cluster-critical
   # Annotations of the pods.
   podAnnotations: {}
+  # Additional labels of the pods.
+  labels: {}
+  serviceAccount:
+    # Annotations of the ServiceAccount `carillon-controller`.
+    annotations: {}
   # Additional flags; `carillon controller --help` lists them.
   extraArgs: []
 
@@ -81,6 +86,11 @@ speaker:
   maxUnavailable: 1
   # Annotations of the pods.
   podAnnotations: {}
+  # Additional labels of the pods.
+  labels: {}
+  serviceAccount:
+    # Annotations of the ServiceAccount `carillon-speaker`.
+    annotations: {}
   # Additional flags; `carillon speaker --help` lists them.
   extraArgs: []
   gossip:
@@ -164,6 +174,8 @@ metrics:
   enabled: false
   # Metrics port.
   port: 9120
+  # Annotate the pods with `prometheus.io/scrape`, `port` and `scheme`, for a Prometheus without the operator.
+  scrapeAnnotations: false
   secure:
     # Serve metrics over TLS, only for accounts with RBAC permission to `get` `/metrics`. `podMonitor` then creates
     # a ServiceMonitor, which can send Prometheus' token.
@@ -184,11 +196,28 @@ metrics:
     labels: {}
     # Scrape interval; empty: Prometheus' default.
     interval: ""
+    # Label of the pods, or with `secure` of the Service `carillon-metrics`, whose value becomes the label `job`.
+    # For a fixed name, use `relabelings`.
+    jobLabel: ""
+    # Additional relabelings of the targets, such as `{targetLabel: job, replacement: metallb}`.
+    relabelings: []
+    # Relabelings of the samples.
+    metricRelabelings: []
   prometheusRule:
     # Create a PrometheusRule.
     enabled: false
     # Additional labels, to match the selector of your Prometheus.
     labels: {}
+    # Names of alerts to omit, such as `CarillonNodeLost`.
+    excludeAlerts: []
+    # Names of pools that raise no exhaustion or usage alert, such as a pool with one IP. Not regular expressions.
+    excludePools: []
+    addressPoolUsage:
+      # One alert `MetalLBAddressPoolUsage…Percent` for each `percent`, with optional `labels`.
+      thresholds:
+        - {percent: 75, labels: {severity: warning}}
+        - {percent: 85, labels: {severity: warning}}
+        - {percent: 95, labels: {severity: critical}}
 
 ipam:
   # URL of the IPAM, such as `https://netbox.example.com`; empty: no IPAM.

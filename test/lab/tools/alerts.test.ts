@@ -7,6 +7,10 @@ import { RecordingMetrics } from '@carillon/core/testing'
 import { PoolGauges } from '@carillon/core/unstable'
 import { afterAll, afterEach, beforeAll, beforeEach, describe, expect, it } from 'vitest'
 import { parse, stringify } from 'yaml'
+import { snippets } from '../../docs/support/snippets.ts'
+import { rendered } from '../../kube/support/chart.ts'
+import type { Json } from '../../kube/support/json.ts'
+import { noClusterPrograms } from '../../support/cluster-programs.ts'
 import { missing } from '../../support/missing.ts'
 
 const at = (path: string): string => fileURLToPath(new URL(`../../../${path}`, import.meta.url))
@@ -63,6 +67,45 @@ describe('Prometheus alerts', () => {
 
   it('all rules pass promtool check', () => {
     expect(promtool('check', 'rules', 'rules.yaml')).toMatch(/SUCCESS: \d+ rules found/)
+  })
+
+  it("the chart's recipe excludes exactly the named pool, and only from the pool alerts", context => {
+    context.skip(noClusterPrograms !== undefined, noClusterPrograms)
+    const recipe = snippets('deploy/helm/carillon/README.md', 'Recipes', 'yaml').find(text =>
+      text.includes('excludePools'),
+    )
+    const values = parse(recipe ?? '')
+    values.metrics.prometheusRule.excludePools.push('second')
+    const { spec }: Json = rendered(values).find(({ kind }) => kind === 'PrometheusRule')
+    writeFileSync(join(folder, 'chart.yaml'), stringify(spec))
+    expect(promtool('check', 'rules', 'chart.yaml')).toContain('SUCCESS')
+    const poolAlerts = ['Exhausted', 'Usage75Percent', 'Usage85Percent', 'Usage95Percent'].map(
+      end => `MetalLBAddressPool${end}`,
+    )
+    const firesForFullPool = (pool: string, alerts: readonly string[]) => ({
+      interval: '1m',
+      input_series: ['in_use_total', 'total'].map(end => ({
+        series: `metallb_allocator_addresses_${end}{pool="${pool}"}`,
+        values: '1x10',
+      })),
+      promql_expr_test: [
+        {
+          expr: 'count by (alertname) (ALERTS{alertstate="firing"})',
+          eval_time: '6m',
+          exp_samples: [...alerts, 'CarillonAddressUnannounced'].map(name => ({
+            labels: `{alertname="${name}"}`,
+            value: 1,
+          })),
+        },
+      ],
+    })
+    const cases = [
+      firesForFullPool('ingress.example', []),
+      firesForFullPool('second', []),
+      firesForFullPool('ingress-example', poolAlerts),
+    ]
+    writeFileSync(join(folder, 'chart-test.yaml'), stringify({ rule_files: ['chart.yaml'], tests: cases }))
+    expect(promtool('test', 'rules', 'chart-test.yaml')).toContain('SUCCESS')
   })
 
   it('CarillonNodeLost fires for a limited time after a node fails, and not when a node joins', () => {

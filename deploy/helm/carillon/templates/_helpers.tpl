@@ -108,6 +108,60 @@ subjects:
 {{- end }}
 {{- end }}
 
+{{/* The relabelings of a scrape endpoint. Those of the values come last, so they can change the label `node`. Argument: metrics.podMonitor. */}}
+{{- define "carillon.relabelings" -}}
+relabelings:
+  - sourceLabels: [__meta_kubernetes_pod_node_name]
+    targetLabel: node
+  {{- with .relabelings }}
+  {{- toYaml . | nindent 2 }}
+  {{- end }}
+{{- with .metricRelabelings }}
+metricRelabelings:
+  {{- toYaml . | nindent 2 }}
+{{- end }}
+{{- end }}
+
+{{/* Labels and annotations of a Pod. Argument: (list $ valuesKey process additionalLabels). */}}
+{{- define "carillon.podMetadata" -}}
+{{- $metrics := (index . 0).Values.metrics }}
+{{- $key := index . 1 }}
+{{- $own := get (index . 0).Values $key }}
+{{- $process := index . 2 }}
+{{- $labels := merge (dict "app.kubernetes.io/name" "carillon" "app.kubernetes.io/component" $process "carillon.io/process" $process) (index . 3) }}
+{{- range $name, $value := $own.labels }}
+{{- /* Selectors and peer discovery depend on the chart's labels. */}}
+{{- if and (hasKey $labels $name) (ne (get $labels $name) $value) }}
+{{- fail (printf "%s.labels cannot change the label %s, which selects the Pods: remove it" $key $name) }}
+{{- end }}
+{{- $_ := set $labels $name $value }}
+{{- end }}
+{{- $annotations := dict }}
+{{- /* servicelb serves no metrics. */}}
+{{- if and $metrics.enabled $metrics.scrapeAnnotations (ne $process "servicelb") }}
+{{- $scheme := ternary "https" "http" (not (empty $metrics.secure.enabled)) }}
+{{- $annotations = dict "prometheus.io/scrape" "true" "prometheus.io/port" (toString $metrics.port) "prometheus.io/scheme" $scheme }}
+{{- end -}}
+labels:
+  {{- toYaml $labels | nindent 2 }}
+{{- with mergeOverwrite $annotations ($own.podAnnotations | default dict) }}
+annotations:
+  {{- toYaml . | nindent 2 }}
+{{- end }}
+{{- end }}
+
+{{/* A component's ServiceAccount. With --reuse-values, `serviceAccount` may be missing. Argument: (list $ name componentValues). */}}
+{{- define "carillon.serviceAccount" -}}
+apiVersion: v1
+kind: ServiceAccount
+metadata:
+  {{- include "carillon.metadata" . | nindent 2 }}
+  {{- with (index . 2).serviceAccount | default dict | dig "annotations" dict }}
+  annotations:
+    {{- toYaml . | nindent 4 }}
+  {{- end }}
+{{- end }}
+
 {{/* Configurable Pod spec fields common to all components. Argument: (list $ componentValues). */}}
 {{- define "carillon.pod" -}}
 {{- $root := index . 0 }}

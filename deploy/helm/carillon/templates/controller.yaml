@@ -1,9 +1,6 @@
 {{- $own := .Values.controller }}
 {{- $certificates := .Values.webhooks.certificates }}
-apiVersion: v1
-kind: ServiceAccount
-metadata:
-  {{- include "carillon.metadata" (list $ "carillon-controller") | nindent 2 }}
+{{ include "carillon.serviceAccount" (list $ "carillon-controller" $own) }}
 ---
 # Deliberately not labelled app=metallb, component=controller: MetalLB's webhook Service would select these Pods.
 apiVersion: apps/v1
@@ -19,14 +16,7 @@ spec:
       carillon.io/process: controller
   template:
     metadata:
-      labels:
-        app.kubernetes.io/name: carillon
-        app.kubernetes.io/component: controller
-        carillon.io/process: controller
-      {{- with $own.podAnnotations }}
-      annotations:
-        {{- toYaml . | nindent 8 }}
-      {{- end }}
+      {{- include "carillon.podMetadata" (list $ "controller" "controller" dict) | nindent 6 }}
     spec:
       serviceAccountName: carillon-controller
       # On SIGTERM the controller releases its Lease immediately, but serves webhooks for another 10 s while requests may still arrive.

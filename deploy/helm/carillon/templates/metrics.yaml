@@ -80,6 +80,9 @@ metadata:
     {{- toYaml . | nindent 4 }}
     {{- end }}
 spec:
+  {{- with $monitor.jobLabel }}
+  jobLabel: {{ quote . }}
+  {{- end }}
   selector:
     matchLabels:
       app.kubernetes.io/name: carillon
@@ -95,9 +98,7 @@ spec:
       # The client is authenticated, but the server certificate is not verified.
       tlsConfig:
         insecureSkipVerify: true
-      relabelings:
-        - sourceLabels: [__meta_kubernetes_pod_node_name]
-          targetLabel: node
+      {{- include "carillon.relabelings" $monitor | nindent 6 }}
 {{- end }}
 {{- else if $monitor.enabled }}
 ---
@@ -109,6 +110,9 @@ metadata:
     {{- toYaml . | nindent 4 }}
     {{- end }}
 spec:
+  {{- with $monitor.jobLabel }}
+  jobLabel: {{ quote . }}
+  {{- end }}
   selector:
     matchLabels:
       app.kubernetes.io/name: carillon
@@ -118,9 +122,7 @@ spec:
       {{- with $monitor.interval }}
       interval: {{ . }}
       {{- end }}
-      relabelings:
-        - sourceLabels: [__meta_kubernetes_pod_node_name]
-          targetLabel: node
+      {{- include "carillon.relabelings" $monitor | nindent 6 }}
 {{- end }}
 {{- with $metrics.prometheusRule }}
 {{- if .enabled }}
@@ -133,7 +135,7 @@ metadata:
     {{- toYaml . | nindent 4 }}
     {{- end }}
 spec:
-  {{- $.Files.Get "files/alerts.yaml" | nindent 2 }}
+  {{- include "carillon.alerts" $ | nindent 2 }}
 {{- end }}
 {{- end }}
 {{- end }}

@@ -93,14 +93,7 @@ spec:
       carillon.io/process: servicelb
   template:
     metadata:
-      labels:
-        app.kubernetes.io/name: carillon
-        app.kubernetes.io/component: servicelb
-        carillon.io/process: servicelb
-      {{- with $own.podAnnotations }}
-      annotations:
-        {{- toYaml . | nindent 8 }}
-      {{- end }}
+      {{- include "carillon.podMetadata" (list $ "controller" "servicelb" dict) | nindent 6 }}
     spec:
       serviceAccountName: carillon-servicelb
       {{- include "carillon.pod" (list $ $own) | nindent 6 }}

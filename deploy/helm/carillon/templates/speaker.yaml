@@ -1,9 +1,6 @@
 {{- $own := .Values.speaker }}
 {{- $gossip := $own.gossip }}
-apiVersion: v1
-kind: ServiceAccount
-metadata:
-  {{- include "carillon.metadata" (list $ "carillon-speaker") | nindent 2 }}
+{{ include "carillon.serviceAccount" (list $ "carillon-speaker" $own) }}
 ---
 # Named differently from MetalLB's DaemonSet, so that installing Carillon does not modify MetalLB on any node.
 apiVersion: apps/v1
@@ -20,17 +17,8 @@ spec:
       carillon.io/process: speaker
   template:
     metadata:
-      labels:
-        app.kubernetes.io/name: carillon
-        app.kubernetes.io/component: speaker
-        carillon.io/process: speaker
-        # MetalLB's labels, so that Carillon and MetalLB speakers discover each other and existing monitoring selects both.
-        app: metallb
-        component: speaker
-      {{- with $own.podAnnotations }}
-      annotations:
-        {{- toYaml . | nindent 8 }}
-      {{- end }}
+      # Includes MetalLB's labels, so that Carillon and MetalLB speakers discover each other and existing monitoring selects both.
+      {{- include "carillon.podMetadata" (list $ "speaker" "speaker" (dict "app" "metallb" "component" "speaker")) | nindent 6 }}
     spec:
       serviceAccountName: carillon-speaker
       hostNetwork: true
