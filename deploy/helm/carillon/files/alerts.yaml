@@ -160,3 +160,10 @@ groups:
           severity: warning
         annotations:
           summary: "Direct server return fails for {{ $value }} addresses on {{ $labels.pod }}: see carillon status"
+      - alert: CarillonKernelRefused
+        expr: carillon_address_faults{code="kernel"} > 0
+        for: 1m
+        labels:
+          severity: warning
+        annotations:
+          summary: "the kernel refuses what {{ $value }} addresses need on {{ $labels.pod }}: see carillon status"
