@@ -92,6 +92,8 @@ export class FailoverProcess implements AsyncDisposable {
       log,
       keyring,
       isConnected: () => source.answers(),
+      // MetalLB's timers.
+      fallbackProfile: 'lan',
       ...definedFields({ label }),
     })
     if (!this.#track(monitor)) return

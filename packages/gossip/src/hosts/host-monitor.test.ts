@@ -3,8 +3,9 @@ import { FakeClock, MemoryNetwork, seededRandom } from '@carillon/runtime/testin
 import { afterEach, expect, it, vi } from 'vitest'
 import { Gossip } from '../gossip.ts'
 import { Keyring } from '../keys/keyring.ts'
+import type { ProfileName } from '../profile.ts'
 import { decodePacket, encodeMessage, encodePacket, NO_BYTES, type PacketMessage } from '../wire/index.ts'
-import { HostMonitor } from './host-monitor.ts'
+import { HostMonitor, type HostMonitorOptions } from './host-monitor.ts'
 
 const open: AsyncDisposable[] = []
 afterEach(async () => {
@@ -61,6 +62,7 @@ class Cluster {
     size: number,
     speakers: 'real' | 'simple' = 'simple',
     isConnected?: (clock: FakeClock) => Promise<boolean>,
+    { profile = 'fast', ...more }: { readonly profile?: ProfileName } & Partial<HostMonitorOptions> = {},
   ): Promise<Cluster> {
     const clock = new FakeClock()
     const random = seededRandom(1)
@@ -72,6 +74,7 @@ class Cluster {
       clock,
       random,
       keyring,
+      ...more,
       ...(isConnected && { isConnected: () => isConnected(clock) }),
     })
     open.push(monitor)
@@ -87,6 +90,7 @@ class Cluster {
         clock,
         random,
         keyring,
+        profile,
         join: ['10.0.0.1'],
       }
       const speaker = await (speakers === 'real' ? Gossip.create(options) : answer(host, address))
@@ -142,6 +146,24 @@ it.each([100, 300, 1000, 5000])(
     expect([...monitor.dead()]).toEqual(['n2'])
   },
 )
+
+it.each([
+  ['real', { profile: 'lan' }, 5000],
+  ['real', { profile: 'wan', fallbackProfile: 'lan' }, 35_000],
+  ['real', { profile: 'fast', fallbackProfile: 'lan' }, 100],
+  ['simple', { fallbackProfile: 'lan' }, 5000],
+] as const)('with %s speakers and %j, tolerates %i ms of silence', async (speakers, options, ms) => {
+  const { clock, network, monitor, seen } = await Cluster.begin(3, speakers, undefined, options)
+  network.partition(['n3'])
+  await clock.advanceAsync(ms - 100)
+  network.heal()
+  await clock.advanceAsync(3000)
+  network.partition(['n3'])
+  await clock.advanceAsync(ms)
+  expect(seen).toEqual([])
+  await clock.advanceAsync(300)
+  expect([...monitor.dead()]).toEqual(['n3'])
+})
 
 it('pings each speaker every ten seconds while all hosts are stable', async () => {
   const { clock, network } = await Cluster.begin(3, 'real')

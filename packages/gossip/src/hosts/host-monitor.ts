@@ -1,5 +1,7 @@
 import { type CarillonError, type Clock, type Endpoint, type Logger, silentLogger } from '@carillon/runtime'
 import { EventEmitter } from 'eventemitter3'
+import { type ProfileName, profiles } from '../profile.ts'
+import { type MonitorAck, toleratedSilenceMs } from '../swim/monitor-ack.ts'
 import type { NonMemberOptions } from '../transport/non-member-options.ts'
 import { HostPinger } from './host-pinger.ts'
 import { type HostProbe, MonitoredHost } from './monitored-host.ts'
@@ -21,6 +23,12 @@ export interface HostMonitorOptions extends NonMemberOptions {
    * itself and declares no host dead. Without this option, half of the hosts are a quorum.
    */
   readonly isConnected?: () => Promise<boolean>
+  /**
+   * The gossip profile to assume for speakers whose acks do not state their timeout: memberlist's, and those
+   * of Carillon 0.2.0 with `lan`, `wan` or `local`.
+   * @default 'fast'
+   */
+  readonly fallbackProfile?: ProfileName
 }
 
 /** A host with a speaker. */
@@ -49,7 +57,7 @@ const pingMsPerHost = 2.5
 const slowPingMs = 1000
 /** Ping interval while all hosts are stable and every speaker reports silent peers to the monitor, in milliseconds. */
 const idlePingMs = 10_000
-/** How long a silent host is probed before it is declared dead, in milliseconds. */
+/** How long a silent host is probed on every tick, in milliseconds. Also the minimum timeout. */
 const probeWindowMs = 4 * tickMs
 /** After this many milliseconds, a host's silence or recovery no longer keeps the monitor on short ticks. */
 const recentSilenceMs = 10_000
@@ -63,14 +71,9 @@ const neighbourRetransmitMs = 1000
 /** Connection errors that prove that the host's kernel is running. */
 const refusals: ReadonlySet<string> = new Set(['ECONNREFUSED', 'ECONNRESET'])
 
-const newProbe = (now: number): HostProbe => ({
-  since: now,
-  rounds: 0,
-  connectedAt: Number.NEGATIVE_INFINITY,
-})
-
-/** Whether the silence began less than `recentSilenceMs` ago. */
-const isRecent = ({ since }: HostProbe, now: number): boolean => now - since < recentSilenceMs
+/** Whether the silence began less than `recentSilenceMs` ago, or has yet to reach its timeout. */
+const isRecent = ({ since, timeoutMs }: HostProbe, now: number): boolean =>
+  now - since < Math.max(recentSilenceMs, timeoutMs + slowPingMs)
 
 /** Fraction of the known hosts that are silent, from 0 to 1. */
 function silentShare(hosts: readonly MonitoredHost[]): number {
@@ -81,7 +84,7 @@ function silentShare(hosts: readonly MonitoredHost[]): number {
 /**
  * Detects host failures from outside the gossip cluster. A host is declared dead if all of these hold:
  *
- * - Its speaker acknowledges neither direct nor indirect pings.
+ * - Its speaker acknowledges neither direct nor indirect pings, for as long as its gossip profile tolerates.
  * - The host neither accepts nor refuses TCP connections. A crashed speaker alone is therefore no host
  *   failure.
  * - A quorum of at least half of the hosts has responded since the silence began. A monitor that is cut off
@@ -232,7 +235,7 @@ export class HostMonitor implements AsyncDisposable {
     for (const host of hosts) if (now - host.pingedAt >= intervalMs(host)) this.#ping(host, now)
     this.#updateCutOff(hosts, now)
     const silent = hosts.filter(host => host.isKnown && !host.probe && host.isSilent(now))
-    for (const host of silent) host.probe = newProbe(now)
+    for (const host of silent) host.probe = this.#newProbe(host, now)
     // Ping all other hosts too, to tell a host failure from a loss of this host's connectivity.
     if (silent.length > 0)
       for (const host of hosts) if (host.isKnown && host.pingedAt < now) this.#ping(host, now)
@@ -256,7 +259,7 @@ export class HostMonitor implements AsyncDisposable {
     // tie-breaker.
     const laterMs = share === 0.5 ? Math.min(now - since, neighbourRetransmitMs) : 0
     for (const host of hosts)
-      if (host.isKnown && host.probe && !host.isDead) host.probe = newProbe(now + laterMs)
+      if (host.isKnown && host.probe && !host.isDead) host.probe = this.#newProbe(host, now + laterMs)
   }
 
   /** Whether exactly half of the hosts are enough to declare the other half dead. */
@@ -278,10 +281,22 @@ export class HostMonitor implements AsyncDisposable {
     this.#pings.set(seqNo, { host, at: now, direct: true })
   }
 
+  #newProbe(host: MonitoredHost, since: number): HostProbe {
+    // A host without a speaker gets the longest timeout of the other hosts.
+    const toleratedMs =
+      host.toleratedSilenceMs ??
+      Math.max(...[...this.#hosts.values()].map(other => other.toleratedSilenceMs ?? 0))
+    const timeoutMs = Math.max(probeWindowMs, toleratedMs)
+    return { since, timeoutMs, rounds: 0, connectedAt: Number.NEGATIVE_INFINITY }
+  }
+
   #continueProbe(host: MonitoredHost, probe: HostProbe, now: number): void {
     const { otherPorts = [10250] } = this.#options
     const round = probe.rounds++
-    if (now - probe.since < probeWindowMs) {
+    const remainingMs = probe.since + probe.timeoutMs - now
+    // A long timeout ends with a second window, so that the verdict rests on recent probes.
+    const isLastWindow = remainingMs > 0 && remainingMs <= probeWindowMs
+    if (now - probe.since < probeWindowMs || isLastWindow) {
       this.#ping(host, now)
       this.#pingIndirectly(host, now)
       // TCP comes last, because servers log connections that send no data.
@@ -294,7 +309,7 @@ export class HostMonitor implements AsyncDisposable {
     }
     if (
       !host.isDead &&
-      now - probe.since >= probeWindowMs + host.slackMs &&
+      now - probe.since >= probe.timeoutMs + host.slackMs &&
       this.#hasQuorumSince(probe.since)
     ) {
       host.isDead = true
@@ -345,14 +360,16 @@ export class HostMonitor implements AsyncDisposable {
     this.#wakeAfter(1)
   }
 
-  #onAck(seqNo: number, hasBroadcasts: boolean, reportsSilentPeers: boolean): void {
+  #onAck(seqNo: number, hasBroadcasts: boolean, ack: MonitorAck): void {
     const ping = this.#pings.get(seqNo)
     if (!ping) return
     this.#pings.delete(seqNo)
     const { host, at, direct } = ping
     if (direct) {
       host.isPingedSlowly = hasBroadcasts
-      host.reportsSilentPeers = reportsSilentPeers
+      host.reportsSilentPeers = ack.reportsSilentPeers
+      const fallback = profiles[this.#options.fallbackProfile ?? 'fast']
+      host.toleratedSilenceMs = ack.toleratedSilenceMs ?? toleratedSilenceMs(fallback, this.#hosts.size)
     } else if (host.probe) host.isPingedSlowly = true
     const speakerStarted = host.isKnown && !host.hasSpeaker
     host.onAck(at, this.#now)

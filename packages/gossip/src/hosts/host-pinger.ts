@@ -1,6 +1,5 @@
 import { type Datagrams, type Endpoint, familyOf, parseAddress } from '@carillon/runtime'
-import { sameBytes } from '../swim/node-address.ts'
-import { reportsSilentPeersPayload } from '../swim/non-member-monitors.ts'
+import { decodeMonitorAck, type MonitorAck } from '../swim/monitor-ack.ts'
 import { type NonMemberOptions, wireOf } from '../transport/non-member-options.ts'
 import { decodePacket, encodeMessage, encodePacket, NO_BYTES, type WireOptions } from '../wire/index.ts'
 import { successor } from '../wire/successor.ts'
@@ -10,9 +9,8 @@ export interface HostPingerListener {
   /**
    * Called for each ack.
    * @param hasBroadcasts the ack carried piggybacked broadcasts, which uses up their limited retransmissions
-   * @param reportsSilentPeers the member notifies the monitor when a peer falls silent
    */
-  readonly onAck: (seqNo: number, hasBroadcasts: boolean, reportsSilentPeers: boolean) => void
+  readonly onAck: (seqNo: number, hasBroadcasts: boolean, ack: MonitorAck) => void
   /** Called when a member requests an indirect ping to `name`, because it gets no response from that peer. */
   readonly onSilenceReported: (name: string) => void
 }
@@ -55,7 +53,7 @@ export class HostPinger implements AsyncDisposable {
         const { messages } = decodePacket(bytes, wire)
         for (const message of messages)
           if (message.type === 'ack')
-            onAck(message.seqNo, messages.length > 1, sameBytes(message.payload, reportsSilentPeersPayload))
+            onAck(message.seqNo, messages.length > 1, decodeMonitorAck(message.payload))
           else if (message.type === 'indirectPing') onSilenceReported(message.node)
       })
     return new HostPinger(wire, sockets, random)

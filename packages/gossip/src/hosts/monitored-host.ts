@@ -10,6 +10,8 @@ const rttDecay = 0.97
 /** Progress of the probing of a silent host. */
 export interface HostProbe {
   readonly since: number
+  /** How long the silence must last before the host is declared dead, in milliseconds. */
+  readonly timeoutMs: number
   /** Number of probe rounds so far. */
   rounds: number
   /** Time of the last TCP connection attempt. */
@@ -25,6 +27,8 @@ export class MonitoredHost {
   isPingedSlowly = true
   /** The host's speaker notifies the monitor when a peer falls silent. */
   reportsSilentPeers = false
+  /** The silence that the speaker's gossip profile tolerates. Undefined until it acknowledges a direct ping. */
+  toleratedSilenceMs: number | undefined
   /** Another speaker has reported this host as silent. */
   isReportedSilent = false
   /** Set while the host is silent. */

@@ -1,9 +1,6 @@
 import { type Clock, type Endpoint, formatEndpoint } from '@carillon/runtime'
 import { addressOf, type NodeAddress } from './node-address.ts'
 
-/** Ack payload for a non-member monitor. It promises to report silent peers, so the monitor can ping less often. */
-export const reportsSilentPeersPayload: Uint8Array = Uint8Array.of(1)
-
 /** How long a monitor is remembered after its last ping, in milliseconds. */
 const lifetimeMs = 20_000
 const maxMonitors = 16

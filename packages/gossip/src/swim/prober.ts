@@ -9,8 +9,9 @@ import {
   type Suspect,
 } from '../wire/index.ts'
 import { isLive, type MemberRecord } from './member-record.ts'
+import { encodeMonitorAck } from './monitor-ack.ts'
 import { addressOf, type NodeAddress } from './node-address.ts'
-import { NonMemberMonitors, reportsSilentPeersPayload } from './non-member-monitors.ts'
+import { NonMemberMonitors } from './non-member-monitors.ts'
 import type { Swim } from './swim.ts'
 
 /** A ping that waits for its ack, either `until` a time or with a timer. */
@@ -273,7 +274,7 @@ export class Prober {
 
   #payloadFor(ping: Ping, to: NodeAddress): Uint8Array {
     if (ping.sourceNode === this.#swim.name) return this.#payloads.conflict(to)
-    if (isFromMonitor(ping)) return this.#swim.options.settings.watch ? reportsSilentPeersPayload : NO_BYTES
+    if (isFromMonitor(ping)) return encodeMonitorAck(this.#swim.options.settings, this.#swim.members.size)
     return ping.node === '' ? this.#payloads.discovery() : NO_BYTES
   }
 
