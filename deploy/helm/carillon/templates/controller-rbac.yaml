@@ -73,6 +73,13 @@ rules:
     resources: [leases]
     resourceNames: [carillon-controller]
     verbs: [get, watch, update]
+  {{- if include "carillon.podFailover" . }}
+  # Pod failover: decides which side of a network partition marks Pods.
+  - apiGroups: [coordination.k8s.io]
+    resources: [leases]
+    resourceNames: [carillon-pod-failover]
+    verbs: [get, list, watch, update]
+  {{- end }}
   {{- if or $gossip.enabled $ownCertificates }}
   # Creates the gossip key once, and reads it to query the speakers for failed nodes. Creates and renews the webhook certificates.
   - apiGroups: [""]

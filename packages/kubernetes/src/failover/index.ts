@@ -1,6 +1,2 @@
-export {
-  type FailoverScope,
-  type HostLiveness,
-  PodFailover,
-  type PodFailoverOptions,
-} from './pod-failover.ts'
+export type { HostLiveness } from './host-liveness.ts'
+export { type FailoverScope, PodFailover, type PodFailoverOptions } from './pod-failover.ts'

@@ -10,35 +10,20 @@ import {
   silentLogger,
 } from '@carillon/runtime'
 import { Debounce } from '@carillon/runtime/unstable'
-import type { EventEmitter } from 'eventemitter3'
-import { type CallOptions, type Client, type KubeObject, resourceTypes } from '../client/index.ts'
+import { type Client, resourceTypes } from '../client/index.ts'
 import { EventRecorder } from '../events/index.ts'
 import { eventReasons } from '../events/reasons.ts'
 import type { KubernetesSource } from '../source/index.ts'
 import { Informer } from '../source/informer.ts'
 import { Outages } from '../source/outages.ts'
 import { reflectorDefaults } from '../source/reflector-state.ts'
-import { type Task, WriteQueue, type WriterStatus } from '../writers/write-queue.ts'
-import { type EndpointLocation, ReadyEndpoints } from './ready-endpoints.ts'
+import type { WriterStatus } from '../writers/write-queue.ts'
+import { Arbiter } from './arbiter.ts'
+import { HedgedRequests } from './hedged-requests.ts'
+import type { HostLiveness } from './host-liveness.ts'
+import { PodMarker } from './pod-marker.ts'
+import { ReadyEndpoints } from './ready-endpoints.ts'
 import { isNumbered, type StrandedPod, strandedPods } from './stranded-pods.ts'
-import { makeEndpointUnready, makePodReadyAgain, makePodUnready } from './unready.ts'
-
-/** Reports which nodes' hosts are down. Implemented by `HostMonitor` of `carillon/gossip`. */
-export interface HostLiveness {
-  readonly events: EventEmitter<{
-    /** The set of dead or unresponsive hosts has changed. */
-    'hosts:changed': () => void
-  }>
-  /** Names of the nodes whose host is declared dead. */
-  dead(): ReadonlySet<string>
-  /** Names of the nodes that are currently unresponsive, including the dead nodes. */
-  silent(): ReadonlySet<string>
-  /**
-   * Names of the nodes whose speaker has responded since the host was declared dead. If absent, only the
-   * kubelet marks their Pods ready again.
-   */
-  speaking?(): ReadonlySet<string>
-}
 
 /** Which Pods are failed over: the Pods of the LoadBalancer Services that Carillon serves, or of all Services. */
 export type FailoverScope = 'load-balancers' | 'all'
@@ -46,7 +31,7 @@ export type FailoverScope = 'load-balancers' | 'all'
 /** Options of a `PodFailover`. */
 export interface PodFailoverOptions extends ClassOptions {
   readonly client: Client
-  /** Watches at least Services. Neither started nor closed here. */
+  /** Watches at least Services, and its namespace holds the Lease `carillon-pod-failover`. Neither started nor closed here. */
   readonly source: KubernetesSource
   readonly hosts: HostLiveness
   /** @default 'load-balancers' */
@@ -58,19 +43,8 @@ export interface PodFailoverOptions extends ClassOptions {
   readonly metrics?: Metrics
 }
 
-/** Maximum number of concurrent patches. */
-const concurrency = 10
-/** Initial request timeout, in milliseconds. Short, because the API server may be on the dead host. */
-const firstTimeoutMs = 500
-const maxTimeoutMs = 8000
 /** Endpoint changes are batched for this long while a host is dead, in milliseconds. */
 const batchMs = 100
-/**
- * How long to wait for Kubernetes to update the EndpointSlices of unready Pods before patching them directly,
- * in milliseconds. If the leading kube-controller-manager was on the dead host, its successor takes half a
- * minute.
- */
-const endpointDelayMs = 300
 
 /**
  * How long a host must be dead before its numbered Pods are marked unready, in milliseconds. Database
@@ -78,17 +52,13 @@ const endpointDelayMs = 300
  */
 const numberedDelayMs = 10_000
 
-/** How long a node's unready Pods are remembered, in milliseconds. If the node recovers later, the kubelet marks them ready. */
-const retentionMs = 300_000
-
-/** A queued write: mark a Pod unready, mark its endpoint unready, or mark a Pod ready again. */
-type Change = StrandedPod | (EndpointLocation & Pick<StrandedPod, 'node'>) | { readonly again: KubeObject }
-
 /** One period during which a host is dead. */
 interface HostOutage {
   readonly at: number
   /** UIDs of the Pods that were already queued during this outage. */
   readonly pods: Set<string>
+  /** UIDs of the Pods that an Event has counted. A Pod whose patch was dropped may be queued again. */
+  readonly reported: Set<string>
 }
 
 /**
@@ -97,7 +67,7 @@ interface HostOutage {
  *
  * Each Pod is patched once per outage, so a later correction by the kubelet is not overwritten. The patch is
  * reverted when the node's speaker responds again. Every controller runs this, not only the leader, because
- * the leader may be on the dead host.
+ * the leader may be on the dead host. In a partition, a conditional write to a Lease decides which side marks Pods.
  */
 export class PodFailover implements AsyncDisposable {
   readonly #options: PodFailoverOptions
@@ -105,17 +75,19 @@ export class PodFailover implements AsyncDisposable {
   readonly #endpoints = new ReadyEndpoints()
   readonly #informer: Informer
   readonly #outages = new Outages()
-  readonly #queue: WriteQueue<Change>
+  readonly #requests: HedgedRequests
+  readonly #arbiter: Arbiter
+  readonly #marker: PodMarker
   readonly #recorder: EventRecorder
   readonly #gauge: Gauge
   readonly #batch: Debounce
-  readonly #endpointCheck: Debounce
-  /** Pods that were marked unready and whose endpoints are yet to be checked: node name by Pod UID. */
-  #unready = new Map<string, string>()
   /** By node. */
   readonly #hostOutages = new Map<string, HostOutage>()
-  /** By node: the Pods that were marked unready, as the patch returned them, and the time of the last patch. */
-  readonly #patched = new Map<string, { readonly at: number; readonly pods: readonly KubeObject[] }>()
+  /** The arbiter's epoch that the cached EndpointSlices are known to reflect. */
+  #listedEpoch = ''
+  /** Set while the EndpointSlices are listed for a new epoch. */
+  #listing: Promise<void> | undefined
+  #isClosed = false
 
   constructor(options: PodFailoverOptions) {
     const { client, clock, random, log = silentLogger, metrics = noMetrics } = options
@@ -123,7 +95,6 @@ export class PodFailover implements AsyncDisposable {
     this.#log = log
     const common = { clock, random, log, metrics }
     this.#batch = new Debounce(clock, () => this.#update())
-    this.#endpointCheck = new Debounce(clock, () => this.#patchRemainingEndpoints())
     this.#informer = new Informer({
       kind: { type: resourceTypes.endpointSlices },
       client,
@@ -140,11 +111,17 @@ export class PodFailover implements AsyncDisposable {
         recovered: () => void this.#outages.recovered('endpointslices'),
       },
     })
-    this.#queue = new WriteQueue({
-      ...common,
-      name: 'pod-failover',
-      concurrency,
-      write: task => this.#write(task),
+    this.#requests = new HedgedRequests(options)
+    const shared = { ...common, client, hosts: options.hosts, requests: this.#requests }
+    this.#arbiter = new Arbiter({ ...shared, namespace: options.source.namespace, changed: this.#update })
+    this.#marker = new PodMarker({
+      ...shared,
+      endpoints: this.#endpoints,
+      mayMark: node => this.#permittedNodes().has(node),
+      skipped: ({ node, uid }) => void this.#hostOutages.get(node)?.pods.delete(uid),
+      changed: () => {
+        if (!this.#isClosed) this.#batch.within(batchMs)
+      },
     })
     this.#recorder = new EventRecorder({ ...common, client, component: 'carillon-controller' })
     this.#gauge = metrics.gauge(
@@ -157,6 +134,7 @@ export class PodFailover implements AsyncDisposable {
   start(): void {
     this.#options.hosts.events.on('hosts:changed', this.#update)
     this.#informer.start()
+    this.#arbiter.start()
   }
 
   /** Whether the EndpointSlices have synced. No Pod is patched before that. */
@@ -165,12 +143,15 @@ export class PodFailover implements AsyncDisposable {
   }
 
   status(): WriterStatus {
-    return this.#queue.status()
+    const status = this.#marker.status()
+    return { ...status, pending: status.pending + (this.#arbiter.writing ? 1 : 0) }
   }
 
   /** Resolves when nothing is left to be written. */
   async idle(): Promise<void> {
-    await Promise.all([this.#queue.idle(), this.#recorder.idle()])
+    // Pods are queued only after the claim and the list.
+    while (this.#arbiter.writing ?? this.#listing) await (this.#arbiter.writing ?? this.#listing)
+    await Promise.all([this.#marker.idle(), this.#recorder.idle()])
   }
 
   /** Stops watching and writing. Same as `await using`. */
@@ -180,51 +161,65 @@ export class PodFailover implements AsyncDisposable {
 
   async [Symbol.asyncDispose](): Promise<void> {
     this.#options.hosts.events.off('hosts:changed', this.#update)
+    this.#isClosed = true
     this.#batch.cancel()
-    this.#endpointCheck.cancel()
     this.#informer.stop()
-    await Promise.allSettled([this.#queue[Symbol.asyncDispose](), this.#recorder[Symbol.asyncDispose]()])
+    this.#arbiter.close()
+    this.#requests.close()
+    await Promise.allSettled([this.#marker[Symbol.asyncDispose](), this.#recorder[Symbol.asyncDispose]()])
   }
 
   readonly #update = (): void => {
-    const { hosts } = this.#options
+    if (this.#isClosed) return
+    const { hosts, clock, client, source } = this.#options
     const dead = hosts.dead()
     this.#gauge.set(dead.size)
     for (const [node, { pods }] of this.#hostOutages) {
       if (dead.has(node)) continue
       this.#hostOutages.delete(node)
-      for (const uid of pods) this.#queue.drop(uid)
+      for (const uid of pods) this.#marker.drop(uid)
     }
-    this.#restorePods(dead)
     const newlyDead = [...dead].filter(node => !this.#hostOutages.has(node))
     for (const node of newlyDead)
-      this.#hostOutages.set(node, { at: this.#options.clock.now(), pods: new Set() })
+      this.#hostOutages.set(node, { at: clock.now(), pods: new Set(), reported: new Set() })
     // The API server may be on a dead host, so do not reuse open connections.
-    if (newlyDead.length > 0) this.#options.client.renewConnections()
-    if (dead.size > 0) this.#findStranded(dead)
+    if (newlyDead.length > 0) client.renewConnections()
+    this.#reconcile(dead)
     if (newlyDead.length === 0) return
     this.#informer.reopen()
-    this.#options.source.reopen()
+    this.#arbiter.reopen()
+    source.reopen()
   }
 
-  /** Marks the Pods of recovered nodes ready again, because the kubelet syncs their status only every ten seconds. */
-  #restorePods(dead: ReadonlySet<string>): void {
-    const { hosts, clock } = this.#options
-    const speaking = hosts.speaking?.()
-    for (const [node, { at, pods }] of this.#patched) {
-      if (dead.has(node)) continue
-      if (speaking?.has(node)) for (const again of pods) this.#queue.add(again.metadata.uid ?? '', { again })
-      else if (clock.now() - at < retentionMs) continue
-      this.#patched.delete(node)
-    }
-  }
-
-  #findStranded(dead: ReadonlySet<string>): void {
-    const isServed = this.#served()
-    const silent = this.#options.hosts.silent()
-    const stranded = strandedPods(this.#endpoints.slices(), { dead, silent, isServed })
+  #reconcile(dead: ReadonlySet<string>): void {
+    const stranded = dead.size > 0 ? this.#findStranded(dead) : []
     this.#dropObsolete(stranded)
-    this.#enqueue(stranded)
+    this.#marker.reconcile()
+    const due = this.#due(stranded)
+    const permitted = this.#permittedNodes()
+    this.#enqueue(due.filter(({ node }) => permitted.has(node)))
+    const hasWork = dead.size > 0 && (due.length > 0 || this.#marker.hasWork)
+    this.#arbiter.reconcile({ hasWork, unsettled: this.#marker.unsettledNodes() })
+    if (this.#listedEpoch !== this.#arbiter.epoch) this.#listing ??= this.#listEndpoints()
+  }
+
+  #permittedNodes(): ReadonlySet<string> {
+    // The cache may still show the marked Pods of a released node as ready.
+    if (this.#listedEpoch !== this.#arbiter.epoch) return new Set()
+    return this.#arbiter.permittedNodes()
+  }
+
+  async #listEndpoints(): Promise<void> {
+    const { epoch } = this.#arbiter
+    await this.#informer.refresh()
+    this.#listedEpoch = epoch
+    this.#listing = undefined
+    this.#update()
+  }
+
+  #findStranded(dead: ReadonlySet<string>): readonly StrandedPod[] {
+    const silent = new Set([...this.#options.hosts.silent(), ...this.#arbiter.claimedNodes()])
+    return strandedPods(this.#endpoints.slices(), { dead, silent, isServed: this.#served() })
   }
 
   /** Drops queued patches for Pods that are no longer stranded: another controller has patched them, or a Service needs them. */
@@ -232,26 +227,35 @@ export class PodFailover implements AsyncDisposable {
     const strandedUids = new Set(stranded.map(({ uid }) => uid))
     for (const { pods } of this.#hostOutages.values())
       for (const uid of pods)
-        if (!strandedUids.has(uid) && this.#queue.desired(uid)) {
-          this.#queue.drop(uid)
+        if (!strandedUids.has(uid) && this.#marker.isQueued(uid)) {
+          this.#marker.drop(uid)
           pods.delete(uid)
         }
   }
 
-  #enqueue(stranded: readonly StrandedPod[]): void {
-    const queued = new Map<string, number>()
-    // Shuffled, so that concurrent controllers start with different Pods.
-    for (const pod of shuffled(stranded, this.#options.random)) {
+  /** Returns the Pods whose patch is due, and schedules an update for the numbered Pods that must wait. */
+  #due(stranded: readonly StrandedPod[]): readonly StrandedPod[] {
+    const due: StrandedPod[] = []
+    for (const pod of stranded) {
       const outage = this.#hostOutages.get(pod.node)
       if (!outage || outage.pods.has(pod.uid)) continue
       const waitMs = isNumbered(pod) ? outage.at + numberedDelayMs - this.#options.clock.now() : 0
-      if (waitMs > 0) {
-        this.#batch.within(waitMs)
-        continue
-      }
+      if (waitMs > 0) this.#batch.within(waitMs)
+      else due.push(pod)
+    }
+    return due
+  }
+
+  #enqueue(due: readonly StrandedPod[]): void {
+    const queued = new Map<string, number>()
+    // Shuffled, so that concurrent controllers start with different Pods.
+    for (const pod of shuffled(due, this.#options.random)) {
+      const outage = this.#hostOutages.get(pod.node)
+      if (!outage) continue
+      if (!outage.reported.has(pod.uid)) queued.set(pod.node, (queued.get(pod.node) ?? 0) + 1)
       outage.pods.add(pod.uid)
-      queued.set(pod.node, (queued.get(pod.node) ?? 0) + 1)
-      this.#queue.add(pod.uid, pod)
+      outage.reported.add(pod.uid)
+      this.#marker.mark(pod)
     }
     for (const [node, pods] of queued) {
       this.#log.warn({ node, pods }, 'node is down: marking its Pods not ready')
@@ -275,41 +279,6 @@ export class PodFailover implements AsyncDisposable {
 
   #isOurs(service: Service): boolean {
     return notOurs(service, this.#options) === undefined
-  }
-
-  /** Patches the endpoints that Kubernetes has not updated in the meantime, also once per outage. */
-  #patchRemainingEndpoints(): void {
-    const nodes = this.#unready
-    this.#unready = new Map()
-    for (const place of this.#endpoints.locationsOf(new Set(nodes.keys()))) {
-      const { uid, namespace, slice } = place
-      this.#queue.add(`${uid} ${namespace}/${slice}`, { ...place, node: nodes.get(uid) ?? '' })
-    }
-  }
-
-  async #write({ desired, signal }: Task<Change>): Promise<boolean> {
-    if ('again' in desired) return makePodReadyAgain(this.#options, desired.again, { signal })
-    for (let timeoutMs = firstTimeoutMs; this.#options.hosts.dead().has(desired.node); timeoutMs *= 2)
-      try {
-        return await this.#makeUnready(desired, { signal, timeoutMs })
-      } catch (error) {
-        if ((error as CarillonError).code !== 'API_TIMEOUT' || timeoutMs >= maxTimeoutMs) throw error
-      }
-    return false
-  }
-
-  async #makeUnready(wanted: Exclude<Change, { again: KubeObject }>, options: CallOptions): Promise<boolean> {
-    if ('slice' in wanted) return makeEndpointUnready(this.#options.client, wanted, options)
-    const { uid, node } = wanted
-    const changed = await makePodUnready(this.#options, wanted, options)
-    if (!changed) return false
-    const before = this.#patched.get(node)?.pods ?? []
-    this.#patched.set(node, { at: this.#options.clock.now(), pods: [...before, changed] })
-    this.#unready.set(uid, node)
-    this.#endpointCheck.within(endpointDelayMs)
-    // The host may have recovered during the request.
-    this.#restorePods(this.#options.hosts.dead())
-    return true
   }
 
   #onFailing(error: CarillonError, attempts: number): void {

@@ -4,7 +4,7 @@ import type { PodReference, ReadySlice } from './ready-endpoints.ts'
 export interface FailoverContext {
   /** Names of nodes whose host is dead. */
   readonly dead: ReadonlySet<string>
-  /** Names of nodes that are currently unresponsive, including the dead nodes. */
+  /** Names of nodes whose endpoints do not count as available: unresponsive, dead, or claimed by a controller. */
   readonly silent: ReadonlySet<string>
   /** Whether a Service (`namespace/name`) is in scope. */
   readonly isServed: (service: string) => boolean

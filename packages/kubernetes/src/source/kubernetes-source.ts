@@ -128,6 +128,11 @@ export class KubernetesSource implements Source {
     this.#watched = [...this.#lists, ...this.#foreign, ...(this.#reports ? [this.#reports] : [])]
   }
 
+  /** The namespace of Carillon's own objects. */
+  get namespace(): string {
+    return this.#options.namespace
+  }
+
   async start(): Promise<Snapshot> {
     this.#started ??= new Promise((resolve, reject) => {
       this.#resolveStart = resolve
