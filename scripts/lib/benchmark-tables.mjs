@@ -286,13 +286,13 @@ export const headlines = [
     peers: { 'keepalived 1': 'keepalived', 'keepalived 0.01': 'tuned' },
   },
   {
-    label: "New connections avoid the node's Pods, 1 Service",
+    label: "New connections avoid the node's Pods, 1 LoadBalancer Service",
     topic: 'clients',
     name: '1 Service',
     peers: { 'without Pod failover': 'without Pod failover' },
   },
   {
-    label: "New connections avoid the node's Pods, 50 Services",
+    label: "New connections avoid the node's Pods, 50 LoadBalancer Services",
     topic: 'clients',
     name: '50 Services',
     peers: {},

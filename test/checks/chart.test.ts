@@ -100,6 +100,16 @@ describe('Helm chart', () => {
     expect(renderedText()).toContain('pods/status')
   })
 
+  it('lets Pod failover mark the cluster DNS, and speakers list no Ingresses, with the scope "all"', () => {
+    const text = renderedText({ controller: { podFailover: 'all' } })
+    expect(text).toContain('--pod-failover=all')
+    expect(text).toContain('carillon-pod-failover')
+    for (const word of ['kube-dns', 'ingresses']) {
+      expect(text).not.toContain(word)
+      expect(renderedText()).toContain(word)
+    }
+  })
+
   it('matches the l2-only overlay if password Secrets are disabled', () => {
     const values = { speaker: { bgp: { passwordSecrets: false } } }
     expect(byName(rendered(values))).toEqual(byName(kustomized('overlays/l2-only')))

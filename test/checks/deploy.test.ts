@@ -461,7 +461,9 @@ describe('RBAC roles', () => {
     const own = ['servicel2statuses', 'servicebgpstatuses', 'configurationstates'].map(
       one => `${one}.metallb.io`,
     )
-    const rest = [...rarelyRequested(...own, 'bgpsessionstates.carillon.io'), changesOwner]
+    // Only `carillon doctor` reads Ingresses.
+    const doctor = 'list ingresses.networking.k8s.io'
+    const rest = [...rarelyRequested(...own, 'bgpsessionstates.carillon.io'), changesOwner, doctor]
     expect([...requested(cluster), ...rest].toSorted()).toEqual(
       [...new Set(granted(cluster, 'carillon-speaker'))].toSorted(),
     )

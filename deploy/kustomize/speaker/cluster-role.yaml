@@ -13,6 +13,10 @@ rules:
   - apiGroups: [""]
     resources: [events]
     verbs: [create, patch]
+  # `carillon doctor` reports the backends of Ingresses that Pod failover does not cover.
+  - apiGroups: [networking.k8s.io]
+    resources: [ingresses]
+    verbs: [list]
 ---
 apiVersion: rbac.authorization.k8s.io/v1
 kind: ClusterRoleBinding

@@ -13,6 +13,12 @@ rules:
   - apiGroups: [""]
     resources: [events]
     verbs: [create, patch]
+  {{- if eq (include "carillon.podFailover" .) "load-balancers" }}
+  # `carillon doctor` reports the backends of Ingresses that Pod failover does not cover.
+  - apiGroups: [networking.k8s.io]
+    resources: [ingresses]
+    verbs: [list]
+  {{- end }}
 ---
 {{ include "carillon.binding" (list $ "ClusterRole" "carillon-speaker" "carillon-speaker") }}
 ---

@@ -11,12 +11,14 @@ import { collectContext, type DoctorContext } from '../doctor/context.ts'
 import { type Finding, findingsOf } from '../doctor/finding.ts'
 import { checkFirewall } from '../doctor/firewall.ts'
 import { unknownMember } from '../doctor/gossip.ts'
+import { checkIngressBackends } from '../doctor/ingress-backends.ts'
 import { checkKernel } from '../doctor/kernel.ts'
 import { checkPrivileges } from '../doctor/privileges.ts'
 import { probeBgp } from '../doctor/probe/bgp.ts'
 import { probeSynchronised, watchClock } from '../doctor/probe/clock.ts'
 import { probeFirewall } from '../doctor/probe/firewall.ts'
 import { probeGossip, probeSpeakerFlags } from '../doctor/probe/gossip.ts'
+import { probeIngressBackends } from '../doctor/probe/ingress-backends.ts'
 import { probeKernel } from '../doctor/probe/kernel.ts'
 import { effectiveCapabilities, fileNumber } from '../doctor/probe/proc.ts'
 import { probePublishedPorts } from '../doctor/probe/published-ports.ts'
@@ -64,24 +66,26 @@ export async function doctor(options: DoctorOptions, terminal: Printer): Promise
   try {
     const { members, unknownMembers, peers, status, services } = context
     const realTime = await probeRealTime(bind.port)
-    const [kernel, rules, gossip, arpFindings, bgp, synchronised, serviceLB, ports] = await Promise.all([
-      probeKernel(network),
-      probeFirewall(),
-      probeGossip({
-        ...common,
-        random: Math.random,
-        links: all,
-        bind,
-        members: lacksKey ? [] : members,
-        keyring,
-        ...label,
-      }),
-      responders(context, all, network),
-      probeBgp({ ...common, peers, sessions: status?.sessions ?? [] }),
-      probeSynchronised(),
-      probeServiceLB(options.kubeconfig),
-      probePublishedPorts(services, all),
-    ])
+    const [kernel, rules, gossip, arpFindings, bgp, synchronised, serviceLB, ingresses, ports] =
+      await Promise.all([
+        probeKernel(network),
+        probeFirewall(),
+        probeGossip({
+          ...common,
+          random: Math.random,
+          links: all,
+          bind,
+          members: lacksKey ? [] : members,
+          keyring,
+          ...label,
+        }),
+        responders(context, all, network),
+        probeBgp({ ...common, peers, sessions: status?.sessions ?? [] }),
+        probeSynchronised(),
+        probeServiceLB(options.kubeconfig),
+        probeIngressBackends(options.kubeconfig),
+        probePublishedPorts(services, all),
+      ])
     const findings = [
       ...checkSpeaker(status),
       ...checkPrivileges(await effectiveCapabilities()),
@@ -111,6 +115,7 @@ export async function doctor(options: DoctorOptions, terminal: Printer): Promise
         : [skipped('bgp', 'no peers to probe: specify --manifests, or start a speaker')]),
       ...checkClock({ synchronised, driftMs: driftMs() }),
       checkServiceLB(serviceLB),
+      ...checkIngressBackends(ingresses),
       ...ports.map(checkPublishedPort),
     ]
     const failed = findings.some(({ result }) => result === 'error')

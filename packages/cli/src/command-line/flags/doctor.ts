@@ -25,7 +25,8 @@ const ownFlags = {
   gossipLabel: { value: '<text>', description: 'gossip label, as for "carillon run"' },
   kubeconfig: {
     value: '<file>',
-    description: "kubeconfig of the cluster to check for K3s's ServiceLB (default: in-cluster configuration)",
+    description:
+      "kubeconfig of the cluster to check for K3s's ServiceLB and for Ingress backends (default: in-cluster configuration)",
   },
   address: {
     value: '<address>',
