@@ -189,7 +189,10 @@ export function assemble(
     targets: options.join ?? [],
     defaultPort: address.port,
     pushPull: at => pushPull.syncWith(at, true),
-    ping: (at, member, answered) => prober.sendPing(at, member, ({ payload }) => answered(payload)),
+    ping: (at, member, answered) =>
+      keyNegotiator.sendToDeparted(member, () =>
+        prober.sendPing(at, member, ({ payload }) => answered(payload)),
+      ),
     log,
     ...(options.resolve ? { resolve: options.resolve } : {}),
   })

@@ -26,8 +26,8 @@ func owners(members *memberlist.Memberlist, words []string) []string {
 	return elected
 }
 
-// secretKey derives the key from the text in MetalLB's Secret as MetalLB does: the first 32 bytes of the text
-// followed by the SHA-256 of the empty string.
+// secretKey derives the key from the text in MetalLB's Secret as MetalLB does up to 0.16.1: the first 32 bytes of
+// the text followed by the SHA-256 of the empty string.
 func secretKey(secret string) []byte {
 	return sha256.New().Sum([]byte(secret))[:32]
 }

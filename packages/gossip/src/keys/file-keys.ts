@@ -9,7 +9,7 @@ export interface FileKeys {
   /** The primary key comes first. */
   readonly keys: readonly Uint8Array[]
   /**
-   * The key with which MetalLB and older Carillon speakers encrypt, unless it is one of `keys`. They read the file
+   * The key with which older MetalLB and Carillon speakers encrypt, unless it is one of `keys`. They read the file
    * verbatim, so that key includes comments, blank lines, CRs and the BOM.
    */
   readonly verbatimKey: Uint8Array | undefined

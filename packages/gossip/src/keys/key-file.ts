@@ -4,7 +4,8 @@ import { msUntilAligned, whyUnreadable } from '@carillon/runtime/unstable'
 import { sameBytes } from '../swim/node-address.ts'
 import { type AccidentalKey, accidentalKeyOf } from './accidental-key.ts'
 import { type FileKeys, fileKeysOf, minSecretLength } from './file-keys.ts'
-import { type Fallback, type Keyring, setFallback } from './keyring.ts'
+import { hashedKeyOf } from './key-text.ts'
+import { type Fallback, type Keyring, setFallbacks } from './keyring.ts'
 
 /** Options of `KeyFile.open`. */
 export interface KeyFileOptions {
@@ -14,8 +15,9 @@ export interface KeyFileOptions {
   readonly keyring: Keyring
   /**
    * `keys`: one base64 or raw key per line, primary first. A file with a single raw key may contain any
-   * bytes. `metallb`: one secret per line, from which keys are derived as a MetalLB speaker does. Both formats ignore a BOM,
-   * blank lines, and lines that start with `#`.
+   * bytes. `metallb`: one secret per line, from which keys are derived as MetalLB does up to 0.16.1. Members also
+   * gossip with later MetalLB versions, whose key is not listed in the keyring. Both formats ignore a BOM, blank lines,
+   * and lines that start with `#`.
    * @default 'keys'
    */
   readonly format?: 'keys' | 'metallb'
@@ -51,16 +53,24 @@ interface Entry {
   removedAt: number | undefined
 }
 
+/** The key that MetalLB derives since 0.16.2 from one version of the file. */
+interface HashedKey extends Fallback {
+  /** The first key of that version. */
+  readonly primary: Uint8Array
+}
+
 /** Reads synchronously: the file is small and local, and an asynchronous read would wake the thread pool several times. */
 const fromFile = async (path: string): Promise<Uint8Array> => readFileSync(path)
 
 /**
  * Keeps a keyring in sync with a file, so that the keys of a running cluster can be rotated.
  *
- * MetalLB and older Carillon speakers derive their key from the file's first bytes, even from a comment. To let such a
+ * Older MetalLB and Carillon speakers derive their key from the file's first bytes, even from a comment. To let such a
  * cluster upgrade, that key is treated like a key that was just removed: it decrypts for `keepMs`. If a peer uses it in that
  * time, it stays until the file is corrected, and members encrypt with it while a peer has no other key. `warning` is set for as
  * long as it is in the keyring.
+ *
+ * Since 0.16.2, MetalLB hashes the whole file. That key is as secret as the file, so it is a fallback key that does not expire.
  */
 export class KeyFile implements AsyncDisposable {
   readonly #options: KeyFileOptions
@@ -70,7 +80,8 @@ export class KeyFile implements AsyncDisposable {
   #content: Uint8Array = new Uint8Array(0)
   #file: FileKeys = { keys: [], verbatimKey: undefined, isShort: false }
   #accidentalKey: AccidentalKey | undefined
-  #fallback: Fallback | undefined
+  #verbatim: Fallback | undefined
+  #hashed: readonly HashedKey[] = []
   #lastWarning: string | undefined
   #lastError = ''
   #cancel: (() => void) | undefined
@@ -170,7 +181,7 @@ export class KeyFile implements AsyncDisposable {
   }
 
   #load(content: Uint8Array): void {
-    const { path, keyring } = this.#options
+    const { path } = this.#options
     const file = this.#parse(content)
     if (file.keys.length === 0 && this.#entries.length > 0)
       throw new CarillonError('BAD_KEY', `${path} is now empty; refusing to disable encryption`)
@@ -189,11 +200,25 @@ export class KeyFile implements AsyncDisposable {
           isVerbatim: key === verbatimKey,
         })
     }
-    const previous = this.#fallback
+    const previous = this.#verbatim
     const isUnchanged = previous && verbatimKey && sameBytes(previous.key, verbatimKey)
-    if (isUnchanged) return
-    this.#fallback = verbatimKey && { key: verbatimKey, isUsed: false }
-    setFallback(keyring, this.#fallback)
+    if (!isUnchanged) this.#verbatim = verbatimKey && { key: verbatimKey, expires: true, isUsed: false }
+    this.#setFallbacks(this.#hashedKeys())
+  }
+
+  /** The hashed key of the current file, and earlier ones that peers have used: a MetalLB speaker reads the file only once. */
+  #hashedKeys(): readonly HashedKey[] {
+    if (this.#options.format !== 'metallb') return []
+    const used = this.#hashed.filter(({ isUsed }) => isUsed)
+    const key = hashedKeyOf(this.#content)
+    const primary = this.#file.keys[0] ?? this.#file.verbatimKey
+    if (!key || !primary || used.some(known => sameBytes(known.key, key))) return used
+    return [...used, { key, primary, expires: false, isUsed: false }]
+  }
+
+  #setFallbacks(hashed: readonly HashedKey[]): void {
+    this.#hashed = hashed
+    setFallbacks(this.#options.keyring, this.#verbatim ? [this.#verbatim, ...hashed] : hashed)
   }
 
   #parse(content: Uint8Array): FileKeys {
@@ -219,7 +244,7 @@ export class KeyFile implements AsyncDisposable {
       keyring.use(entry.key)
       this.#log.info({ path: this.#options.path }, 'switched to the new primary gossip key')
     }
-    const keysInUse = [keyring.primary, this.#fallback?.isUsed ? this.#fallback.key : undefined]
+    const keysInUse = [keyring.primary, this.#verbatim?.isUsed ? this.#verbatim.key : undefined]
     this.#entries = this.#entries.filter(candidate => {
       if (keys.some(key => sameBytes(key, candidate.key))) return true
       // A key that is in use is kept. Its `keepMs` starts when it is no longer the primary or the fallback key.
@@ -232,6 +257,9 @@ export class KeyFile implements AsyncDisposable {
       keyring.remove(candidate.key)
       return false
     })
+    // A rotation revokes a secret in both derivations at the same time.
+    const hashed = this.#hashed.filter(({ primary }) => keyring.has(primary))
+    if (hashed.length < this.#hashed.length) this.#setFallbacks(hashed)
     const { warning } = this
     if (warning !== undefined && warning !== this.#lastWarning)
       this.#log.warn({ path: this.#options.path }, warning)

@@ -6,7 +6,7 @@ import { checkLength, keyLengths } from './keyring.ts'
 const derivedLength = 32
 
 /**
- * Derives the key from a secret as a MetalLB speaker does: appends the SHA-256 of the empty string and takes
+ * Derives the key from a secret as Carillon and MetalLB up to 0.16.1 do: appends the SHA-256 of the empty string and takes
  * the first 32 bytes. The secret is used verbatim, including a trailing newline. Returns undefined for an
  * empty secret, which disables encryption.
  */
@@ -16,6 +16,11 @@ export function deriveMetalLBKey(secret: Uint8Array): Uint8Array | undefined {
   key.set(secret)
   key.set(createHash('sha256').digest(), secret.length)
   return key.slice(0, derivedLength)
+}
+
+/** Derives the key from a secret as MetalLB does since 0.16.2: the SHA-256 of all its bytes. Undefined for an empty secret. */
+export function hashedKeyOf(secret: Uint8Array): Uint8Array | undefined {
+  return secret.length === 0 ? undefined : Uint8Array.from(createHash('sha256').update(secret).digest())
 }
 
 /**

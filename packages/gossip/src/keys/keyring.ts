@@ -17,46 +17,84 @@ export function onKeysChanged(keyring: Keyring, listener: () => void): () => voi
 }
 
 function notifyListeners(keyring: Keyring): void {
+  snapshots.delete(keyring)
   for (const listener of listeners.get(keyring) ?? []) listener()
 }
 
-/** A key that peers may need in place of the primary key. It has an effect only while it is in the keyring. */
-export interface Fallback {
+/** A key that peers may need in place of the primary key: see `KeyNegotiator`. */
+export interface FallbackKey {
   readonly key: Uint8Array
+  /**
+   * An expiring key has an effect only while it is in the keyring, from which it is removed unless a peer uses it. Any other
+   * fallback key decrypts without being in the keyring, and so never becomes the primary key.
+   */
+  readonly expires: boolean
+}
+
+/** A fallback key and its use. */
+export interface Fallback extends FallbackKey {
   /** A peer has encrypted a message with the key. */
   isUsed: boolean
 }
 
-const fallbacks = new WeakMap<Keyring, Fallback | undefined>()
+const fallbacks = new WeakMap<Keyring, readonly Fallback[]>()
 
-/** Sets or removes the fallback key. The keyring updates `fallback.isUsed`. */
-export function setFallback(keyring: Keyring, fallback: Fallback | undefined): void {
-  fallbacks.set(keyring, fallback)
+const fallbackOf = (keyring: Keyring, key: Uint8Array): Fallback | undefined =>
+  fallbacks.get(keyring)?.find(fallback => sameBytes(fallback.key, key))
+
+/** Replaces the fallback keys. The keyring updates their `isUsed`. */
+export function setFallbacks(keyring: Keyring, all: readonly Fallback[]): void {
+  fallbacks.set(keyring, all)
   notifyListeners(keyring)
 }
 
 /** The keys of a member. */
 export interface MemberKeys extends SecretKeys {
-  /** The element of `keys` that is the fallback key: see `KeyNegotiator`. */
-  readonly fallbackKey?: Uint8Array | undefined
+  /** Each fallback key is an element of `keys`. */
+  readonly fallbacks?: readonly FallbackKey[]
 }
 
-/** A live view of a keyring, which records the use of the fallback key and never changes the primary key. */
+/** The keys of a keyring at one time. */
+export type KeySnapshot = Required<Pick<MemberKeys, 'keys' | 'fallbacks'>>
+
+/** Cached until the next change, because every packet reads the keys. */
+const snapshots = new WeakMap<Keyring, KeySnapshot>()
+
+/** The keys that decrypt. Those outside the keyring come last, so that they cost nothing unless no other key fits. */
+export function snapshotOf(keyring: Keyring): KeySnapshot {
+  const cached = snapshots.get(keyring)
+  if (cached) return cached
+  const effective = (fallbacks.get(keyring) ?? []).flatMap(({ key, expires }): readonly FallbackKey[] => {
+    const listed = keyring.keys.find(candidate => sameBytes(candidate, key))
+    if (listed) return [{ key: listed, expires }]
+    // An empty keyring disables encryption, which a fallback key must not enable.
+    return expires || keyring.keys.length === 0 ? [] : [{ key, expires }]
+  })
+  const keys = [...new Set([...keyring.keys, ...effective.map(({ key }) => key)])]
+  const snapshot: KeySnapshot = { keys, fallbacks: effective }
+  snapshots.set(keyring, snapshot)
+  return snapshot
+}
+
+/** A live view of a keyring, which records the use of fallback keys and never changes the primary key. */
 export function memberKeysOf(keyring: Keyring): MemberKeys {
   return {
     get keys(): readonly Uint8Array[] {
-      return keyring.keys
+      return snapshotOf(keyring).keys
     },
-    get fallbackKey(): Uint8Array | undefined {
-      const fallback = fallbacks.get(keyring)
-      return fallback && keyring.keys.find(key => sameBytes(key, fallback.key))
+    get fallbacks(): readonly FallbackKey[] {
+      return snapshotOf(keyring).fallbacks
     },
     onSecondaryKey(key: Uint8Array): void {
-      const fallback = fallbacks.get(keyring)
-      if (fallback && sameBytes(fallback.key, key)) fallback.isUsed = true
+      const fallback = fallbackOf(keyring, key)
+      if (fallback) fallback.isUsed = true
     },
   }
 }
+
+/** The same keys, with `first` as the key that encrypts. */
+export const withFirst = (first: Uint8Array, keys: readonly Uint8Array[]): readonly Uint8Array[] =>
+  keys[0] === first ? keys : [first, ...keys.filter(key => key !== first)]
 
 /**
  * A list of AES keys. The first key, the primary, encrypts, and all keys decrypt. An empty keyring disables
@@ -110,8 +148,7 @@ export class Keyring {
 
   /** Called by a non-member, such as `probeMember`, when a key other than the primary has decrypted a message. */
   onSecondaryKey(key: Uint8Array): void {
-    const fallback = fallbacks.get(this)?.key
-    if (fallback && sameBytes(fallback, key) && this.has(key)) this.use(key)
+    if (fallbackOf(this, key)?.expires && this.has(key)) this.use(key)
   }
 
   #replace(keys: readonly Uint8Array[]): void {

@@ -6,8 +6,8 @@ import type { MemberInfo } from '../swim/member-info.ts'
 /** The keys of a keyring, the primary first. */
 export interface SerializedKeys {
   readonly keys: readonly Uint8Array[]
-  /** Index of the fallback key in `keys`, or -1. */
-  readonly fallbackIndex: number
+  /** The fallback keys, each by its index in `keys`. */
+  readonly fallbacks: readonly { readonly index: number; readonly expires: boolean }[]
 }
 
 /** The options that can be sent to the network worker. */

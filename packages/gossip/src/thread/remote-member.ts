@@ -15,7 +15,7 @@ import type { GossipEvents } from '../gossip-events.ts'
 import type { GossipMember, GossipStats, OpenMember } from '../gossip-member.ts'
 import type { AdaptedOptions } from '../gossip-options.ts'
 import type { GuardedEmitter } from '../guarded-emitter.ts'
-import { type Keyring, memberKeysOf, onKeysChanged } from '../keys/keyring.ts'
+import { type Keyring, memberKeysOf, onKeysChanged, snapshotOf } from '../keys/keyring.ts'
 import type { MemberInfo } from '../swim/member-info.ts'
 import { MemberCache } from './member-cache.ts'
 import type {
@@ -141,7 +141,7 @@ export class RemoteMember implements GossipMember {
       takePart: this.#participates,
       ...(this.#meta && { meta: this.#meta }),
       module: network.threadModule ?? '',
-      keys: keyring ? serializeKeys(keyring) : { keys: [], fallbackIndex: -1 },
+      keys: keyring ? serializeKeys(keyring) : { keys: [], fallbacks: [] },
       logLevel: minLogLevel(log ?? silentLogger),
       callbacks: { localState: delegate?.localState !== undefined, resolve: resolve !== undefined },
     }
@@ -264,6 +264,6 @@ export class RemoteMember implements GossipMember {
 }
 
 function serializeKeys(keyring: Keyring): SerializedKeys {
-  const { keys, fallbackKey } = memberKeysOf(keyring)
-  return { keys, fallbackIndex: fallbackKey ? keys.indexOf(fallbackKey) : -1 }
+  const { keys, fallbacks } = snapshotOf(keyring)
+  return { keys, fallbacks: fallbacks.map(({ key, expires }) => ({ index: keys.indexOf(key), expires })) }
 }

@@ -1,4 +1,5 @@
 // Runs a member in the network worker. `RemoteMember` loads this module by path.
+
 import type { Endpoint } from '@carillon/runtime'
 import {
   Channel,
@@ -11,6 +12,7 @@ import {
 } from '@carillon/runtime/unstable'
 import type { GossipEvents } from '../gossip-events.ts'
 import { GuardedEmitter } from '../guarded-emitter.ts'
+import type { FallbackKey } from '../keys/keyring.ts'
 import { LocalMember } from '../local-member.ts'
 import { sameBytes } from '../swim/node-address.ts'
 import { ChangeBatcher } from './change-batcher.ts'
@@ -47,7 +49,7 @@ export function serve(port: ThreadPort, host: NetworkThreadHost): void {
   const reportedKeys = new WeakSet<Uint8Array>()
   const keyring = {
     keys: [] as readonly Uint8Array[],
-    fallbackKey: undefined as Uint8Array | undefined,
+    fallbacks: [] as readonly FallbackKey[],
     onSecondaryKey(key: Uint8Array): void {
       if (!reportedKeys.has(key)) mainThread.tell('secondaryKeyUsed', key)
       reportedKeys.add(key)
@@ -60,9 +62,9 @@ export function serve(port: ThreadPort, host: NetworkThreadHost): void {
   let state: Uint8Array = new Uint8Array(0)
   let isStateStale = false
 
-  function useKeys({ keys, fallbackIndex }: SerializedKeys): void {
+  function useKeys({ keys, fallbacks }: SerializedKeys): void {
     keyring.keys = keys
-    keyring.fallbackKey = keys[fallbackIndex]
+    keyring.fallbacks = fallbacks.map(({ index, expires }) => ({ key: keys[index] as Uint8Array, expires }))
   }
 
   async function open({

@@ -1,6 +1,6 @@
 import type { Network } from '@carillon/runtime'
-import type { Keyring } from '../keys/keyring.ts'
-import { encodeLabel, type WireOptions } from '../wire/index.ts'
+import { type Keyring, snapshotOf } from '../keys/keyring.ts'
+import { encodeLabel, type SecretKeys, type WireOptions } from '../wire/index.ts'
 
 /** The options that a non-member needs to exchange messages with the members of a cluster. */
 export interface NonMemberOptions {
@@ -9,8 +9,16 @@ export interface NonMemberOptions {
   readonly label?: string
 }
 
+/** A live view of a keyring that also decrypts with the fallback keys, which members may be using for a third node. */
+const nonMemberKeysOf = (keyring: Keyring): SecretKeys => ({
+  get keys(): readonly Uint8Array[] {
+    return snapshotOf(keyring).keys
+  },
+  onSecondaryKey: key => keyring.onSecondaryKey(key),
+})
+
 /** Throws `BAD_LABEL` if the label is longer than 255 bytes. */
 export const wireOf = ({ keyring, label }: NonMemberOptions): WireOptions => ({
-  ...(keyring ? { keys: keyring } : {}),
+  ...(keyring ? { keys: nonMemberKeysOf(keyring) } : {}),
   ...(label === undefined ? {} : { label: encodeLabel(label) }),
 })

@@ -1,6 +1,7 @@
 import type { Clock, Datagrams, Endpoint } from '@carillon/runtime'
 import { CarillonError, familyOf, parseAddress } from '@carillon/runtime'
 import { sleep } from '@carillon/runtime/unstable'
+import { snapshotOf } from '../keys/keyring.ts'
 import {
   decodePacket,
   encodeMessage,
@@ -8,8 +9,10 @@ import {
   encodeStream,
   NO_BYTES,
   type PacketMessage,
+  type SecretKeys,
   StreamReader,
   streamLimits,
+  type WireOptions,
 } from '../wire/index.ts'
 import { type NonMemberOptions, wireOf } from './non-member-options.ts'
 
@@ -54,13 +57,47 @@ const noSource = { sourceAddr: NO_BYTES, sourcePort: 0, sourceNode: '' } as cons
  * path with an indirect ping. Never rejects for network errors.
  */
 export async function probeMember(options: MemberProbeOptions): Promise<MemberProbe> {
-  const [datagrams, stream] = await Promise.all([probeUdp(options), probeTcp(options)])
+  const { keyring } = options
+  const wire = wireOf(options)
+  let peerKey: Uint8Array | undefined
+  const probe = await probePaths(
+    options,
+    reportingKey(wire, key => {
+      peerKey = key
+    }),
+  )
+  const fallback = keyring && snapshotOf(keyring).fallbacks.find(({ key }) => key === peerKey)
+  if (probe.stream.state !== 'refused' || !fallback) return probe
+  // The member has encrypted its refusal with a fallback key. A speaker would switch to that key, so the probe does too.
+  return probePaths(options, { ...wire, keys: { keys: [fallback.key] } })
+}
+
+/** The same options, which also call `report` with each key other than the primary that decrypts a message. */
+function reportingKey(wire: WireOptions, report: (key: Uint8Array) => void): WireOptions {
+  const { keys: secrets } = wire
+  if (!secrets) return wire
+  const keys: SecretKeys = {
+    get keys(): readonly Uint8Array[] {
+      return secrets.keys
+    },
+    onSecondaryKey(key: Uint8Array): void {
+      report(key)
+      secrets.onSecondaryKey?.(key)
+    },
+  }
+  return { ...wire, keys }
+}
+
+async function probePaths(options: MemberProbeOptions, wire: WireOptions): Promise<MemberProbe> {
+  const [datagrams, stream] = await Promise.all([probeUdp(options, wire), probeTcp(options, wire)])
   return { ...datagrams, stream }
 }
 
-async function probeUdp(options: MemberProbeOptions): Promise<Pick<MemberProbe, 'datagram' | 'back'>> {
+async function probeUdp(
+  options: MemberProbeOptions,
+  wire: WireOptions,
+): Promise<Pick<MemberProbe, 'datagram' | 'back'>> {
   const { network, to, back } = options
-  const wire = wireOf(options)
   let socket: Datagrams
   try {
     socket = await network.datagrams({ address: unspecifiedAddress(to.address), port: 0 })
@@ -90,9 +127,8 @@ async function probeUdp(options: MemberProbeOptions): Promise<Pick<MemberProbe, 
   }
 }
 
-async function probeTcp(options: MemberProbeOptions): Promise<StreamProbe> {
+async function probeTcp(options: MemberProbeOptions, wire: WireOptions): Promise<StreamProbe> {
   const { network, clock, to, timeoutMs = 800 } = options
-  const wire = wireOf(options)
   const seqNo = Math.floor(options.random() * 0xffff_0000)
   try {
     const stream = await network.connect(to, { timeoutMs })
@@ -123,10 +159,15 @@ export async function answerPings(at: Endpoint, options: NonMemberOptions): Prom
   const wire = wireOf(options)
   const socket = await options.network.datagrams(at)
   socket.receive((from, bytes) => {
-    for (const message of decodePacket(bytes, wire).messages) {
+    // The ack uses the key of the ping, which may be the only key of its sender.
+    let ackWire = wire
+    const pingWire = reportingKey(wire, key => {
+      ackWire = { ...wire, keys: { keys: [key] } }
+    })
+    for (const message of decodePacket(bytes, pingWire).messages) {
       if (message.type !== 'ping') continue
       const ack = encodeMessage({ type: 'ack', seqNo: message.seqNo, payload: NO_BYTES })
-      socket.send(from, encodePacket([ack], wire))
+      socket.send(from, encodePacket([ack], ackWire))
     }
   })
   return socket
