@@ -91,7 +91,7 @@ export interface BgpAd {
   readonly aggregationLengthV6: number
   /** 0: unset. */
   readonly localPref: number
-  /** Extra copies of the local AS in the AS path. Annotation `carillon.io/bgp-as-path-prepend`. Absent: 0. */
+  /** Extra copies of the local AS in the AS path: the higher of `spec.asPathPrepend` and the annotation `carillon.io/bgp-as-path-prepend`. Absent: 0. */
   readonly asPathPrepend?: number
   /** Resolved, sorted: `65000:1` or `large:1:2:3`. */
   readonly communities: readonly string[]

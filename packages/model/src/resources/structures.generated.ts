@@ -162,6 +162,7 @@ export const structures: Readonly<Record<string, ObjectStructure>> = {
           aggregationLength: { type: 'integer', minimum: 1, default: 32 },
           aggregationLengthV6: { type: 'integer', default: 128 },
           localPref: { type: 'integer', checks: ['uint32'] },
+          asPathPrepend: { type: 'integer', minimum: 1, maximum: 10 },
           communities: { type: 'array', items: { type: 'string', value: 'community' } },
           ipAddressPools: { type: 'array', items: { type: 'string', value: 'name' }, narrows: true },
           ipAddressPoolSelectors: selectors,

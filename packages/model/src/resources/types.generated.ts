@@ -98,6 +98,8 @@ export interface BGPAdvertisementSpec {
   readonly aggregationLengthV6: number
   /** LOCAL_PREF of the routes, for peers in the same AS. */
   readonly localPref?: number
+  /** AS path prepending: how many extra times eBGP peers see the local AS. Routers prefer the shorter path. */
+  readonly asPathPrepend?: number
   /** Communities of the routes: 65000:1, large:65000:1:2, or a name from a Community. */
   readonly communities?: readonly string[]
   /** Pools to announce, by name. */

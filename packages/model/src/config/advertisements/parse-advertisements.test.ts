@@ -307,3 +307,17 @@ describe('local preferences', () => {
     ).toHaveLength(1)
   })
 })
+
+describe('AS path prepending', () => {
+  it.each([
+    [3, undefined, 3],
+    [3, '1', 3],
+    [3, '5', 5],
+    [undefined, undefined, undefined],
+  ])('with the field %s and the annotation %s is %s', (field, annotation, count) => {
+    const annotations = annotation ? { 'carillon.io/bgp-as-path-prepend': annotation } : {}
+    const ad = bgp('standby', field ? { asPathPrepend: field } : {})
+    const { config } = parse({ bgpAdvertisements: [{ ...ad, metadata: { ...ad.metadata, annotations } }] })
+    expect(config.pools[0]?.bgpAdvertisements.map(({ asPathPrepend }) => asPathPrepend)).toEqual([count])
+  })
+})

@@ -79,10 +79,12 @@ export function parseBgpAdvertisement(
   whole: FieldPath,
 ): ComparableBgpAd {
   const path = whole.at('spec')
-  const asPathPrepend = parsePrepend(
+  const annotatedPrepend = parsePrepend(
     metadata.annotations[prependAnnotation],
     whole.at('metadata').at('annotations').at(prependAnnotation),
   )
+  // The highest count applies, as it does among several advertisements.
+  const asPathPrepend = Math.max(spec.asPathPrepend ?? 0, annotatedPrepend)
   const { aggregationLength, aggregationLengthV6, localPref = 0, peers = [] } = spec
   const checkLength = (
     field: 'aggregationLength' | 'aggregationLengthV6',

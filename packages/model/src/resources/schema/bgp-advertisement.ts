@@ -12,6 +12,10 @@ const fields = z
       format: 'int32',
     }).default(128),
     localPref: uint32('LOCAL_PREF of the routes, for peers in the same AS.').optional(),
+    asPathPrepend: integer(
+      'AS path prepending: how many extra times eBGP peers see the local AS. Routers prefer the shorter path.',
+      { min: 1, max: 10 },
+    ).optional(),
     communities: list(
       text(undefined, 'community'),
       'Communities of the routes: 65000:1, large:65000:1:2, or a name from a Community.',

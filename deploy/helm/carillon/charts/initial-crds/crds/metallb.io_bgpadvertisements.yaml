@@ -64,6 +64,11 @@ spec:
                   type: integer
                   description: LOCAL_PREF of the routes, for peers in the same AS.
                   format: int64
+                asPathPrepend:
+                  type: integer
+                  minimum: 1
+                  maximum: 10
+                  description: "AS path prepending: how many extra times eBGP peers see the local AS. Routers prefer the shorter path."
                 communities:
                   type: array
                   items:
