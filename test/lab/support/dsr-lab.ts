@@ -30,17 +30,23 @@ const speakerFlags = ['--accept', 'forward', '--check-ports', 'off']
 const serviceNames = Object.keys(vips) as readonly ServiceName[]
 const families = [4, 6] as const
 
-const slice = (of: ServiceName, family: 4 | 6, ready: readonly Pod[], unready: readonly Pod[]): string =>
+const slice = (
+  of: ServiceName,
+  family: 4 | 6,
+  ready: readonly Pod[],
+  unready: readonly Pod[],
+  terminating: readonly Pod[],
+): string =>
   `---\n${JSON.stringify({
     apiVersion: 'discovery.k8s.io/v1',
     kind: 'EndpointSlice',
     metadata: { name: `${of}-${family}`, labels: { 'kubernetes.io/service-name': of } },
     addressType: `IPv${family}`,
     ports: ['TCP', 'UDP'].map(protocol => ({ name: protocol.toLowerCase(), protocol, port: 8443 })),
-    endpoints: [...ready, ...unready].map(pod => ({
+    endpoints: [...ready, ...unready, ...terminating].map(pod => ({
       addresses: [podAddress(pod, family)],
       nodeName: nodeName(Number.parseInt(pod, 10)),
-      conditions: { ready: ready.includes(pod), serving: ready.includes(pod) },
+      conditions: { ready: ready.includes(pod), serving: !unready.includes(pod) },
     })),
   })}\n`
 
@@ -99,8 +105,14 @@ export class DsrLab implements AsyncDisposable {
     return this.speakers.edit(services.join(''), 'services.yaml')
   }
 
-  writePods(ready: readonly Pod[], unready: readonly Pod[] = []): Promise<void> {
-    const slices = serviceNames.flatMap(of => families.map(family => slice(of, family, ready, unready)))
+  writePods(
+    ready: readonly Pod[],
+    unready: readonly Pod[] = [],
+    terminating: readonly Pod[] = [],
+  ): Promise<void> {
+    const slices = serviceNames.flatMap(of =>
+      families.map(family => slice(of, family, ready, unready, terminating)),
+    )
     return this.speakers.edit(slices.join(''), 'slices.yaml')
   }
 

@@ -3,7 +3,13 @@ import { directReturnOf } from '@carillon/model/unstable'
 import type { Family } from '@carillon/runtime'
 import { hashOf, sameList } from '@carillon/runtime/unstable'
 import { limitsOf, type UnlistedFamily } from '../accept/source-ranges.ts'
-import { servicesByKey, slicesByService, type Target, targetsOf } from '../accept/targets.ts'
+import {
+  servicesByKey,
+  slicesByService,
+  type Target,
+  type TargetEndpoint,
+  targetsOf,
+} from '../accept/targets.ts'
 import { portKeyOf } from './buckets/own-claims.ts'
 
 /** One port of a VIP. It has no endpoints if kube-proxy takes its new connections. */
@@ -12,6 +18,11 @@ export interface DsrPort extends Target {
   /** The seed of the hash that assigns clients to buckets. */
   readonly seed: number
   readonly hasLocalPod: boolean
+  /**
+   * With the policy Local, this node's Pods for a TCP port whose VIP another node announces. They take the connections that reach
+   * this node directly, because a VIP moves faster than the rules that follow it.
+   */
+  readonly standbyPods?: readonly TargetEndpoint[]
   /** The client ranges of `loadBalancerSourceRanges`. Absent: all clients are allowed. */
   readonly clients?: readonly string[]
 }
@@ -90,16 +101,24 @@ function portsOf(
   const limits = limitsOf(own, served, unlistedFamily)
   // With the policy Local, only the Pods on the owner's node serve the address.
   const targets = served.flatMap(one => targetsOf(own, [one], announcers.get(one.address) ?? ''))
+  const ownTargets = isLocal ? targetsOf(own, served, node) : []
   const ports = targets
     .filter(({ protocol }) => protocol !== 'sctp')
     .map((target): DsrPort => {
       const { address, protocol, port } = target
       const clients = limits.find(limit => limit.address === address)?.clients
       const endpoints = isWanted(service, which) && exceptionOf(target) === undefined ? target.endpoints : []
+      const hasLocalPod = endpoints.some(endpoint => endpoint.node === node)
+      const isStandby = protocol === 'tcp' && endpoints.length > 0 && !hasLocalPod
+      const standbyPods = isStandby
+        ? ownTargets.find(one => one.address === address && one.protocol === protocol && one.port === port)
+            ?.endpoints
+        : undefined
       return {
         ...target,
         endpoints,
-        hasLocalPod: endpoints.some(endpoint => endpoint.node === node),
+        hasLocalPod,
+        ...(standbyPods?.length && { standbyPods }),
         key: portKeyOf(address, protocol, port),
         seed: seedOf(service, address),
         ...(clients && { clients }),

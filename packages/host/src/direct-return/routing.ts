@@ -181,6 +181,7 @@ export class Routing {
         inputs.push(
           port,
           table,
+          this.#isStandby(port, table),
           peers.claimsOf(port.key),
           this.claims.keptOf(port.key),
           this.claims.of(port.key),
@@ -206,8 +207,14 @@ export class Routing {
     return new Map([...this.#rules].map(([address, { rules }]) => [address, rules]))
   }
 
+  #isStandby({ standbyPods, address }: DsrPort, table: BucketTable | undefined): boolean {
+    return standbyPods !== undefined && table !== undefined && this.#input?.takes(address) === true
+  }
+
   #withPods({ port, table, lastPods }: AssignedPort): Omit<PortRouting, 'detours'> {
     const { mesh } = this.#input as RoutingInput
+    if (port.standbyPods && this.#isStandby(port, table))
+      return { port, table, pods: port.standbyPods, isStandby: true }
     // A node with an older table still sends connections for a removed Pod, as its kube-proxy would.
     const hasPods =
       this.claims.keptOf(port.key) !== 0n || port.endpoints.some(({ node }) => node === mesh.node)
@@ -225,7 +232,9 @@ export class Routing {
       if (mesh.peers.has(node) && peers.counts(node, port.protocol)) all.set(node, buckets)
     // Without a table, and with UDP, a packet of an unknown connection is not reset, but starts a new one.
     const claims = table && port.protocol === 'tcp' ? withoutCopiedClaims(table, all, peers.unconfirmed) : all
-    const [kept, withdrawn] = [this.claims.keptOf(port.key), this.claims.withdrawnOf(port.key)]
+    // A standby may have accepted a connection in any bucket.
+    const kept = this.#isStandby(port, table) ? 'all' : this.claims.keptOf(port.key)
+    const withdrawn = this.claims.withdrawnOf(port.key)
     const elements = detourElements(
       { table, claims, kept, withdrawn, isUdp: port.protocol === 'udp', relay },
       mesh,

@@ -5,10 +5,10 @@ import { bucketCount, listBuckets } from '../buckets/bucket.ts'
 import type { BucketTable } from '../buckets/bucket-table.ts'
 import { connectionLabel } from '../buckets/own-claims.ts'
 import type { DsrPort } from '../dsr-services.ts'
-import type { Mesh } from '../tunnels.ts'
+import { type Mesh, quotedDevices } from '../tunnels.ts'
 import type { DetourRules } from './detour-rules.ts'
 import { routeChain } from './node-rules.ts'
-import { actionOf, flowOf, isNotSyn, type RulesPart, syntaxOf } from './syntax.ts'
+import { actionOf, flowOf, isNotSyn, isSyn, type RulesPart, syntaxOf } from './syntax.ts'
 
 /** A port with everything that its rules depend on. */
 export interface PortRouting {
@@ -18,6 +18,8 @@ export interface PortRouting {
   readonly detours: DetourRules
   /** The Pods on this node that take new connections. */
   readonly pods: readonly TargetEndpoint[]
+  /** `pods` also take the connections that arrive from a client, whatever the table says. See `DsrPort.standbyPods`. */
+  readonly isStandby?: boolean
 }
 
 /** Inputs of `vipRules`. */
@@ -69,12 +71,18 @@ function tableMapOf({ key, owned }: BucketTable, { peers }: Mesh): TableMap {
 }
 
 /** Sets the packet's mark to its slot, and continues with the bucket table. An ICMP error has the bucket of the quoted packet. */
-function hashRules({ port, detours }: PortRouting, table: TableMap | undefined): readonly string[] {
+function hashRules(
+  { port, detours, isStandby }: PortRouting,
+  table: TableMap | undefined,
+): readonly string[] {
   const { ip, error, inner } = syntaxOf(port.address)
   const then = table ? `goto ${table.name}` : `meta priority set ${actionOf('ignore')} goto ${routeChain}`
-  const hash = (client: string): string =>
-    `meta mark set jhash ${client} mod ${bucketCount} seed ${port.seed} offset ${detours.firstSlot} ${then}`
+  const hash = (client: string, next = then): string =>
+    `meta mark set jhash ${client} mod ${bucketCount} seed ${port.seed} offset ${detours.firstSlot} ${next}`
+  const acceptHere = `meta priority set ${actionOf('end')} goto ${routeChain}`
+  const fromClient = `tcp dport ${port.port} ${isSyn} iifname != ${listed(quotedDevices)}`
   return [
+    ...(isStandby ? [`${fromClient} ${hash(`${ip} saddr . th sport`, acceptHere)}`] : []),
     `${port.protocol} dport ${port.port} ${hash(`${ip} saddr . th sport`)}`,
     `${error} ${inner.protocol} ${protocolNumbers[port.protocol]} ${inner.sport} ${port.port} ${hash(`${inner.daddr} . ${inner.dport}`)}`,
   ]
