@@ -1,10 +1,9 @@
 // This test compiles MetalLB, which takes minutes with an empty Go cache, so it runs only on request:
 import type { ChildProcess } from 'node:child_process'
-import { join } from 'node:path'
 import { execPath } from 'node:process'
 import { beforeAll, expect, it } from 'vitest'
-import { metallbSpeaker } from '../cluster/support/metallb.ts'
-import { inDefault, inSystem, KubeLab, system } from '../lab/support/kube-lab.ts'
+import { metallbSpeaker, startMetallbSpeaker } from '../cluster/support/metallb.ts'
+import { inDefault, inSystem, KubeLab } from '../lab/support/kube-lab.ts'
 import { endpoints, l2, node, pool, service } from '../lab/support/manifests.ts'
 import { describeLab } from '../lab/support/needs.ts'
 import { ReadinessServer } from '../lab/support/readiness-server.ts'
@@ -30,7 +29,7 @@ describeLab('control-plane VIP alongside MetalLB speakers', ['go', 'arping'], ()
     const configuration = [inSystem(pool('lan', '10.77.0.100-10.77.0.120')), inSystem(l2('all'))]
     const objects = [...nodes.map(name => node(name)), ...configuration, ...services]
     await using lab = await KubeLab.build('beside', nodes, objects, { gossip: 'fast' })
-    const { net, folder } = lab.speakers
+    const { net } = lab.speakers
 
     const hosts = nodes.map(name => lab.addressOf(name)).join()
     const words = ['control-plane', '--systemd', '--address', vip, '--hosts', hosts]
@@ -40,13 +39,6 @@ describeLab('control-plane VIP alongside MetalLB speakers', ['go', 'arping'], ()
       nodes.map(name =>
         net.spawn(name, execPath, [bin, 'run', '--node', name, ...options.split(' ')], { stdio: 'ignore' }),
       )
-    const startSpeaker = (name: string): ChildProcess => {
-      const own = [`--node-name=${name}`, `--pod-name=speaker-${name}`, `--namespace=${system}`]
-      const gossip = [`--ml-bindaddr=${lab.addressOf(name)}`, '--ml-labels=component=speaker']
-      const secret = `--ml-secret-key-path=${join(folder, 'secret')}`
-      const config = `--kubeconfig=${join(folder, 'kubeconfig')}`
-      return net.spawn(name, program, [...own, ...gossip, secret, config], { stdio: 'ignore' })
-    }
     /** Returns the single host that answers ARP for each Service IP. */
     const serviceOwners = (accept?: (host: string) => boolean): Promise<readonly string[]> =>
       Promise.all(served.map(ip => lab.answeredBy(ip, accept)))
@@ -58,7 +50,7 @@ describeLab('control-plane VIP alongside MetalLB speakers', ['go', 'arping'], ()
     await servers.get(first)?.answer(200)
     const planes = startPlanes()
     await lab.answeredBy(vip, isFirst)
-    const speakers = new Map(nodes.map(name => [name as string, startSpeaker(name)]))
+    const speakers = new Map(nodes.map(name => [name as string, startMetallbSpeaker(lab, program, name)]))
     const [lost = ''] = await serviceOwners()
 
     // A MetalLB speaker fails: the control-plane VIP does not move.

@@ -1,7 +1,8 @@
-import { execFileSync } from 'node:child_process'
-import { dirname } from 'node:path'
+import { type ChildProcess, execFileSync } from 'node:child_process'
+import { dirname, join } from 'node:path'
 import { env } from 'node:process'
 import { fileURLToPath } from 'node:url'
+import type { KubeLab } from '../../lab/support/kube-lab.ts'
 import type { KubernetesCluster } from './cluster.ts'
 
 const source = fileURLToPath(new URL('../../support/metallb-speaker/', import.meta.url))
@@ -14,7 +15,24 @@ export const metallbSpeaker = (): string =>
     encoding: 'utf8',
   }).trim()
 
+/** Downloads the pinned MetalLB module, and returns the folder of its source. */
+export function metallbSource(): string {
+  const words = ['mod', 'download', '-json', 'go.universe.tf/metallb']
+  return (JSON.parse(execFileSync('go', words, { cwd: source, encoding: 'utf8' })) as { Dir: string }).Dir
+}
+
 const namespace = 'metallb-system'
+
+/** Starts `program`, the result of `metallbSpeaker`, on a node of a lab, with the Pod and the secret of `KubeLab.speaker`. */
+export function startMetallbSpeaker(lab: KubeLab, program: string, node: string): ChildProcess {
+  const { net, folder } = lab.speakers
+  const own = [`--node-name=${node}`, `--pod-name=speaker-${node}`, `--namespace=${namespace}`]
+  const gossip = [`--ml-bindaddr=${lab.addressOf(node)}`, '--ml-labels=component=speaker']
+  const secret = `--ml-secret-key-path=${join(folder, 'secret')}`
+  const config = `--kubeconfig=${join(folder, 'kubeconfig')}`
+  return net.spawn(node, program, [...own, ...gossip, secret, config], { stdio: 'ignore' })
+}
+
 const name = 'metallb-speaker'
 const labels = { component: 'metallb' }
 
