@@ -27,6 +27,12 @@ async function measureFailures(lab: IngressCluster, product: string, variant: Va
   }
 }
 
+async function measureManyServices(lab: IngressCluster, product: string): Promise<void> {
+  for (const variant of ['Cluster, DSR', 'Cluster'] as const) await measureFailures(lab, product, variant)
+  const added = Array.from({ length: services - variants.length }, (_, i) => `more-${i}`)
+  await lab.cluster.kubectl('delete', 'service', ...added)
+}
+
 it.each([
   ['Carillon', undefined],
   ['Carillon 0.2.0', '65b9505a'],
@@ -41,13 +47,9 @@ it.each([
   await measure('after the installation', () => pause(3000))
   await measure('node failure', () => lab.fail('n2'))
   await lab.cluster.cut('n2', false)
-  for (const variant of ['Cluster, DSR', 'Cluster'] as const) await measureFailures(lab, product, variant)
-  await lab.cluster.kubectl(
-    'delete',
-    'service',
-    ...Array.from({ length: services - variants.length }, (_, i) => `more-${i}`),
-  )
-  await measure('graceful rollout', () => lab.rollOut())
-  await measure('rollout', () => lab.rollOut())
+  if (!release) await measureManyServices(lab, product)
   await measure('drain', () => lab.drain())
+  await measure('rollout', () => lab.rollOut())
+  await measure('rollout without a grace period', () => lab.rollOut())
+  await measure('drain without a grace period', () => lab.drain())
 })

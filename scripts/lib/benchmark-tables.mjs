@@ -65,12 +65,19 @@ return of the previous node by seconds.`,
     title: 'Ingress controller',
     topic: 'ingress',
     method: `Three nodes with the settings of the [Ingress guide](ingress.md), also for release 0.2.0: two replicas of Traefik, and a backend on each node. A
-client of each Service connects every 20 ms, with a timeout of one second. Only the graceful rollout has the guide's grace period; in the other
-rollout and the drain, Traefik closes its ports at once. The failed node has a replica and a backend. With 50 Services of Traefik, one client takes
+client of each Service connects every 20 ms, with a timeout of one second. Without the guide's grace period, Traefik closes its ports at
+once. The drained node owns the VIPs of \`Local\`. The failed node has a replica and a backend. With 50 Services of Traefik, one client takes
 turns, and the figure is the time until the last failed request was opened: 15 s or more after any change, and as soon as a returned node serves again.`,
     products: ['Carillon', 'Carillon 0.2.0'],
     rows: [
-      ...['after the installation', 'graceful rollout', 'rollout', 'drain', 'node failure'].flatMap(event =>
+      ...[
+        'after the installation',
+        'rollout',
+        'drain',
+        'rollout without a grace period',
+        'drain without a grace period',
+        'node failure',
+      ].flatMap(event =>
         ['Cluster, DSR', 'Local, DSR', 'Cluster', 'Local'].map(variant => ({ name: `${event}: ${variant}` })),
       ),
       ...['Cluster, DSR', 'Cluster'].flatMap(variant =>

@@ -15,6 +15,8 @@ const programs = [
   'micromamba',
 ]
 
+const requestsPerSecond = 50
+
 /** The requests of 200 ms: those that are open while a VIP moves, and those that a busy machine adds. */
 const marginRequests = 10
 
@@ -86,26 +88,37 @@ describeLab('Traefik, set up as in docs/ingress.md', programs, () => {
     for (const variant of variants) expect(outcomes[variant].lastFailureMs, variant).toBeLessThanOrEqual(2000)
   })
 
+  it('fails no more requests with Local than with Cluster in a drain', async () => {
+    const outcomes = await observe('drain', () => lab.drain())
+    expectLocalAsCluster(outcomes)
+    expect([outcomes['Cluster, DSR'].failed, outcomes['Local, DSR'].failed]).toEqual([0, 0])
+  })
+
   it("fails no request with DSR in a rollout with the guide's grace period, and completes those that are open", async () => {
     const slow: Promise<string>[] = []
-    const outcomes = await observe('graceful rollout', async () => {
+    const outcomes = await observe('rollout', async () => {
       const timer = setInterval(() => slow.push(curl(`http://${vipOf('Local, DSR')}/slow`)), 1000)
       await lab.rollOut().finally(() => clearInterval(timer))
     })
     expect([outcomes['Cluster, DSR'].failed, outcomes['Local, DSR'].failed]).toEqual([0, 0])
-    for (const variant of variants)
-      expect(outcomes[variant].failed, variant).toBeLessThanOrEqual(marginRequests)
+    expectLocalAsCluster(outcomes)
+    expect(outcomes.Cluster.failed).toBeLessThanOrEqual(marginRequests)
     expect(slow.length).toBeGreaterThan(5)
     expect(
       (await Promise.all(slow)).filter(response => !response.endsWith(` ${clientAddresses[0]}`)),
     ).toEqual([])
   })
 
-  it("fails no more requests with Local than with Cluster in a rollout with Traefik's defaults", async () => {
-    expectLocalAsCluster(await observe('rollout', () => lab.rollOut()))
-  })
-
-  it('fails no more requests with Local than with Cluster in a drain', async () => {
-    expectLocalAsCluster(await observe('drain', () => lab.drain()))
-  })
+  // A port closes before the EndpointSlice changes. Until then, the Pod gets all requests with Local, and half of them with Cluster.
+  it.each([
+    ['rollout', () => lab.rollOut()],
+    ['drain', () => lab.drain()],
+  ])(
+    'fails the requests of at most a second with Local in a %s without a grace period',
+    async (name, event) => {
+      const outcomes = await observe(`${name} without a grace period`, event)
+      expect(outcomes.Local.failed).toBeLessThanOrEqual(requestsPerSecond)
+      expect(outcomes['Local, DSR'].failed).toBeLessThanOrEqual(requestsPerSecond)
+    },
+  )
 })
