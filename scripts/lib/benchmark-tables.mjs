@@ -83,6 +83,7 @@ turns, and the figure is the time until the last failed request was opened: 15 s
       ...['Cluster, DSR', 'Cluster'].flatMap(variant =>
         ['at rest', 'after a return'].map(when => ({
           name: `node failure, 50 Services, ${when}: ${variant}`,
+          only: ['Carillon'],
         })),
       ),
     ],
@@ -302,6 +303,12 @@ export const headlines = [
     label: "New connections avoid the node's Pods, 50 LoadBalancer Services",
     topic: 'clients',
     name: '50 Services',
+    peers: {},
+  },
+  {
+    label: 'Requests succeed behind Traefik, 50 Services, with the settings of the Ingress guide',
+    topic: 'ingress',
+    name: 'node failure, 50 Services, at rest: Cluster, DSR',
     peers: {},
   },
 ]
