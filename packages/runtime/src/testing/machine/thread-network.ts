@@ -86,6 +86,7 @@ export function threadNetwork(
     icmp6: async (link, types) => own(await host.icmp6(link, types), 'receive'),
     links: async () => own(await host.links(), 'changed'),
     neighbours: () => host.neighbours(),
+    gateways: family => host.gateways(family),
     connections: (remote, options) => host.connections(remote, options),
     closedConnections: async (port, handle) =>
       own(await host.closedConnections(port, connection => loop.enter(() => handle(connection)))),

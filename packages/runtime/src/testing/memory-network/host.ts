@@ -1,4 +1,4 @@
-import { formatMac } from '../../address.ts'
+import { familyOf, formatMac } from '../../address.ts'
 import type { Clock } from '../../clock.ts'
 import { CarillonError } from '../../errors.ts'
 import type {
@@ -63,6 +63,7 @@ export class MemoryHost implements Network {
   readonly #routes = new Map<number, readonly HostRoute[]>()
   #links: readonly MemoryLink[] = []
   #neighbours: readonly Neighbour[] = []
+  #gateways: ReturnType<MemoryHost['gateways']> = []
   #nextPort = 49152
   #defaultLink: string | undefined
   #refuseFrames: CarillonError | undefined
@@ -106,6 +107,11 @@ export class MemoryHost implements Network {
   /** Replaces the neighbour table, which is empty by default. */
   setNeighbours(neighbours: readonly Neighbour[]): void {
     this.#neighbours = neighbours
+  }
+
+  /** Replaces the gateways of the default routes, each with the name of its interface. Initially there is none. */
+  setGateways(gateways: readonly { readonly link: string; readonly address: string }[]): void {
+    this.#gateways = gateways
   }
 
   /** Gives the default route to an interface. Initially there is none. */
@@ -235,6 +241,7 @@ export class MemoryHost implements Network {
       this.#network.carry(this.name, host.name, arrive, {
         segment: link?.segment,
         port: to.port,
+        transport: { protocol: 'udp', sourcePort: local.port, destinationPort: to.port },
         datagram: copy,
       })
     }
@@ -284,9 +291,14 @@ export class MemoryHost implements Network {
             })
       const host = this.#network.hostAt(to.address)
       if (!host) return
-      const headers = { segment: host.#linkWith(to.address)?.segment, port: to.port }
+      const headersOf = (sourcePort: number, destinationPort: number): Headers => ({
+        segment: host.#linkWith(to.address)?.segment,
+        port: to.port,
+        transport: { protocol: 'tcp', sourcePort, destinationPort },
+      })
+      const [request, reply] = [headersOf(local.port, to.port), headersOf(to.port, local.port)]
       const carry: Carry = (from, to, retryMs, arrive) =>
-        this.#network.deliverReliably(from, to, retryMs, arrive, headers)
+        this.#network.deliverReliably(from, to, retryMs, arrive, from === this.name ? request : reply)
       carry(this.name, host.name, synRetryMs, () => {
         if (!waiting) return
         const listener = host.#listenerAt(to)
@@ -333,6 +345,10 @@ export class MemoryHost implements Network {
     const socket: MemoryIcmp6 = new MemoryIcmp6(link, types, send, () => this.#icmp6.delete(socket))
     this.#icmp6.add(socket)
     return socket
+  }
+
+  gateways(family: 4 | 6): readonly { readonly link: string; readonly address: string }[] {
+    return this.#gateways.filter(({ address }) => familyOf(address) === family)
   }
 
   async neighbours(): Promise<readonly Neighbour[]> {

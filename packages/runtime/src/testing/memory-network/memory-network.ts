@@ -146,8 +146,8 @@ export class MemoryNetwork {
   pathOf(from: string, to: string, headers?: Headers): Path {
     let path = this.#ruleOf(from, to)
     if (this.#impairments.size === 0 || from === to) return path
-    const { segment, port, datagram, frame } = headers ?? {}
-    const packet = { from, to, segment, port, datagram, frame }
+    const { segment, port, transport, datagram, frame } = headers ?? {}
+    const packet = { from, to, segment, port, transport, datagram, frame }
     for (const impairment of this.#impairments) {
       if (!impairment.affects(packet)) continue
       const { cut = false, loss = 0, delayMs = 0, jitterMs = 0 } = impairment

@@ -7,6 +7,10 @@ export interface Packet {
   readonly segment?: string | undefined
   /** The destination port of a datagram, or the server's port of a TCP connection. */
   readonly port?: number | undefined
+  /** The transport header, as a stateless firewall sees it. A TCP reply has the server's port as its source. */
+  readonly transport?:
+    | { readonly protocol: 'udp' | 'tcp'; readonly sourcePort: number; readonly destinationPort: number }
+    | undefined
   /** The payload of a datagram. */
   readonly datagram?: Uint8Array | undefined
   /** The bytes of a raw Ethernet frame, such as ARP or NDP. */
