@@ -12,6 +12,7 @@ import { MessageCounters } from './message-counters.ts'
 import { DuplicateNameHandler } from './names/duplicate-name-handler.ts'
 import { Notifier } from './notifier.ts'
 import { type Settings, settingsOf } from './profile.ts'
+import { InboundPort } from './swim/inbound-port.ts'
 import { IsolationDetector } from './swim/isolation-detector.ts'
 import { endpointOf, type NodeAddress } from './swim/node-address.ts'
 import { checkOwnLiveness, type LivenessCheck } from './swim/own-liveness.ts'
@@ -134,17 +135,21 @@ export function assemble(
   })
   const failoverMs = (): number => failoverTimes(settings, swim.members.size).processMs
   const pauseMs = watch ? watch.intervalMs + watch.pauseMs : toleratedMs
-  // Reaping the last dead peer does not end an isolation.
-  const check = (): Promise<LivenessCheck> =>
-    selfStatus.state === 'isolated' && swim.members.size === 1
-      ? Promise.resolve('unanswered')
-      : checkOwnLiveness(
-          swim,
-          pushPull,
-          slowClock,
-          () => selfStatus.declaredDead(),
-          selfStatus.state === 'isolated',
-        )
+  const port = new InboundPort(clock, settings)
+  const check = async (): Promise<LivenessCheck> => {
+    const isIsolated = selfStatus.state === 'isolated'
+    // Reaping the last dead peer does not end an isolation.
+    if (port.isClosed || (isIsolated && swim.members.size === 1)) return 'unanswered'
+    const result = await checkOwnLiveness(
+      swim,
+      pushPull,
+      slowClock,
+      () => selfStatus.declaredDead(),
+      isIsolated,
+    )
+    if (result !== 'unanswered' && !swim.isLastMember) port.onReply()
+    return result
+  }
   const selfStatus: SelfStatus = new SelfStatus({
     clock,
     slowClock,
@@ -157,12 +162,13 @@ export function assemble(
     overlapMs: () => lag.stretch(checkPerMemberMs * swim.members.size),
     isMute: () => failureDetector?.isMute ?? false,
     changed: now => {
+      if (now === 'isolated') port.onIsolated()
       notifier.stateChanged(now)
       if (now === 'confirmed') void pushPull.catchUp().then(() => pushPull.syncLater())
     },
   })
   const failureDetector =
-    watch && new FastFailureDetector({ swim, prober, selfStatus, clock, lag, settings: watch })
+    watch && new FastFailureDetector({ swim, prober, selfStatus, port, clock, lag, settings: watch })
   const isolationDetector = watch ? undefined : new IsolationDetector({ swim, prober, selfStatus, check })
   swim.setListener({
     suspected: message => failureDetector?.suspected(message),
@@ -211,6 +217,9 @@ export function assemble(
       return pushPull.merge(table, from)
     },
     user,
+    received: () => port.onRequest(),
+    // This node can receive, but not send. Peers must declare it dead, even if a firewall passes its replies on their connections.
+    ignoresPings: () => selfStatus.state === 'isolated' && port.receivesDatagrams,
   })
   const receiver = new PacketReceiver({
     swim,
@@ -219,7 +228,10 @@ export function assemble(
     keyNegotiator,
     clock,
     counters,
-    received: (member, sign, heartbeat) => failureDetector?.received(member, sign, heartbeat),
+    received: (member, sign, heartbeat) => {
+      port.onDatagram()
+      failureDetector?.received(member, sign, heartbeat)
+    },
     silenceReported: name => failureDetector?.onSilenceReported(name),
     deathReceived: message => {
       if (watch) swim.dissemination.forwardDeath(message)

@@ -2,6 +2,7 @@ import type { Clock } from '@carillon/runtime'
 import type { LocalLag } from '../local-lag.ts'
 import type { WatchSettings } from '../profile.ts'
 import type { Dissemination } from '../swim/dissemination.ts'
+import type { InboundPort } from '../swim/inbound-port.ts'
 import { isLive, type MemberRecord } from '../swim/member-record.ts'
 import type { Prober } from '../swim/prober.ts'
 import type { SelfStatus } from '../swim/self-status.ts'
@@ -20,6 +21,7 @@ interface FastFailureDetectorOptions {
   readonly swim: Swim
   readonly prober: Prober
   readonly selfStatus: SelfStatus
+  readonly port: InboundPort
   /** The real clock. The timers of SWIM's clock are stretched during an overload. */
   readonly clock: Clock
   readonly lag: LocalLag
@@ -63,6 +65,8 @@ export class FastFailureDetector {
   readonly #heartbeats: HeartbeatExchange
   #lastReceivedAt = 0
   #lastSignAt = 0
+  /** A member that responds only over TCP is not expected to send anything before this time. */
+  #streamOnlyUntil = Number.NEGATIVE_INFINITY
   #wokeAt = 0
   /** All watched members went silent at once, which suggests that this node has lost its connectivity. */
   #cutOff = false
@@ -72,7 +76,7 @@ export class FastFailureDetector {
   #wakeAt = Number.NEGATIVE_INFINITY
   #cancel: (() => void) | undefined
 
-  constructor({ swim, prober, selfStatus, clock, lag, settings }: FastFailureDetectorOptions) {
+  constructor({ swim, prober, selfStatus, port, clock, lag, settings }: FastFailureDetectorOptions) {
     this.#swim = swim
     this.#dissemination = swim.dissemination
     this.#selfStatus = selfStatus
@@ -93,8 +97,10 @@ export class FastFailureDetector {
       list: this.#list,
       settings,
       clock,
-      isIsolated: () => this.#isIsolated,
+      isIsolated: () => this.#isIsolated || port.dropsDatagrams,
       synced: (ranAt, heardAt) => {
+        // The socket has counted heartbeats that the receiver has not seen.
+        if (heardAt > this.#lastReceivedAt) port.onDatagram()
         this.#wokeAt = ranAt
         selfStatus.ranUntil(ranAt)
         this.#lastReceivedAt = Math.max(this.#lastReceivedAt, heardAt)
@@ -109,9 +115,16 @@ export class FastFailureDetector {
     })
     this.#deadMembers = new DeadMemberNotifier({ swim, prober, list: this.#list })
     const onLifeSign = (target: WatchedMember, sign: LifeSign): void => {
+      if (sign === 'stream') port.onReply()
+      if (sign === 'stream' && port.isClosed) {
+        // Without this, a stalled process would be assumed, and get no further TCP pings.
+        target.hostResponds = false
+        return
+      }
       this.#lastSignAt = this.#now()
       target.onProof(this.#now())
       this.#onLifeSign(target, sign)
+      if (target.streamOnlyUntil > 0) this.#streamOnlyUntil = target.streamOnlyUntil
     }
     this.#pings = new WatchPings({ swim, prober, settings, onLifeSign })
   }
@@ -337,7 +350,9 @@ export class FastFailureDetector {
    */
   #checkIsolation(now: number): void {
     const { isVerifying, resumedAt } = this.#selfStatus
-    const isUndecided = isVerifying && now - resumedAt < this.#lag.stretch(startupMs)
+    const isUndecided =
+      (isVerifying && now - resumedAt < this.#lag.stretch(startupMs)) ||
+      now < this.#streamOnlyUntil + this.#settings.accuseMs
     const [peer] = this.#list.all()
     const limitMs = peer && !peer.hostResponds ? this.#timeouts.of(peer, now) : this.#settings.accuseMs
     const isIsolated =

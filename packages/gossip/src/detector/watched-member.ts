@@ -40,7 +40,7 @@ export class WatchedMember {
   /** Silence before this time is ignored, because the member had just started or this node could not receive. */
   #ignoredUntil: number
   /** Silence before this time is ignored, because UDP is blocked but the member responds over TCP. */
-  #streamOnlyUntil = 0
+  streamOnlyUntil = 0
   #streamAcks = 0
   #proofDueAt = 0
   /** Send time of the first ping since `#proofDueAt`. */
@@ -87,7 +87,7 @@ export class WatchedMember {
   }
 
   get silentSince(): number {
-    return Math.max(this.#heardAt, this.#ignoredUntil, this.#streamOnlyUntil)
+    return Math.max(this.#heardAt, this.#ignoredUntil, this.streamOnlyUntil)
   }
 
   silence(now: number): number {
@@ -141,7 +141,7 @@ export class WatchedMember {
     const ended = this.streamPings > 0 ? 1 : 0
     this.#streamAcks = sign === 'stream' ? this.#streamAcks + ended : 0
     // UDP is blocked: more pings would not help.
-    this.#streamOnlyUntil = this.#streamAcks >= streamAcksNeeded ? now + streamOnlyMs : 0
+    this.streamOnlyUntil = this.#streamAcks >= streamAcksNeeded ? now + streamOnlyMs : 0
     this.pingedIndirectlyAt = Number.NEGATIVE_INFINITY
     this.graceMs = 0
     this.streamPings = 0

@@ -32,6 +32,10 @@ interface AcceptorOptions {
   readonly prepareState?: (join: boolean) => Promise<void>
   readonly merge: (table: PushPull, from: NodeAddress) => void
   readonly user: (payload: Uint8Array) => void
+  /** Whether to leave the pings of members unanswered. */
+  readonly ignoresPings?: () => boolean
+  /** Called for each valid request. */
+  readonly received?: () => void
 }
 
 /** Serves incoming streams, limited in number, bytes and time. */
@@ -114,7 +118,8 @@ export class Acceptor {
   }
 
   async #respond(stream: Stream, message: StreamMessage, wire: WireOptions): Promise<void> {
-    const { name, table, prepareState, merge, user } = this.#options
+    const { name, table, prepareState, merge, user, received, ignoresPings } = this.#options
+    received?.()
     switch (message.type) {
       case 'pushPull':
         if (prepareState) await prepareState(message.join)
@@ -123,7 +128,7 @@ export class Acceptor {
         merge(message, addressOf(stream.remote))
         return
       case 'ping':
-        if (message.node !== '' && message.node !== name) stream.destroy()
+        if (message.node !== '' && (message.node !== name || ignoresPings?.())) stream.destroy()
         else
           stream.end(encodeStream('acceptor', { type: 'ack', seqNo: message.seqNo, payload: NO_BYTES }, wire))
         return
