@@ -19,7 +19,11 @@ export function abilityOn(
   if (interfaces.size > 0) return { interfaces, subnets }
   const reasons = why()
   const reason = reasons.length > 0 ? formatReasons(reasons) : 'none is eligible'
-  return unable(`no interface is usable for ${protocol.toUpperCase()}: ${reason}`)
+  // The subnets tell the speaker which links are down, also if they are the only ones.
+  return {
+    ...unable(`no interface is usable for ${protocol.toUpperCase()}: ${reason}`),
+    ...(subnets.size > 0 && { subnets }),
+  }
 }
 
 /** Explains, for each interface that the options select, why it is unusable. */

@@ -798,7 +798,9 @@ describe('probing before use (askFirst)', () => {
     expect((await listen(9000)).filter(text => text !== question)).toEqual([gratuitous('10.0.0.2')[0]])
     expect(acquired).toEqual([])
     client.transmit('eth0', arpRequest('10.0.0.99'))
-    expect(await listen(100)).toEqual([question, question, question, gratuitous('10.0.0.2')[0]])
+    // The VIP that was held before is confirmed too, but not announced.
+    expect(await listen(100)).toEqual([...Array(6).fill(question), gratuitous('10.0.0.2')[0]])
+    expect(announcer.status().map(({ vip }) => vip?.name)).toEqual(['active', 'active'])
     expect(await listen(1100)).toEqual(gratuitous('10.0.0.2'))
     // A node that cannot send would see the same.
     expect(acquired).toEqual([])
@@ -806,7 +808,7 @@ describe('probing before use (askFirst)', () => {
 
   it('probes again on a client request, since earlier probes may have been lost', async () => {
     const { announcer, ask, listen } = await prepare()
-    announcer.announce([advertise('10.0.0.1'), advertise('10.0.0.2')])
+    announcer.announce([advertise('10.0.0.2')])
     expect(await listen(50)).toEqual([question, question, question])
     expect(await ask('10.0.0.2')).toEqual([])
     expect(await listen(40)).toEqual([question, question])

@@ -332,14 +332,17 @@ export class Layer2Announcer implements ClosableAnnouncer {
     if (!machines) return undefined
     const states = [...this.#responders.values()].flatMap(({ entries }) => {
       const entry = entries.get(owned)
-      return entry && this.#facesClients(entry) ? machines.stateOf(entry) : []
+      return entry && this.#facesClients(entry) ? { ...machines.stateOf(entry), entry } : []
     })
     const state =
       states.find(({ name, cause }) => name === 'deferring' && cause === 'claimed') ??
       states.find(({ cause }) => cause === 'verified') ??
       states.find(holdsVip) ??
       states[0]
-    return state && { name: state.name, cause: state.cause }
+    if (!state) return undefined
+    const { name, cause, isContested, entry } = state
+    const verifiedBy = cause === 'verified' ? machines.neighbourOf(entry) : undefined
+    return { name, cause, ...(verifiedBy && { verifiedBy }), ...(isContested && { isContested }) }
   }
 
   status(): readonly AnnouncementStatus[] {

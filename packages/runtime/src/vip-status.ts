@@ -4,6 +4,10 @@
 export interface VipStatus {
   readonly name: 'probing' | 'deferring' | 'unconfirmed' | 'active'
   readonly cause: 'elected' | 'claimed' | 'linkChanged' | 'noReception' | 'unanswered' | 'verified'
+  /** With `verified`: the IP address of the neighbour that replied. */
+  readonly verifiedBy?: string
+  /** With `unanswered`: another host has claimed the VIP, and has ignored the probes. This node may be unable to send. */
+  readonly isContested?: boolean
 }
 
 const causeTexts: Readonly<Record<VipStatus['cause'], string>> = {

@@ -135,7 +135,7 @@ function grouped(statuses: readonly AnnouncementStatus[]): readonly SerializedSt
   for (const status of new Map(statuses.map(latest => [latest.address, latest])).values()) {
     const { state, via, vip, error, address } = status
     // Errors are specific to an address, so they are not grouped.
-    const key = error ? address : `${state} ${via.join()} ${vip?.name} ${vip?.cause}`
+    const key = error ? address : `${state} ${via.join()} ${JSON.stringify(vip)}`
     const group = groups.get(key)
     if (group) group.addresses.push(address)
     else groups.set(key, { status, addresses: [address] })

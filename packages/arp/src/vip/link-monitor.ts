@@ -43,6 +43,8 @@ export interface LinkMonitorContext {
  */
 export class LinkMonitor {
   reception: Reception = 'unknown'
+  /** The IP address of the neighbour that replied last. */
+  neighbour: string | undefined
   readonly #context: LinkMonitorContext
   readonly #responder: InterfaceResponder
   readonly #changed: () => void
@@ -93,6 +95,7 @@ export class LinkMonitor {
       replier = await Promise.any((replier ? [replier] : await this.#search()).map(request)).catch(
         () => undefined,
       )
+      this.neighbour = replier?.[0] ?? this.neighbour
       if (replier) this.#set('connected')
       await this.#round
     }

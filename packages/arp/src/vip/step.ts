@@ -113,8 +113,7 @@ export function vipStep(state: VipState, event: VipEvent, reception: Reception):
         : { state: { ...restarted, broadcastAfter: restarted.probes }, timerMs: timeouts.retriesMs[0] }
     case 'claim':
       if (isWaiting) return { state }
-      // The other host may have lost its probes in the outage that has just isolated this node.
-      if ((probes > 0 && state.cause !== 'linkChanged') || !holdsVip(state)) return defer()
+      if (!holdsVip(state) || (probes > 0 && isDecidedByReply(state))) return defer()
       return {
         state: { ...state, probes: 0, isWaiting: true, owesAnnouncement: true },
         timerMs: timeouts.contestMs,
@@ -128,6 +127,13 @@ export function vipStep(state: VipState, event: VipEvent, reception: Reception):
   }
 }
 
+/**
+ * Whether a holder defers to a reply at once. Otherwise it gives gossip time to settle the conflict: the other host may have lost
+ * its probes in the outage that has just isolated this node, or may be a peer that is returning from its own outage.
+ */
+const isDecidedByReply = ({ name, cause }: VipState): boolean =>
+  name === 'active' ? cause === 'claimed' : cause !== 'linkChanged'
+
 const seriesOf = ({ name, cause }: VipState): readonly number[] =>
   cause !== 'claimed' ? timeouts.probesMs : name === 'active' ? timeouts.defenceMs : timeouts.retriesMs
 
@@ -140,12 +146,13 @@ const defer = (): VipStep => ({
   timerMs: timeouts.deferMs,
 })
 
-const activate = ({ owesAnnouncement }: VipState, reception: Reception): VipStep => ({
+const activate = ({ owesAnnouncement, cause, isContested }: VipState, reception: Reception): VipStep => ({
   state: {
     ...idle,
     name: 'active',
     cause: reception === 'connected' ? 'verified' : 'unanswered',
     owesAnnouncement: false,
+    ...(reception !== 'connected' && (cause === 'claimed' || isContested) && { isContested: true }),
   },
   ...(owesAnnouncement && { send: 'announcement' }),
 })

@@ -58,6 +58,11 @@ export class VipMachines {
     return this.#machines.get(entry)?.state ?? initial.elected
   }
 
+  /** The neighbour that has verified the link of a VIP. */
+  neighbourOf({ responder }: InterfaceAddress): string | undefined {
+    return this.#links.get(responder)?.neighbour
+  }
+
   /** Whether this node may answer `request` now or, without a request, announce the address. If not, that may follow the probes. */
   allow(entry: InterfaceAddress, request?: Uint8Array): boolean {
     const sender = request?.subarray(...senderAt[this.#context.protocol.family])
@@ -149,6 +154,7 @@ export class VipMachines {
     for (const entry of entries) this.handle(entry, 'link')
     const isDue = (entry: InterfaceAddress): boolean =>
       reception === 'connected' || (reception === 'receiving' && this.stateOf(entry).owesAnnouncement)
+    if (reception === 'receiving') this.#confirm(entries.filter(entry => !isDue(entry)))
     const { clock, sender } = this.#context
     // On a quiet segment, the first frames are the result of the single announcement, so its repetition is not urgent.
     const waitMs = (entry: InterfaceAddress): number =>
@@ -160,6 +166,16 @@ export class VipMachines {
         machine.cancel = clock.after(waitMs(entry), () => sender.trigger([entry]))
     }
     sender.trigger(due.filter(entry => waitMs(entry) <= 0))
+  }
+
+  /** Probes for the VIPs that this node has held all along, without announcing them. Only an active VIP is evidence for sticky ownership. */
+  #confirm(entries: readonly InterfaceAddress[]): void {
+    for (const [i, entry] of entries.entries()) {
+      const machine = this.#machineOf(entry)
+      const { name, probes, isWaiting } = machine.state
+      if (name === 'unconfirmed' && probes === 0 && !isWaiting)
+        machine.cancel = this.#context.clock.after(staggerMs * i, () => this.handle(entry, 'request'))
+    }
   }
 
   /** Drops the state of an address that was withdrawn from the interface. */

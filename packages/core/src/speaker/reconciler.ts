@@ -34,6 +34,7 @@ import { UnhealthyAddresses } from './eligibility/unhealthy-addresses.ts'
 import type { SpeakerEvent } from './history.ts'
 import { KnownMembers } from './known-members.ts'
 import type { LinkStates } from './links/link-states.ts'
+import type { UplinkMonitor } from './links/uplink-monitor.ts'
 import type { SpeakerOptions } from './options.ts'
 import type { Peers } from './peers.ts'
 import { isUnconfirmedPeer, type Rejoin } from './rejoin/rejoin.ts'
@@ -45,6 +46,7 @@ interface ReconcilerContext {
   readonly peers: Peers
   readonly rejoin: Rejoin
   readonly links: LinkStates
+  readonly uplinks: UplinkMonitor
   /** Returns the IPv6 prefixes of this host. */
   readonly prefixes: () => Prefixes
   readonly report: (event: Omit<SpeakerEvent, 'at'>) => void
@@ -130,7 +132,17 @@ export class Reconciler implements Disposable {
     const unconfirmed = (): readonly string[] =>
       peers.others().flatMap(peer => (isUnconfirmedPeer(peers.metadataOf(peer)) ? [peer.name] : []))
     const stickyOwners =
-      sticky && new StickyOwners({ node, clock, membership, channel: sticky, rejoin, unconfirmed, changed })
+      sticky &&
+      new StickyOwners({
+        node,
+        clock,
+        membership,
+        channel: sticky,
+        rejoin,
+        uplinks: context.uplinks,
+        unconfirmed,
+        changed,
+      })
     this.#stickyOwners = stickyOwners
     this.#stickyFlag =
       stickyOwners &&

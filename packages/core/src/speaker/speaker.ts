@@ -28,6 +28,7 @@ import { FailoverLog } from './failover-log.ts'
 import { History, type SpeakerEvent } from './history.ts'
 import { LinkProber } from './links/link-prober.ts'
 import { LinkStates } from './links/link-states.ts'
+import { UplinkMonitor } from './links/uplink-monitor.ts'
 import { FailoverMetrics } from './monitoring/failover-metrics.ts'
 import { FaultMonitor } from './monitoring/fault-monitor.ts'
 import type { Faults } from './monitoring/faults/faults.ts'
@@ -87,6 +88,7 @@ export class Speaker implements AsyncDisposable {
   readonly #announcers: AnnouncerSet
   readonly #rejoin: Rejoin
   readonly #linkStates: LinkStates
+  readonly #uplinks: UplinkMonitor
   readonly #overlaps: Overlaps
   readonly #aliveNodes: AliveNodes
   readonly #reconciler: Reconciler
@@ -160,6 +162,23 @@ export class Speaker implements AsyncDisposable {
       this.events.emit('addresses:contested', addresses)
       this.events.emit('addresses:affirmed', addresses)
     }
+    const { vips } = announcers
+    const prober = new LinkProber({
+      network: options.network,
+      membership,
+      runners,
+      links: () => this.links,
+      isVip: address => this.#plan?.addresses.has(address) === true,
+    })
+    const uplinks = new UplinkMonitor({
+      clock,
+      prober,
+      reannounce: () => {
+        if (!this.#isShuttingDown) for (const runner of vips.probers) runner.reannounce()
+      },
+      changed: replan,
+    })
+    this.#uplinks = uplinks
     const peers = new Peers(node, membership)
     const rejoin = new Rejoin({
       clock,
@@ -174,7 +193,8 @@ export class Speaker implements AsyncDisposable {
       prepare,
       changed: replan,
       reclaim,
-      isServing: () => announcers.vips.activeBy('verified').length > 0,
+      isServing: () => vips.isAnyVerified,
+      uplinks,
     })
     this.#rejoin = rejoin
     this.#overlaps = new Overlaps({ node, clock, membership, peers, ended: rejoin.contested })
@@ -195,8 +215,6 @@ export class Speaker implements AsyncDisposable {
       rejoin,
       changed,
     })
-    const prober = new LinkProber({ network: options.network, membership, runners, links: () => this.links })
-    const { vips } = announcers
     this.#linkStates = new LinkStates({
       node,
       clock,
@@ -209,6 +227,7 @@ export class Speaker implements AsyncDisposable {
     })
     const reconciler = new Reconciler(options, {
       links: this.#linkStates,
+      uplinks,
       classes: this.#classes,
       runners,
       peers,
@@ -331,7 +350,7 @@ export class Speaker implements AsyncDisposable {
     const took = clock.now() - startedAt
     this.#cooldownUntil = clock.now() + cooldownFactor * took
     this.#metrics.planned(took)
-    this.#rejoin.checkService()
+    this.#rejoin.checkLinks()
   }
 
   #replan(): void {
@@ -356,7 +375,9 @@ export class Speaker implements AsyncDisposable {
     this.#announcers.apply(plan, { config, labels }, { isPaused, probesFirst, standsBy })
     this.#standbyNotifier.update(isPaused)
     this.#linkStates.update(plan, this.#reconciler.conditions.subnets)
-    this.#overlaps.update(plan, this.#announcers.vips.held)
+    const { held } = this.#announcers.vips
+    this.#uplinks.update({ held, alive: liveness.alive, subnets: this.#reconciler.conditions.subnets })
+    this.#overlaps.update(plan, held)
     this.#reconciler.claim(plan, this.#announcers.vips)
     // Causes are reported before the moves that they lead to.
     this.#nodeReport.update(liveness.alive, plan)
@@ -589,6 +610,7 @@ export class Speaker implements AsyncDisposable {
     membership?.events.off('meta:changed', this.#schedule)
     this.#aliveNodes[Symbol.dispose]()
     this.#linkStates[Symbol.dispose]()
+    this.#uplinks[Symbol.dispose]()
     this.#reconciler[Symbol.dispose]()
     this.#rejoin[Symbol.dispose]()
     this.#standbyNotifier[Symbol.dispose]()

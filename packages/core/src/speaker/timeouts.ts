@@ -55,3 +55,16 @@ export const flapBackOff = { firstMs: 5000, maxMs: 60_000 } as const
 
 /** How long an isolated node that has released a sync group waits for a peer to answer for it. */
 export const groupTakeoverMs = 3000
+
+/**
+ * The requests to the default gateway. The first is delayed, because a switch's rate limit would drop it at the end of a burst of
+ * announcements. The interval grows to a sixtieth of the time without a change. A last member is cut off after `maxMisses` requests without a reply.
+ */
+export const uplinkCheck = {
+  delayMs: 100,
+  timeoutMs: 400,
+  firstMs: 1000,
+  backOffRatio: 60,
+  maxMs: 60_000,
+  maxMisses: 3,
+} as const

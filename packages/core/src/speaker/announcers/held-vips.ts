@@ -27,9 +27,9 @@ export class HeldVips {
     return this.#withheld.has(address)
   }
 
-  /** The VIPs that this node serves although it is isolated: `verified` on a working link, `unanswered` on a link that receives. */
-  activeBy(cause: 'verified' | 'unanswered'): readonly string[] {
-    return this.states().flatMap(([address, vip]) => (vip.cause === cause ? address : []))
+  /** Whether this node serves a VIP on a working link, although it is isolated. */
+  get isAnyVerified(): boolean {
+    return this.states().some(([, { cause }]) => cause === 'verified')
   }
 
   /** The state of each VIP, while this node probes first. */

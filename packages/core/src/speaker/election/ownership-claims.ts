@@ -64,9 +64,10 @@ const keepMs = 600_000
 /**
  * The evidence that a node has been on the clients' side of a partition:
  *
- * - `serving`: it was isolated, but its neighbours replied and no other host answered for its VIPs.
+ * - `serving`: it was isolated, but a gateway or a client replied, and no other host answered for its VIPs.
  * - `connected`: it has not lost most of its peers.
- * - `receiving`: it was isolated, but received frames, and no other host answered for its VIPs.
+ * - `receiving`: it was isolated, but received frames or replies from a member's host, and no other host answered for its VIPs.
+ *   No node whose default gateway was silent has better evidence than this.
  * - `none`: it was isolated, on the smaller side, paused or down.
  */
 export type Evidence = 'serving' | 'connected' | 'receiving' | 'none'

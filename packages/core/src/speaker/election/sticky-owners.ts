@@ -4,6 +4,7 @@ import { Debounce } from '@carillon/runtime/unstable'
 import { type ClusterChannel, clusterChannel } from '../../cluster-channel.ts'
 import type { Blackboard } from '../../deprecated.ts'
 import type { HeldVips } from '../announcers/held-vips.ts'
+import type { UplinkMonitor } from '../links/uplink-monitor.ts'
 import type { Rejoin } from '../rejoin/rejoin.ts'
 import { defenceMs, settleMs } from '../timeouts.ts'
 import {
@@ -21,13 +22,14 @@ interface StickyOwnersContext {
   readonly membership: Membership | undefined
   readonly channel: ClusterChannel | Blackboard
   readonly rejoin: Pick<Rejoin, 'policy' | 'contestedAt' | 'contested'>
+  readonly uplinks?: Pick<UplinkMonitor, 'hasLostGateway' | 'reachesClients'>
   /** The names of the unconfirmed peers. Scans all peers. */
   readonly unconfirmed?: () => readonly string[]
   /** Called when a peer's claim changes the owner of an address. */
   readonly changed: () => void
 }
 
-type Vips = Pick<HeldVips, 'withholds' | 'activeBy'>
+type Vips = Pick<HeldVips, 'withholds' | 'states'>
 
 /** Maximum number of claims per broadcast, which must fit into a gossip packet. */
 const maxClaims = 12
@@ -142,14 +144,20 @@ export class StickyOwners {
     const { node, clock, rejoin } = this.#context
     const now = clock.now()
     if (this.#lost.size > this.#alive.size || this.#wasIsolated) this.#noteOutage()
-    const evidenceFor = (address: string): Evidence =>
-      now - this.#outageAt >= defenceMs ? 'connected' : (this.#served.get(address) ?? 'none')
+    const evidenceFor = (address: string): Evidence => this.#evidenceFor(address, now)
     const { stickyOwners: before, challengers } = this.#claims
     const defences = this.#claims.settle(node, this.#alive, evidenceFor, now - rejoin.contestedAt < defenceMs)
     this.#publish(defences, challengers)
     // A challenger announces until it concedes.
     if (defences.length > 0) rejoin.contested()
     this.#reportMoves(before)
+  }
+
+  #evidenceFor(address: string, now: number): Evidence {
+    const { uplinks } = this.#context
+    const evidence = now - this.#outageAt >= defenceMs ? 'connected' : (this.#served.get(address) ?? 'none')
+    // However large this side is, the clients behind the gateway were on the other side.
+    return evidence !== 'none' && uplinks?.hasLostGateway(address) ? 'receiving' : evidence
   }
 
   /** Sends this node's claims to members that have joined, which may have claimed the same addresses during a partition. */
@@ -196,17 +204,22 @@ export class StickyOwners {
 
   /** Claims the addresses that this node holds, and releases the others. The peers of an isolated node receive its claims when it rejoins. */
   update(plan: Plan, vips: Vips): void {
-    const { node, rejoin } = this.#context
+    const { node, rejoin, uplinks } = this.#context
     if (!this.#isEnabled) return
-    const { isConverged, isIsolated, isPaused, lowestPriority } = rejoin.policy
+    const { isConverged, isIsolated, isPaused, lowestPriority, probesFirst } = rejoin.policy
     const isAway = isPaused || lowestPriority
     const before = this.byAddress
     const owners = plannedOwnersOf(plan, vips)
-    if (isAway || isIsolated || this.#wasIsolated) this.#noteOutage()
-    if (isAway || isIsolated) {
+    // If the only peer reports its isolation, this node may be the one that cannot send.
+    const isInDoubt = isIsolated || (probesFirst && !isConverged)
+    if (isAway || isInDoubt || this.#wasIsolated) this.#noteOutage()
+    if (isAway || isInDoubt) {
       const evidence = new Map<string, Evidence>()
-      for (const vip of vips.activeBy('unanswered')) evidence.set(vip, 'receiving')
-      for (const vip of vips.activeBy('verified')) evidence.set(vip, 'serving')
+      for (const [vip, { cause, verifiedBy, isContested }] of vips.states()) {
+        if (cause === 'unanswered' && !isContested) evidence.set(vip, 'receiving')
+        if (cause === 'verified')
+          evidence.set(vip, uplinks?.reachesClients(vip, verifiedBy) === false ? 'receiving' : 'serving')
+      }
       this.#served = new Map(
         isAway ? [] : [...owners].map(([address, { vip = address }]) => [address, evidence.get(vip)]),
       )

@@ -3,6 +3,7 @@ import type { Clock, Logger } from '@carillon/runtime'
 import { drive, type Machine, type Membership } from '@carillon/runtime'
 import type { Source } from '../../source/source.ts'
 import type { SpeakerEvent } from '../history.ts'
+import type { UplinkMonitor } from '../links/uplink-monitor.ts'
 import type { Peers } from '../peers.ts'
 import { maxTakeoverMs, reannounceMs } from '../timeouts.ts'
 import { type AnnouncePolicy, announcePolicyOf } from './policy.ts'
@@ -24,11 +25,14 @@ interface RejoinContext extends NodeSettings {
   readonly reclaim: (addresses: ReadonlySet<string> | undefined) => void
   /** See `PeerSummary.isServing`. */
   readonly isServing: () => boolean
+  readonly uplinks: Pick<UplinkMonitor, 'isCutOff' | 'hasLostGateway'>
 }
 
 /** See `AnnouncePolicy.isUnconfirmed`. */
 export const isUnconfirmedPeer = (peer: NodeMetadata | undefined): boolean =>
   peer?.last === true && !peer.held
+
+const isEstablishedPeer = (peer: NodeMetadata | undefined): boolean => !peer?.held && !peer?.last
 
 /** Runs the state machine of this node: translates membership events into its inputs, and executes its outputs. */
 export class Rejoin implements Disposable {
@@ -79,9 +83,16 @@ export class Rejoin implements Disposable {
     this.#observe()
   }
 
-  /** Call when the result of `isServing` may have changed. */
-  checkService(): void {
-    if (this.#isServing() !== this.#machine.state.peers.isServing) this.#observe()
+  /** Call when the result of `isServing` or `isCutOff` may have changed. */
+  checkLinks(): void {
+    const { isServing, isSeeking } = this.#machine.state.peers
+    if (this.#isServing() !== isServing || this.#isSeeking() !== isSeeking) this.#observe()
+  }
+
+  /** Peers that have left may return without this node's knowledge while it is cut off, so a silent node must then release its VIPs. */
+  #isSeeking(): boolean {
+    const { membership, whenIsolated, uplinks } = this.#context
+    return membership?.isSeeking === true || (whenIsolated === 'silent' && uplinks.isCutOff)
   }
 
   #isServing(): boolean {
@@ -102,8 +113,8 @@ export class Rejoin implements Disposable {
     const metadata = peers.others().map(member => peers.metadataOf(member))
     return {
       membership: membership?.standing() ?? 'confirmed',
-      isSeeking: membership?.isSeeking === true,
-      hasEstablishedPeers: metadata.some(peer => !peer?.held && !peer?.last),
+      isSeeking: this.#isSeeking(),
+      hasEstablishedPeers: metadata.some(isEstablishedPeer),
       hasUnconfirmedPeers: metadata.some(isUnconfirmedPeer),
       hasPeersInHoldDown: metadata.some(peer => peer?.held),
       isPair: metadata.length === 1,
@@ -151,6 +162,17 @@ export class Rejoin implements Disposable {
     else if (this.hasJoined && ranAlone) this.#scheduleReclaim()
     const takeoverMs = Math.min(maxTakeoverMs, this.#context.membership?.takeoverMs ?? maxTakeoverMs)
     this.#machine.handle({ type: 'observed', peers, takeoverMs })
+    if (this.#returnsFromPartition(before)) this.#machine.handle({ type: 'replaced' })
+  }
+
+  /**
+   * Nodes that are cut off together are not isolated, and both sides of a partition refute their deaths. Only the gateway shows which
+   * side must observe the hold-down.
+   */
+  #returnsFromPartition(before: ReadonlySet<string> | undefined): boolean {
+    const { holdDownMs, uplinks, peers } = this.#context
+    if (holdDownMs === 0 || !uplinks.hasLostGateway()) return false
+    return peers.others().some(peer => !before?.has(peer.name) && isEstablishedPeer(peers.metadataOf(peer)))
   }
 
   readonly #membershipStateChanged = (): void => {

@@ -28,7 +28,7 @@ export interface NodeState {
    * Why peers may hold this node's addresses:
    *
    * - `absent`: it has just started, was paused, had no link, or has lost both its only peer and the API server.
-   * - `declaredDead`: it has refuted its death after an isolation.
+   * - `declaredDead`: it has refuted its death after an isolation, or was on the side of a partition that had no gateway.
    */
   readonly reason?: 'absent' | 'declaredDead' | undefined
   /** The tasks that `rejoining` waits for. */
@@ -56,7 +56,7 @@ export type RejoinTask = 'settled' | 'prepared' | 'refreshed' | 'peersConfirmed'
 /** The facts about the cluster and the local links that the state machine depends on. */
 export interface PeerSummary {
   readonly membership: MembershipState
-  /** This node has gossip seeds, but has not reached any member since it started. */
+  /** This node has gossip seeds, but has not reached any member since it started; or it is the last member, and cut off. */
   readonly isSeeking: boolean
   /** Some peer has normal priority: it is neither unconfirmed nor in hold-down. */
   readonly hasEstablishedPeers: boolean

@@ -23,6 +23,8 @@ export type NodeEvent =
   | { readonly type: 'observed'; readonly peers: PeerSummary; readonly takeoverMs: number }
   /** The initial gossip join has finished, or this node has refuted a peer's message that it is suspect or dead. */
   | { readonly type: 'joined' | 'refuted' }
+  /** A partition has healed in which the peers had the gateway. */
+  | { readonly type: 'replaced' }
   /** The result of an output. */
   | { readonly type: 'prepared' | 'refreshed' | 'sourceReachable' }
 
@@ -54,6 +56,8 @@ export function nodeStep(
       return follow(context, hasPeers(state.peers) ? reviewed(state) : state)
     case 'refuted':
       return refuted(context, state)
+    case 'replaced':
+      return state.name === 'connected' ? follow(context, { ...state, reason: 'declaredDead' }) : [state]
     case 'sourceReachable':
       return [state.name === 'isolated' ? { ...state, awaySince: undefined } : state]
     case 'survivor':
