@@ -1,6 +1,7 @@
 import { formatMac, type Neighbour } from '@carillon/core'
 import type { MemoryMachine } from '@carillon/core/testing'
-import { type Deployment, deploy, ExternalSystem, type NodeInputs } from './deployment.ts'
+import { type Deployment, deploy, type NodeInputs } from './deployment.ts'
+import { ExternalSystem } from './external-system.ts'
 import { deployPrimary } from './primary.ts'
 import { nameOf, type Scenario, segmentOf, segmentsOf } from './scenario.ts'
 import type { Client } from './site/client.ts'
@@ -27,13 +28,18 @@ const neighboursOf = ({ host }: MemoryMachine): readonly Neighbour[] =>
         .map(({ address }) => ({ link, address, mac: formatMac(mac), state: 'reachable' as const })),
     )
 
+const gatewaysOf = ({ host }: MemoryMachine): readonly { link: string; address: string }[] =>
+  host
+    .interfaces()
+    .flatMap(({ name: link, addresses }) => addresses.slice(0, 2).map(({ address }) => ({ link, address })))
+
 /** The site of a scenario: its nodes, and the observers around them. */
 export class Cluster {
   readonly scenario: Scenario
   readonly site: Site<Deployment>
   readonly trace: Trace
   readonly nodes: readonly ClusterNode[]
-  /** Resolves each VIP once, and then only follows announcements. */
+  /** Resolves each VIP once, or at the scenario's interval, and follows announcements. */
   readonly client: Client
   /** Finds out which nodes answer, without refreshing the cache of `client`. */
   readonly prober: Client
@@ -68,8 +74,10 @@ export class Cluster {
     this.router = new Router(this.client.machine, site.clock)
     for (const vip of vips) for (const client of [this.client, this.prober]) client.watch(vip, segmentOf(vip))
     const known = [...this.nodes, ...(gateway ? [this.client] : [])].map(({ machine }) => machine)
-    for (const { machine } of this.nodes)
+    for (const { machine } of this.nodes) {
       machine.host.setNeighbours(known.filter(other => other !== machine).flatMap(neighboursOf))
+      if (scenario.defaultRoute) machine.host.setGateways(gatewaysOf(this.client.machine))
+    }
   }
 
   node(name: string): ClusterNode {

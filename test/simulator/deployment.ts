@@ -3,6 +3,7 @@ import { HostHealth } from '@carillon/host'
 import { defaultTiming } from '@carillon/host/unstable'
 import { arp, bgp, defineAnnouncer, ndp, type VirtualAddress } from '@carillon/speaker'
 import { addressNames, addressResources } from '@carillon/speaker/unstable'
+import type { ExternalSystem } from './external-system.ts'
 import { extraVip, nameOf, routedVip, type Scenario } from './scenario.ts'
 import type { Environment, Instance } from './site/node.ts'
 import { type DaemonOptions, daemon, embedded } from './site/programs.ts'
@@ -24,32 +25,6 @@ export interface Deployment extends Instance {
   /** The owner in the node's status. */
   owner(address: string): string | undefined
   history(): readonly SpeakerEvent[]
-}
-
-export type Writer = 'hook' | 'event' | 'announcer'
-
-/** A floating IP or DNS record for each VIP and kind of writer. All nodes reach it at all times, and the last write wins. */
-export class ExternalSystem {
-  readonly records: Readonly<Record<Writer, Map<string, string>>> = {
-    hook: new Map(),
-    event: new Map(),
-    announcer: new Map(),
-  }
-  readonly #trace: Trace
-
-  constructor(trace: Trace) {
-    this.#trace = trace
-  }
-
-  claim(writer: Writer, address: string, node: string): void {
-    if (this.records[writer].get(address) !== node) this.#trace.add(`  ${writer}: ${node} claims ${address}`)
-    this.records[writer].set(address, node)
-  }
-
-  release(writer: Writer, address: string, node: string): void {
-    this.#trace.add(`  ${writer}: ${node} releases ${address}`)
-    if (this.records[writer].get(address) === node) this.records[writer].delete(address)
-  }
 }
 
 interface Context {
@@ -191,5 +166,11 @@ async function deployDaemon(
 }
 
 /** Starts the program of a scenario. A witness is always `carillon run`. */
-export const deploy = (context: Context, node: NodeInputs, environment: Environment): Promise<Deployment> =>
-  (context.scenario.embedded && !node.isWitness ? deployEmbedded : deployDaemon)(context, node, environment)
+export function deploy(context: Context, node: NodeInputs, environment: Environment): Promise<Deployment> {
+  context.external.onStart(environment.name)
+  return (context.scenario.embedded && !node.isWitness ? deployEmbedded : deployDaemon)(
+    context,
+    node,
+    environment,
+  )
+}

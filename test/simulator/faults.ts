@@ -18,7 +18,10 @@ const all =
   }
 
 /** Starts a fault, and returns the function that ends it. */
-export function inject(cluster: Cluster, { kind, node: number, other = 0, level = 0, segment }: Fault): End {
+export function inject(
+  cluster: Cluster,
+  { kind, node: number, other = 0, level = 0, segment, protocol }: Fault,
+): End {
   const { network, clock } = cluster.site
   const node = cluster.node(nameOf(number))
   const { name, machine, process } = node
@@ -28,6 +31,10 @@ export function inject(cluster: Cluster, { kind, node: number, other = 0, level 
   const cut = (affects: (packet: Packet) => boolean): End => network.impair({ cut: true }, affects)
   const involves = ({ from, to }: Packet): boolean => from === name || to === name
   const isInPair = (host: string): boolean => host === name || host === nameOf(other)
+  const isToGossipPort = ({ transport }: Packet): boolean =>
+    transport?.destinationPort === gossipPort && transport.protocol === (protocol ?? transport.protocol)
+  const isClient = (host: string): boolean =>
+    [cluster.client, cluster.prober].some(({ machine }) => machine.name === host)
   const unplug = (): (() => void) => all(...links.map(link => machine.unplug(link)))
   const isolate = (): End => all(...links.map(link => machine.isolate(link)))
   const down = (how: 'kill' | 'stop'): End => {
@@ -61,10 +68,15 @@ export function inject(cluster: Cluster, { kind, node: number, other = 0, level 
     dropOutbound: () => cut(({ from }) => from === name),
     blockGossip: () => cut(packet => packet.port === gossipPort && involves(packet)),
     blockInboundGossip: () => cut(({ port, to }) => port === gossipPort && to === name),
+    // A stateless firewall rule for the destination port. TCP connections in the other direction still work.
+    closeInboundPort: () => cut(packet => packet.to === name && isToGossipPort(packet)),
+    closeOutboundPort: () => cut(packet => packet.from === name && isToGossipPort(packet)),
     // Two nodes lose only each other, or everything else.
     cutPath: () => cut(({ from, to }) => isInPair(from) && isInPair(to)),
     cutOneWay: () => cut(({ from, to }) => from === name && to === nameOf(other)),
     partition: () => cut(({ from, to }) => isInPair(from) !== isInPair(to)),
+    // The uplink of the nodes' switch fails.
+    cutClients: () => cut(({ from, to }) => isClient(from) !== isClient(to)),
     switchOutage: () => cut(() => true),
     loss: () => network.impair({ loss: level }, involves),
     delay: () => network.impair({ delayMs: level / 2, jitterMs: level }, involves),

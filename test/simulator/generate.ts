@@ -71,6 +71,9 @@ function generateFaults(dice: Dice, cluster: Omit<Scenario, 'faults'>): readonly
       ...(['cutPath', 'cutOneWay', 'partition'].includes(kind) && {
         other: dice.pick(numbers.filter(n => n !== node)),
       }),
+      ...(kind.startsWith('close') && dice.chance(0.5) && { protocol: dice.pick(['udp', 'tcp']) }),
+      // A leased VIP must converge, which needs a quorum.
+      ...(!leaseMs && dice.chance(0.1) && { isPermanent: true }),
       ...(levels[kind] && { level: dice.pick(levels[kind]) }),
       ...(isOfLink && dice.chance(0.7) && { segment: dice.pick(['lan', 'wan']) }),
     }
@@ -84,6 +87,7 @@ export function generate(seed: number): Scenario {
   const witness = nodes === 3 && dice.chance(0.4)
   const mode = dice.pick(['sticky', 'sticky', 'spread', 'preempt', 'preempt'])
   const embedded = dice.chance(0.5)
+  const gateway = dice.chance(0.7)
   const hasWan = dice.chance(0.15)
   const vips = Array.from({ length: dice.pick([1, 2, 3]) }, (_, i) => {
     const { ipv4, ipv6 } = segments[hasWan && i === 0 ? 'wan' : 'lan']
@@ -108,7 +112,9 @@ export function generate(seed: number): Scenario {
     bgp: dice.chance(0.15),
     customAnnouncer: dice.chance(0.3),
     busy: dice.chance(0.5),
-    gateway: dice.chance(0.7),
+    resolveMs: dice.pick([0, 0, 0, dice.between(300, 3000)]),
+    gateway,
+    defaultRoute: gateway && dice.chance(0.7),
   }
   return { ...cluster, faults: generateFaults(dice, cluster) }
 }

@@ -1,4 +1,5 @@
 import { Deadlines } from './checkers/deadlines.ts'
+import { addFaultTime, type FaultTime, recoveryMs } from './checkers/fault-time.ts'
 import { routeChecker } from './checkers/route-checker.ts'
 import { Situation } from './checkers/situation.ts'
 import { VipChecker } from './checkers/vip-checker.ts'
@@ -15,6 +16,7 @@ export interface Result {
   readonly exceptions: readonly string[]
   readonly states: readonly string[]
   readonly outagesMs: readonly number[]
+  readonly faultTime: FaultTime
   readonly simulatedMs: number
 }
 
@@ -87,14 +89,17 @@ async function runFaults(cluster: Cluster): Promise<readonly number[]> {
       change(fault, 'BEGIN', () => {
         const end = inject(cluster, fault)
         clock.after(leadMs, () => check(true))
-        clock.after(fault.ms, () => change(fault, 'END', () => end?.()))
+        if (!fault.isPermanent) clock.after(fault.ms, () => change(fault, 'END', () => end?.()))
       }),
     )
   let isProbing = scenario.busy
   every(probeMs, () => isProbing && probe())
+  if (scenario.resolveMs) every(scenario.resolveMs, () => client.resolve())
   every(checkMs, () => {
     client.sendTraffic()
     check()
+    const isRecovering = ended.size > 0 && clock.now() - deadlines.changedAt < recoveryMs
+    if (active.size > 0 || isRecovering) addFaultTime(trace.faultTime, checkMs, deadlines.excusing)
   })
 
   const lastEnd = Math.max(0, ...scenario.faults.map(({ at, ms }) => at + ms))
@@ -104,7 +109,7 @@ async function runFaults(cluster: Cluster): Promise<readonly number[]> {
   isProbing = false
   probe()
   await site.run(300)
-  for (const vip of vips) vip.checkConvergence()
+  for (const vip of vips) vip.finish(situation)
   return vips.flatMap(({ outagesMs }) => outagesMs)
 }
 
@@ -135,6 +140,7 @@ export async function play(scenario: Scenario, hasLogs = false): Promise<Result>
     exceptions: [...trace.exceptions],
     states: [...trace.states],
     outagesMs,
+    faultTime: trace.faultTime,
     simulatedMs: site.clock.now(),
   }
 }

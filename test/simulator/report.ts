@@ -1,3 +1,5 @@
+import { exceptionNames } from './checkers/exceptions.ts'
+import type { FaultTime } from './checkers/fault-time.ts'
 import type { Result } from './play.ts'
 import { faultKinds, type Scenario } from './scenario.ts'
 
@@ -24,6 +26,29 @@ function distribution(valuesMs: readonly number[]): string {
   return `${sorted.length} outages, median ${at(0.5)}, p90 ${at(0.9)}, p99 ${at(0.99)}, longest ${at(1)}`
 }
 
+/** The share of the fault time in which an exception suspends some invariant. */
+function excusedShare(outcomes: readonly Outcome[]): string {
+  const sum = (msOf: (time: FaultTime) => number): number =>
+    outcomes.reduce((total, { faultTime }) => total + msOf(faultTime), 0)
+  const totalMs = sum(time => time.totalMs)
+  const percent = (ms: number): string => `${((100 * ms) / (totalMs || 1)).toFixed(1)} %`
+  const shares = exceptionNames
+    .map(name => ({ name, ms: sum(({ byException }) => byException[name] ?? 0) }))
+    .sort((a, b) => b.ms - a.ms)
+    .map(({ name, ms }) => `${name} ${percent(ms)}`)
+  return `${percent(sum(time => time.excusedMs))} of the fault time with the default profile: ${shares.join(', ')}`
+}
+
+/** The seeds that would fail without each exception. */
+function seedsByException(outcomes: readonly Outcome[]): readonly string[] {
+  return exceptionNames.flatMap(name => {
+    const seeds = outcomes.flatMap(outcome =>
+      outcome.exceptions.includes(name) ? outcome.scenario.seed : [],
+    )
+    return seeds.length > 0 ? `${name}: ${seeds.sort((a, b) => a - b).join(' ')}` : []
+  })
+}
+
 /** The summary of a range of seeds. */
 export function report(outcomes: readonly Outcome[], cpuSeconds: number): readonly string[] {
   const profileOf = ({ scenario }: Outcome): string => scenario.profile ?? 'fast'
@@ -40,7 +65,8 @@ export function report(outcomes: readonly Outcome[], cpuSeconds: number): readon
     ...[...new Set(outcomes.map(profileOf))]
       .sort()
       .map(profile => `Downtime    ${profile}: ${distribution(outagesWith(profile))}`),
-    `Exceptions  ${tally(outcomes.map(({ exceptions }) => exceptions))}`,
+    `Excused     ${excusedShare(outcomes.filter(outcome => profileOf(outcome) === 'fast'))}`,
+    ...seedsByException(outcomes).map(line => `Exception   ${line}`),
     `Violations  ${tally(failed.map(({ violations }) => violations.map(({ invariant }) => invariant)))}`,
     `${failed.length} of ${outcomes.length} seeds failed; ${hours.toFixed(1)} simulated hours, ${(outcomes.length / cpuSeconds).toFixed(1)} seeds per CPU second`,
   ]

@@ -21,8 +21,19 @@ export const faultKinds = [
     'dropOutbound',
     'blockGossip',
     'blockInboundGossip',
+    'closeInboundPort',
+    'closeOutboundPort',
   ] as const),
-  ...(['cutPath', 'cutOneWay', 'partition', 'switchOutage', 'loss', 'delay', 'replay'] as const),
+  ...([
+    'cutPath',
+    'cutOneWay',
+    'partition',
+    'cutClients',
+    'switchOutage',
+    'loss',
+    'delay',
+    'replay',
+  ] as const),
   ...(['edit', 'unhealthy', 'drain'] as const),
 ]
 
@@ -35,6 +46,10 @@ export interface Fault {
   /** The start, in milliseconds after the cluster has formed, and the duration. */
   readonly at: number
   readonly ms: number
+  /** The fault never ends. `ms` is only the time for which it is observed. */
+  readonly isPermanent?: boolean
+  /** Limits a closed port to one protocol. */
+  readonly protocol?: 'udp' | 'tcp'
   /** The share of lost packets, or the milliseconds of a delay. */
   readonly level?: number
   /** Limits a fault of a link to one segment. */
@@ -75,8 +90,20 @@ export interface Scenario {
   readonly customAnnouncer?: boolean
   /** A second client requests the VIPs twice a second, which changes what an isolated node does. */
   readonly busy?: boolean
+  /** The first client requests the VIPs again at this interval. Otherwise its entries never expire. */
+  readonly resolveMs?: number
   /** The nodes have the client in their neighbour tables, as they have a gateway. */
   readonly gateway?: boolean
+  /** The client is the nodes' default gateway. */
+  readonly defaultRoute?: boolean
+  /** For a file in scenarios/: the exceptions that the scenario must use. */
+  readonly needs?: readonly string[]
+  /** Tighter bounds than the guarantees, for a scenario about one mechanism. No exception applies to them. */
+  readonly limits?: {
+    readonly outageMs?: number
+    /** How often the client's entry of a VIP may change. */
+    readonly moves?: number
+  }
 }
 
 export const routedVip = '192.0.2.1'
@@ -91,8 +118,8 @@ export const segmentsOf = ({ vips }: Pick<Scenario, 'vips'>): readonly Segment[]
 
 export const nameOf = (node: number): string => `n${node}`
 
-export const describeFault = ({ kind, node, other, level, segment }: Fault): string =>
-  [kind, nameOf(node), other && nameOf(other), level, segment].filter(Boolean).join(' ')
+export const describeFault = ({ kind, node, other, level, segment, protocol }: Fault): string =>
+  [kind, nameOf(node), other && nameOf(other), level, segment, protocol].filter(Boolean).join(' ')
 
 /** Omits the options that are off. */
 export const toJson = (scenario: Scenario): string =>

@@ -1,4 +1,5 @@
 import type { Clock, Logger } from '@carillon/core'
+import { type FaultTime, noFaultTime } from './checkers/fault-time.ts'
 
 export interface Violation {
   readonly invariant: string
@@ -15,6 +16,7 @@ export class Trace {
   /** The documented exceptions that explain a violated invariant. */
   readonly exceptions = new Set<string>()
   readonly states = new Set<string>()
+  readonly faultTime: FaultTime = noFaultTime()
   readonly #clock: Clock
   readonly #origin: number
   readonly #hasLogs: boolean

@@ -4,12 +4,14 @@ import { play } from '../../simulator/play.ts'
 
 const folder = new URL('../../simulator/scenarios/', import.meta.url)
 
-it.each(readdirSync(folder))('the scenario %s violates no invariant, and needs no exception', async name => {
-  const { violations, exceptions, timeline } = await play(
-    JSON.parse(readFileSync(new URL(name, folder), 'utf8')),
-  )
-  expect([...violations, ...exceptions], timeline.join('\n')).toEqual([])
-})
+it.each(readdirSync(folder))(
+  'the scenario %s violates no invariant, and needs no exception that it does not list',
+  async name => {
+    const scenario = JSON.parse(readFileSync(new URL(name, folder), 'utf8'))
+    const { violations, exceptions, timeline } = await play(scenario)
+    expect([...violations, ...exceptions], timeline.join('\n')).toEqual(scenario.needs ?? [])
+  },
+)
 
 it.each([
   {

@@ -1,48 +1,17 @@
 import { describe, expect, it } from 'vitest'
 import { Cluster } from '../../simulator/cluster.ts'
 import { inject } from '../../simulator/faults.ts'
-import type { Fault, Scenario } from '../../simulator/scenario.ts'
-import { SwitchPort } from '../../simulator/site/switch-port.ts'
+import { type Scenario, segmentsOf } from '../../simulator/scenario.ts'
+import { formed } from '../support/switched-cluster.ts'
 
 const manyVips = (count: number) => Array.from({ length: count }, (_, i) => `10.9.1.${i + 1}`)
-
-/** A cluster in which n1 holds all VIPs. */
-async function formed(settings: Partial<Scenario>, policedAt?: number) {
-  const scenario = { seed: 1, nodes: 2, vips: [], faults: [], gateway: true, preferredNode: 1, ...settings }
-  const cluster = new Cluster(scenario, false)
-  const { site, client, nodes } = cluster
-  const ports = nodes.map(({ name }) => new SwitchPort(site, name, policedAt))
-  /** The nodes in the client's cache. */
-  const cached = () => [...new Set(scenario.vips.map(vip => client.cache.get(vip)))].join()
-  const sendTraffic = () => {
-    client.sendTraffic()
-    site.clock.after(100, sendTraffic)
-  }
-  sendTraffic()
-  await cluster.form()
-  await site.run(5000)
-  expect(cached()).toBe('n1')
-  const isServedBy = (node: string) =>
-    cached() === node && scenario.vips.every(vip => site.holders(vip).join() === node)
-  return {
-    site,
-    client,
-    ports,
-    cached,
-    begin: (kind: Fault['kind'], fields: Partial<Fault> = {}) =>
-      inject(cluster, { kind, node: 1, at: 0, ms: 0, ...fields }) ?? (() => {}),
-    movesTo: (node: string, ms: number) => site.until(`${node} serves all VIPs`, ms, () => isServedBy(node)),
-    staysOn: (node: string, ms: number) =>
-      site.run(ms, () => expect(isServedBy(node), cluster.trace.lines.join('\n')).toBe(true), 100),
-  }
-}
 
 describe('a limit on ARP frames', () => {
   it.each([2, 3])(
     'holds for %i nodes with a frame budget, through the start, failover and failback of 20 VIPs',
     async nodes => {
       const vips = [...manyVips(16), ...[1, 2, 3, 4].map(i => `fd09::1:${i}`)]
-      const { site, ports, cached, begin, movesTo } = await formed({ nodes, vips, frameBudget: 10 })
+      const { site, ports, cached, begin, movesTo } = await formed({ seed: 2, nodes, vips, frameBudget: 10 })
       const end = begin('crash')
       await site.until('the failover', nodes === 2 ? 20_000 : 3000, () => !cached().includes('n1'))
       end()
@@ -83,57 +52,68 @@ describe('a limit on ARP frames', () => {
 })
 
 describe.each([
-  ['10.9.1.1', '10.8.1.1'],
-  ['fd09::1:1', 'fd08::1:1'],
-])('a firewall pair with %s and %s', (...vips) => {
-  const firewalls = (settings: Partial<Scenario> = {}) => formed({ vips, syncGroup: true, ...settings })
+  { name: 'a firewall pair', vips: ['10.9.1.1', '10.8.1.1'], nodes: 2 },
+  { name: 'an IPv6 firewall pair', vips: ['fd09::1:1', 'fd08::1:1'], nodes: 2 },
+  { name: 'a pair with one link', vips: ['10.9.1.1'], nodes: 2 },
+  { name: 'three hosts with one link and IPv6', vips: ['fd09::1:1'], nodes: 3 },
+])('the link rules for $name', ({ vips, nodes }) => {
+  const segments = segmentsOf({ vips })
+  const segment = segments.at(-1) ?? 'lan'
+  // With a second link, gossip reaches the node behind a blocked port.
+  const cutOff = segment === 'lan' ? 'n1' : undefined
+  const cluster = (settings: Partial<Scenario> = {}) =>
+    formed({ vips, nodes, witness: nodes === 3, syncGroup: vips.length > 1, ...settings })
 
   it('does not preempt through a port that spanning tree blocks', async () => {
-    const { begin, movesTo, staysOn } = await firewalls()
-    const end = begin('blockedPort', { segment: 'wan' })
+    const { begin, movesTo, staysOn } = await cluster()
+    const end = begin('blockedPort', { segment })
     await movesTo('n2', 300)
-    await staysOn('n2', 10_000)
+    await staysOn('n2', 10_000, cutOff)
     end()
     await movesTo('n1', 1500)
   })
 
   it('does not preempt after a start behind a blocked port', async () => {
-    const { begin, movesTo, staysOn } = await firewalls()
+    const { begin, movesTo, staysOn } = await cluster()
     const boot = begin('crash')
     await movesTo('n2', 1000)
-    const end = begin('isolate', { segment: 'wan' })
+    const end = begin('isolate', { segment })
     boot()
-    await staysOn('n2', 10_000)
+    await staysOn('n2', 10_000, cutOff)
     end()
     await movesTo('n1', 1500)
   })
 
-  it.each(['lan', 'wan'] as const)(
-    'applies the hold-down to the %s link, unless the peer fails',
-    async segment => {
-      const { site, begin, movesTo, staysOn } = await firewalls({ holdDownMs: 5000 })
-      for (const peerFails of [false, true]) {
-        const end = begin('unplug', { segment })
-        await site.run(3000)
-        end()
-        await site.run(1000)
-        await staysOn('n2', peerFails ? 1000 : 4000)
-        if (peerFails) begin('crash', { node: 2 })
-        await movesTo('n1', 2000)
-      }
-    },
-  )
+  it.each(segments)('applies the hold-down to the %s link, unless the peer fails', async segment => {
+    const { site, begin, movesTo, staysOn } = await cluster({ holdDownMs: 5000 })
+    for (const peerFails of [false, true]) {
+      const end = begin('unplug', { segment })
+      await site.run(3000)
+      end()
+      await site.run(1000)
+      await staysOn('n2', peerFails ? 1000 : 4000)
+      if (peerFails) begin('crash', { node: 2 })
+      await movesTo('n1', 2000)
+    }
+  })
 
   it('damps a flapping link', async () => {
-    const { site, begin, movesTo, staysOn } = await firewalls()
+    const { site, begin, movesTo, staysOn } = await cluster()
     for (let flap = 0; flap < 5; flap++) {
-      const end = begin('unplug', { segment: 'wan' })
+      const end = begin('unplug', { segment })
       await site.run(1000)
       end()
       await (flap < 2 ? site.run(3000) : staysOn('n2', 3000))
     }
     await movesTo('n1', 20_000)
   })
+})
+
+describe.each([
+  ['10.9.1.1', '10.8.1.1'],
+  ['fd09::1:1', 'fd08::1:1'],
+])('a firewall pair with %s and %s', (...vips) => {
+  const firewalls = (settings: Partial<Scenario> = {}) => formed({ vips, syncGroup: true, ...settings })
 
   it.each([
     ['lan', 3000],

@@ -1,6 +1,7 @@
 import type { ProfileName } from '@carillon/gossip'
 import type { Cluster } from '../cluster.ts'
-import { exceptions } from './exceptions.ts'
+import { type Case, cases } from './exceptions.ts'
+import { recoveryMs } from './fault-time.ts'
 import type { Situation } from './situation.ts'
 
 /** The time after the last start or end of a fault by which all invariants must hold. */
@@ -19,8 +20,8 @@ export class Deadlines {
   changedAt: number
   readonly #cluster: Cluster
   readonly #since = new Map<string, Map<string, number>>()
-  /** When each exception ended; infinite while it applies. */
-  readonly #exceptedUntil = new Map<string, number>()
+  /** The latest period in which each case applied. It ends at infinity while the case still applies. */
+  readonly #periods = new Map<Case, { readonly from: number; readonly until: number }>()
 
   constructor(cluster: Cluster) {
     this.#cluster = cluster
@@ -30,24 +31,43 @@ export class Deadlines {
 
   setSituation(situation: Situation): void {
     const now = this.#cluster.site.clock.now()
-    for (const [name, { applies }] of Object.entries(exceptions)) {
-      const before = Math.min(now, this.#exceptedUntil.get(name) ?? Number.NEGATIVE_INFINITY)
-      this.#exceptedUntil.set(name, applies(situation, this.#cluster) ? Number.POSITIVE_INFINITY : before)
+    for (const each of cases) {
+      const before = this.#periods.get(each)
+      if (each.applies(situation, this.#cluster)) {
+        const continues = before !== undefined && before.until + this.boundMs > now
+        this.#periods.set(each, { from: continues ? before.from : now, until: Number.POSITIVE_INFINITY })
+      } else if (before) this.#periods.set(each, { ...before, until: Math.min(now, before.until) })
     }
   }
 
-  /** Reports a condition that began at `since`, as a violation or as a documented exception. */
-  violate(invariant: string, message: string, since: number): void {
-    const [exception] =
-      Object.entries(exceptions).find(([name, { during, after }]) => {
-        const until = this.#exceptedUntil.get(name) ?? Number.NEGATIVE_INFINITY
-        return after?.includes(invariant)
-          ? until + this.boundMs > since
-          : during?.includes(invariant) && until === Number.POSITIVE_INFINITY
-      }) ?? []
+  /** Reports a condition that has held `since` then, as a violation or as a documented exception. */
+  violate(invariant: string, message: string, since: number, causedAt: number = since): void {
     const { trace } = this.#cluster
-    if (exception) trace.except(exception, `${invariant}: ${message}`)
+    const excuse = cases.find(each => this.#excuses(each, invariant, since, causedAt))
+    if (excuse) trace.except(excuse.name, `${invariant}: ${message}`)
     else trace.violate(invariant, message)
+  }
+
+  #excuses(each: Case, invariant: string, since: number, causedAt: number): boolean {
+    const period = this.#periods.get(each)
+    if (!period) return false
+    const lastedMs = this.#cluster.site.clock.now() - Math.max(since, this.changedAt)
+    if (lastedMs > (each.limitMs ?? Number.POSITIVE_INFINITY)) return false
+    if (!each.after?.includes(invariant))
+      return each.during?.includes(invariant) === true && period.until === Number.POSITIVE_INFINITY
+    // The nodes may still have been reacting to an earlier fault when the case began.
+    const reactionMs = this.#cluster.scenario.profile ? this.boundMs : recoveryMs
+    return since >= period.from - reactionMs && causedAt < period.until + this.boundMs
+  }
+
+  /** The exceptions that would excuse some violation that begins now. */
+  get excusing(): ReadonlySet<string> {
+    const now = this.#cluster.site.clock.now()
+    return new Set(
+      [...this.#periods].flatMap(([{ name, after }, { until }]) =>
+        until + (after ? this.boundMs : 0) > now ? name : [],
+      ),
+    )
   }
 
   /** Whether a condition holds that may yet become a violation, or is one. */
@@ -75,7 +95,7 @@ export class Deadlines {
       const since = open.get(key) ?? now
       open.set(key, since)
       if (now - Math.max(since, this.changedAt) >= limitMs)
-        this.violate(invariant, `${subject}: ${describe()}`, causedAt ?? since)
+        this.violate(invariant, `${subject}: ${describe()}`, since, causedAt)
     }
   }
 }

@@ -1,17 +1,21 @@
 import type { Cluster, ClusterNode } from '../cluster.ts'
-import { type Fault, nameOf } from '../scenario.ts'
+import { type Fault, nameOf, type Scenario } from '../scenario.ts'
 import type { Situation } from './situation.ts'
 
-/** A situation that no node can tell apart from another one. docs/failover.md explains each. */
-interface Exception {
+/** A situation that no node can tell apart from another one. An exception of docs/failover.md consists of one or more cases. */
+export interface Case {
+  /** The exception. */
+  readonly name: string
   /** The invariants that may be violated while it lasts. */
   readonly during?: readonly string[]
   /** The invariants whose violation may begin during the situation or as it ends, and may outlast it. */
   readonly after?: readonly string[]
+  /** How long a violation may last after the last start or end of a fault. */
+  readonly limitMs?: number
   applies(situation: Situation, cluster: Cluster): boolean
 }
 
-const moves = ['bystander', 'preempted']
+const moves = ['bystander', 'preempted', 'holdDown']
 const outages = ['unowned', 'staleCache']
 
 const isCutOff = ({ name }: ClusterNode, { node, other = node }: Fault): boolean =>
@@ -19,11 +23,12 @@ const isCutOff = ({ name }: ClusterNode, { node, other = node }: Fault): boolean
 
 /** A partition has ended, but the nodes that it cut off have no contact with the other side, which would make them announce. */
 const healsUnnoticed = (situation: Situation, fault: Fault): boolean =>
-  fault.kind === 'partition' &&
   !situation.faults.includes(fault) &&
-  !situation.alive.some(
-    a => isCutOff(a, fault) && situation.alive.some(b => !isCutOff(b, fault) && situation.gossips(a, b)),
-  )
+  (fault.kind === 'cutClients' ||
+    (fault.kind === 'partition' &&
+      !situation.alive.some(
+        a => isCutOff(a, fault) && situation.alive.some(b => !isCutOff(b, fault) && situation.gossips(a, b)),
+      )))
 
 /** Two nodes reach the client, but neither each other nor a common peer. */
 function hasHiddenNode(situation: Situation): boolean {
@@ -93,80 +98,194 @@ function losesLinkChecks(situation: Situation, fault: Fault): boolean {
   )
 }
 
-export const exceptions: Readonly<Record<string, Exception>> = {
-  quietSegment: {
+const knowsGateway = ({ gateway, defaultRoute }: Scenario): boolean =>
+  gateway === true || defaultRoute === true
+
+/** The faults that the nodes must react to. */
+const failuresOf = ({ recent }: Situation): readonly Fault[] =>
+  recent.filter(({ kind }) => kind !== 'edit' && kind !== 'overload')
+
+/** The nodes on the other side need this long to notice a partition, and that their gateway is silent. */
+const gatewayCheckMs = 1500
+
+const gatewayDecides = ({ defaultRoute, profile }: Scenario, { ms }: Fault): boolean =>
+  defaultRoute === true && profile === undefined && ms >= gatewayCheckMs
+
+const plainFailures: readonly Fault['kind'][] = ['crash', 'kill', 'freeze', 'unplug', 'isolate']
+
+/** A single node has failed, and the network thread of a standby takes over without its main thread. */
+function needsNoMainThread(situation: Situation, { noDelivery, syncGroup, silent }: Scenario): boolean {
+  const [first, second, third] = failuresOf(situation)
+  const [blocked, failure] = first?.kind === 'blockMainThread' ? [first, second] : [second, first]
+  if (!noDelivery || syncGroup || silent || third || !failure) return false
+  return (
+    blocked?.kind === 'blockMainThread' &&
+    blocked.node !== failure.node &&
+    plainFailures.includes(failure.kind) &&
+    failure.segment === undefined &&
+    situation.faults.includes(failure)
+  )
+}
+
+const isThreadBlocked = (situation: Situation): boolean =>
+  (situation.has('blockMainThread') || situation.has('blockNetworkThread')) && situation.recent.length > 1
+
+const dropsFramesWithoutGossip = ({ faults }: Situation): boolean =>
+  faults.some(({ kind, segment }) => segment === 'wan' && kind !== 'unplug')
+
+const linkOutages = [...outages, 'neverConverges', 'groupSplit']
+
+export const cases: readonly Case[] = [
+  {
+    name: 'quietSegment',
     during: outages,
     after: moves,
+    // A healthy owner corrects the announcement of an isolated node, unless another fault or a partition prevents that.
     applies: (situation, { scenario }) =>
-      (!scenario.gateway && situation.from('lan').isolated.length > 0) ||
-      situation.faults.some(fault => losesLinkChecks(situation, fault)),
+      !knowsGateway(scenario) &&
+      situation.from('lan').isolated.length > 0 &&
+      (failuresOf(situation).length > 1 || situation.has('partition')),
   },
-  unnoticedOutage: {
+  {
+    name: 'quietSegment',
+    after: moves,
+    // The fault ends before the owner has received a frame, while the standby receives the owner's frames.
+    applies: ({ faults }, { scenario }) =>
+      !knowsGateway(scenario) &&
+      scenario.nodes === 2 &&
+      faults.some(({ kind, ms }) => kind === 'dropOutbound' && ms < verifyMs),
+  },
+  {
+    name: 'quietSegment',
+    during: outages,
+    after: moves,
+    applies: situation => situation.faults.some(fault => losesLinkChecks(situation, fault)),
+  },
+  {
+    name: 'unnoticedOutage',
     after: ['staleCache', 'neverConverges'],
     applies: (situation, { scenario }) =>
-      (scenario.nodes === 2 && scenario.faults.some(fault => lastMemberIsCutOff(situation, fault))) ||
-      situation.recent.some(fault => healsUnnoticed(situation, fault)) ||
-      situation.faults.some(fault => announcesUnseen(situation, fault, scenario.nodes)) ||
-      (situation.has('loss') &&
-        situation.from('lan').isolated.some(node => situation.from('lan').reachable.includes(node))) ||
-      (situation.has('stop') &&
-        situation.running.length === 1 &&
-        situation.from('lan').eligible.length === 0),
+      !knowsGateway(scenario) &&
+      ((scenario.nodes === 2 && scenario.faults.some(fault => lastMemberIsCutOff(situation, fault))) ||
+        situation.recent.some(fault => healsUnnoticed(situation, fault)) ||
+        situation.faults.some(fault => announcesUnseen(situation, fault, scenario.nodes)) ||
+        (situation.has('stop') &&
+          situation.running.length === 1 &&
+          situation.from('lan').eligible.length === 0)),
   },
-  ambiguousPartition: {
+  {
+    name: 'unnoticedOutage',
+    after: ['staleCache', 'neverConverges'],
+    // The gateway replies, although the announcement of an isolated node may have been lost on its way to the owner.
+    applies: situation =>
+      situation.has('loss') &&
+      situation.from('lan').isolated.some(node => situation.from('lan').reachable.includes(node)),
+  },
+  {
+    name: 'ambiguousPartition',
+    after: moves,
+    applies(situation, { scenario }) {
+      const isUndecided = (fault: Fault): boolean => !gatewayDecides(scenario, fault)
+      return (
+        scenario.sticky === true &&
+        (situation.faults.some(
+          fault => isUndecided(fault) && isAmbiguous(situation, fault, scenario.nodes),
+        ) ||
+          situation.recent.some(
+            fault => isUndecided(fault) && losesMajority(situation, fault, scenario.nodes),
+          ))
+      )
+    },
+  },
+  {
+    name: 'ambiguousPartition',
     after: moves,
     applies: (situation, { scenario }) =>
-      scenario.sticky
-        ? situation.faults.some(fault => isAmbiguous(situation, fault, scenario.nodes)) ||
-          situation.recent.some(fault => losesMajority(situation, fault, scenario.nodes))
-        : situation.faults.some(
-            fault =>
-              ((scenario.holdDownMs && fault.ms < verifyMs) ||
-                (scenario.profile && situation.from('lan').isolated.length === situation.running.length)) &&
-              isAmbiguous(situation, fault, scenario.nodes),
-          ),
+      !scenario.sticky &&
+      situation.faults.some(
+        fault =>
+          ((scenario.holdDownMs && fault.ms < verifyMs) ||
+            (scenario.profile && situation.from('lan').isolated.length === situation.running.length)) &&
+          isAmbiguous(situation, fault, scenario.nodes),
+      ),
   },
-  hiddenOwner: {
+  {
+    name: 'ambiguousPartition',
+    after: ['holdDown'],
+    // Nodes that are cut off together learn only from their gateway that they were replaced.
+    applies: ({ faults }, { scenario }) =>
+      Boolean(scenario.holdDownMs) &&
+      faults.some(fault => fault.kind === 'partition' && !gatewayDecides(scenario, fault)),
+  },
+  {
+    name: 'hiddenOwner',
     during: ['flapping', 'flappingUnderLoss'],
     after: ['staleCache', 'neverConverges', 'groupSplit', ...moves],
     applies: hasHiddenNode,
   },
-  lostProbes: {
+  {
+    name: 'lostProbes',
     during: ['flappingUnderLoss'],
     after: moves,
     applies: (situation, { scenario }) =>
       (situation.isNoisy && situation.faults.length > 1) ||
       (scenario.nodes === 2 && situation.faults.some(isHeavyLoss)) ||
-      (situation.has('delay') && scenario.nodes === 2 && !scenario.gateway),
+      (situation.has('delay') && scenario.nodes === 2 && !knowsGateway(scenario)),
   },
-  lastWriterDown: {
+  {
+    name: 'lastWriterDown',
     during: ['lastHook', 'lastEvent', 'lastClaim'],
-    applies: ({ alive }, { nodes }) => alive.length < nodes.length,
+    applies: ({ alive }, cluster) =>
+      cluster.external.overwriters.some(name => !alive.includes(cluster.node(name))),
   },
-  lastMember: {
+  {
+    name: 'lastMember',
     after: ['notSilent'],
-    applies: (situation, cluster) =>
-      situation.has('stop') &&
-      (!situation.running.some(a => situation.running.some(b => a !== b && situation.gossips(a, b))) ||
+    applies(situation, cluster) {
+      const { silent, defaultRoute } = cluster.scenario
+      const { reachable, isolated } = situation.from('lan')
+      // A last member whose default gateway is silent knows that it is cut off.
+      const unaware = isolated.filter(
+        node => !defaultRoute || (reachable.includes(node) && situation.affects(node)),
+      )
+      if (!silent || unaware.length === 0 || !situation.has('stop')) return false
+      return (
+        isolated.length === situation.running.length ||
         situation.faults.some(
           ({ kind, node }) =>
-            kind === 'stop' &&
-            situation.from('lan').isolated.some(last => situation.gossips(last, cluster.node(nameOf(node)))),
-        )),
+            kind === 'stop' && unaware.some(last => situation.gossips(last, cluster.node(nameOf(node)))),
+        )
+      )
+    },
   },
-  // The assumptions of the guarantees.
-  blockedThread: {
-    during: [...outages, 'flapping', 'flappingUnderLoss', 'heldVsWire', 'notSilent'],
+  // The assumptions of the guarantees. A blocked thread alone must be harmless.
+  {
+    name: 'blockedThread',
+    during: ['flapping', 'flappingUnderLoss', 'heldVsWire', 'notSilent'],
     after: moves,
-    // A blocked thread alone must be harmless.
-    applies: situation =>
-      (situation.has('blockMainThread') || situation.has('blockNetworkThread')) &&
-      situation.recent.length > 1,
+    applies: isThreadBlocked,
   },
-  linkWithoutGossip: {
-    after: [...outages, 'neverConverges', 'groupSplit', ...moves],
+  {
+    name: 'blockedThread',
+    during: outages,
+    applies: (situation, { scenario }) =>
+      isThreadBlocked(situation) && !needsNoMainThread(situation, scenario),
+  },
+  { name: 'linkWithoutGossip', after: moves, applies: dropsFramesWithoutGossip },
+  { name: 'linkWithoutGossip', after: linkOutages, limitMs: 12_000, applies: dropsFramesWithoutGossip },
+  {
+    name: 'linkWithoutGossip',
+    after: linkOutages,
+    applies: (situation, { scenario }) => dropsFramesWithoutGossip(situation) && !knowsGateway(scenario),
+  },
+  {
+    name: 'linkWithoutGossip',
+    after: [...linkOutages, ...moves],
+    limitMs: 12_000,
     // A hold-down outranks the loss of one link.
     applies: ({ faults }, { scenario }) =>
-      faults.some(({ kind, segment }) => segment === 'wan' && (kind !== 'unplug' || scenario.holdDownMs)),
+      Boolean(scenario.holdDownMs) && faults.some(({ segment }) => segment === 'wan'),
   },
-}
+]
+
+export const exceptionNames: readonly string[] = [...new Set(cases.map(({ name }) => name))]

@@ -1,10 +1,18 @@
+import type { Packet } from '@carillon/core/testing'
 import type { Cluster, ClusterNode } from '../cluster.ts'
 import { type Fault, nameOf } from '../scenario.ts'
 import { gossipPort } from '../site/programs.ts'
 import type { Segment } from '../site/site.ts'
 
 /** Faults after which a node can still serve its VIPs, so that they must not move. */
-const harmless: readonly Fault['kind'][] = ['edit', 'blockMainThread', 'overload']
+const harmless: readonly Fault['kind'][] = ['edit', 'blockMainThread', 'overload', 'cutClients']
+
+type Headers = Pick<Packet, 'port' | 'transport'>
+
+const gossipHeaders: readonly Headers[] = (['udp', 'tcp'] as const).map(protocol => ({
+  port: gossipPort,
+  transport: { protocol, sourcePort: protocol === 'udp' ? gossipPort : 0, destinationPort: gossipPort },
+}))
 
 /** The true state of the nodes and the network between two changes, which only the simulator knows. */
 export class Situation {
@@ -17,7 +25,7 @@ export class Situation {
   readonly running: readonly ClusterNode[]
   /** Packets are lost or delayed, so that failure detection may err at any time. */
   readonly isNoisy: boolean
-  /** All nodes in `alive` can gossip with each other, and are running. */
+  /** All nodes in `alive` can gossip with each other by UDP and TCP, and are running. */
   readonly isConnected: boolean
   readonly #cluster: Cluster
   readonly #views = new Map<Segment, SegmentView>()
@@ -31,7 +39,9 @@ export class Situation {
       ({ process, phase }) => phase === 'ready' && process?.mainThread.isRunning,
     )
     this.isNoisy = this.has('loss') || this.has('delay')
-    this.isConnected = this.#isMesh(this.alive)
+    const isUnfiltered = (a: ClusterNode): boolean =>
+      this.alive.every(b => gossipHeaders.every(headers => this.connects(a, b, headers)))
+    this.isConnected = this.#isMesh(this.alive) && this.alive.every(isUnfiltered)
   }
 
   has(kind: Fault['kind']): boolean {
@@ -47,17 +57,18 @@ export class Situation {
     )
   }
 
-  #passes(from: string, to: string, segment: Segment, port?: number): boolean {
-    return !this.#cluster.site.network.pathOf(from, to, { segment, port }).cut
+  #passes(from: string, to: string, segment: Segment, headers?: Headers): boolean {
+    return !this.#cluster.site.network.pathOf(from, to, { segment, ...headers }).cut
   }
 
-  /** Whether two hosts exchange frames, or packets for this port. */
-  connects({ name: a }: ClusterNode, { name: b }: ClusterNode, port?: number): boolean {
-    return this.#passes(a, b, 'lan', port) && this.#passes(b, a, 'lan', port)
+  /** Whether two hosts exchange frames, or packets with these headers. */
+  connects({ name: a }: ClusterNode, { name: b }: ClusterNode, headers?: Headers): boolean {
+    return this.#passes(a, b, 'lan', headers) && this.#passes(b, a, 'lan', headers)
   }
 
+  /** Whether each node reaches the other's gossip port. One protocol suffices. */
   gossips(a: ClusterNode, b: ClusterNode): boolean {
-    return this.connects(a, b, gossipPort)
+    return gossipHeaders.some(headers => this.connects(a, b, headers))
   }
 
   #isMesh(nodes: readonly ClusterNode[]): boolean {

@@ -1,22 +1,18 @@
 import type { Cluster, ClusterNode } from '../cluster.ts'
-import { nameOf, segmentOf } from '../scenario.ts'
+import { segmentOf } from '../scenario.ts'
 import type { Segment } from '../site/site.ts'
 import type { Deadlines } from './deadlines.ts'
 import type { Situation } from './situation.ts'
+import { StabilityChecker } from './stability-checker.ts'
 
 /** The guarantee of the default profile. */
 const failoverMs = 2000
 /** This many moves of the client's entry during a steady fault are flapping. */
 const flappingMoves = 6
-/** Failure detection needs this long if heartbeats are replayed. */
-const replayMs = 10_000
+/** Failure detection needs this much longer if heartbeats are replayed. */
+const replayMs = 5000
 /** The time for a health check to fail, or to pass again despite flap damping. */
 const healthMs = 10_000
-/** An owner is established after this time, and must not lose the client for `interruptionMs`. */
-const establishedMs = 2000
-const interruptionMs = 1000
-/** The guarantees are for the default profile. With the slow profiles, both sides of a healed partition serve until they rejoin. */
-const slowOverlapMs = 5000
 
 const names = (nodes: readonly ClusterNode[]): string => nodes.map(({ name }) => name).join() || 'no node'
 
@@ -29,16 +25,11 @@ export class VipChecker {
   readonly #deadlines: Deadlines
   readonly #segment: Segment
   readonly #lasting: ReturnType<Deadlines['for']>
-  /** When each node was last affected by a fault, or ineligible. */
-  readonly #affectedAt = new Map<ClusterNode, number>()
-  /** The nodes whose ARP replies were lost while they gossiped. They have the lowest priority for longer than a run lasts. */
-  readonly #demoted = new Set<string | undefined>()
-  readonly #firstOwner: ClusterNode | undefined
+  readonly #stability: StabilityChecker
   /** The node in the client's cache. */
   #cached: ClusterNode | undefined
   #cachedAt = 0
-  /** An established owner that no fault affects. */
-  #incumbent: ClusterNode | undefined
+  #totalMoves = 0
   #moves: number[] = []
   #lostAt: number | undefined
   /** Since when the client's entry has been wrong, also while no node was eligible. A moment with two holders does not end that. */
@@ -56,8 +47,10 @@ export class VipChecker {
     this.#segment = segmentOf(address)
     this.#lasting = deadlines.for(address, () => this.#describe())
     this.#cached = cluster.nodes.find(({ name }) => name === cluster.client.cache.get(address))
-    this.#firstOwner = this.#cached
-    this.#incumbent = this.#cached
+    this.#stability = new StabilityChecker(
+      { cluster, address, boundMs: deadlines.boundMs, lasting: this.#lasting },
+      this.#cached,
+    )
     cluster.trace.add(`  client: ${address} is at ${this.#cached?.name}`)
   }
 
@@ -77,6 +70,7 @@ export class VipChecker {
     if (!node.holds(this.address)) trace.states.add('takeover by the network thread')
     this.#cached = node
     this.#cachedAt = now
+    this.#totalMoves++
     this.#unservedAt = undefined
     this.#moves = [...this.#moves, now].filter(at => at > steadyAt)
     if (this.#moves.length >= flappingMoves)
@@ -162,7 +156,7 @@ export class VipChecker {
       limitMs,
     )
     const isSplit = scenario.syncGroup === true && !scenario.vips.every(vip => server?.holds(vip))
-    this.#checkStability(situation, server, holders.length > 1 || isSplit)
+    this.#stability.check(situation, server, this.#cachedAt, holders.length > 1 || isSplit)
     this.#checkAgreement(situation, server, limitMs)
   }
 
@@ -170,37 +164,6 @@ export class VipChecker {
     const now = this.#cluster.site.clock.now()
     if (!isLost && this.#lostAt !== undefined) this.outagesMs.push(now - this.#lostAt)
     this.#lostAt = isLost ? (this.#lostAt ?? now) : undefined
-  }
-
-  /** A fault on other nodes, or their return, must not move the VIP. */
-  #checkStability(situation: Situation, server: ClusterNode | undefined, isShared: boolean): void {
-    const { scenario, nodes, site } = this.#cluster
-    const now = site.clock.now()
-    const { isolated } = situation.from(this.#segment)
-    for (const node of nodes)
-      if (situation.affects(node) || node.phase !== 'ready' || (scenario.silent && isolated.includes(node)))
-        this.#affectedAt.set(node, now)
-    for (const { kind, node, segment } of situation.faults)
-      if (segment === 'wan' && kind !== 'unplug') this.#demoted.add(nameOf(node))
-    if (this.#incumbent && this.#affectedAt.get(this.#incumbent) === now) this.#incumbent = undefined
-    const incumbent = this.#incumbent
-    const hasLost = incumbent !== undefined && incumbent !== server
-    const isFirst =
-      incumbent !== undefined && incumbent === this.#firstOwner && !this.#affectedAt.has(incumbent)
-    const limitMs =
-      incumbent?.holds(this.address) && this.#deadlines.boundMs > slowOverlapMs
-        ? slowOverlapMs
-        : interruptionMs
-    this.#lasting('bystander', hasLost && isFirst && !scenario.spread, limitMs)
-    this.#lasting('preempted', hasLost && !isFirst && scenario.sticky, limitMs)
-    const calmMs = server ? now - (this.#affectedAt.get(server) ?? Number.NEGATIVE_INFINITY) : 0
-    // If two nodes serve a VIP or a sync group, one of them must lose.
-    if (
-      !isShared &&
-      now - this.#cachedAt > establishedMs &&
-      calmMs > this.#deadlines.boundMs + (scenario.holdDownMs ?? 0)
-    )
-      this.#incumbent = this.#demoted.has(server?.name) ? undefined : server
   }
 
   /** Events, `lo`, the status and the external system must agree with the wire. */
@@ -233,11 +196,26 @@ export class VipChecker {
     lasting('lastClaim', owner && scenario.customAnnouncer && announcer.get(address) !== owner, limitMs)
   }
 
-  /** After all faults, exactly one node must answer and hold the VIP, and the client must have that node. */
-  checkConvergence(): void {
-    const { nodes, site } = this.#cluster
-    const since = this.#lostAt ?? site.clock.now()
+  /** Call at the end of a run. */
+  finish({ faults }: Situation): void {
+    const since = this.#lostAt ?? this.#cluster.site.clock.now()
     this.#measure(false)
+    this.#checkLimits()
+    // After a permanent fault, only the continuous invariants apply.
+    if (faults.length === 0) this.#checkConvergence(since)
+  }
+
+  #checkLimits(): void {
+    const { scenario, trace } = this.#cluster
+    const { outageMs = Number.POSITIVE_INFINITY, moves = Number.POSITIVE_INFINITY } = scenario.limits ?? {}
+    const longestMs = Math.round(Math.max(0, ...this.outagesMs))
+    if (longestMs > outageMs) trace.violate('limits', `${this.address}: an outage of ${longestMs} ms`)
+    if (this.#totalMoves > moves) trace.violate('limits', `${this.address}: ${this.#totalMoves} moves`)
+  }
+
+  /** After all faults, exactly one node must answer and hold the VIP, and the client must have that node. */
+  #checkConvergence(since: number): void {
+    const { nodes } = this.#cluster
     this.collectReplies()
     const expected = this.#cached?.name
     if (

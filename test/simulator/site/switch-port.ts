@@ -27,6 +27,11 @@ export class SwitchPort {
     })
   }
 
+  /** The number of frames so far. */
+  get frames(): number {
+    return this.#times.length
+  }
+
   /** The most frames in any second. Dynamic ARP inspection disables the port above 15. */
   get peak(): number {
     const times = this.#times
