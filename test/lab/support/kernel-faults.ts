@@ -11,7 +11,8 @@ export async function expectKernelFault(lab: SpeakerLab, node: string, cause: Re
     expect(message).not.toContain('CAP_NET_ADMIN')
   }
   const { stdout: status } = await lab.carillon(node, 'status')
-  expect(status.split('\n').filter(line => line.startsWith('fault: ') && cause.test(line))).toHaveLength(1)
+  const lines = status.split('\n').filter(line => line.startsWith(`fault: node "${node}" `))
+  expect(lines.filter(line => cause.test(line))).toHaveLength(1)
   const { findings } = JSON.parse((await lab.carillon(node, 'doctor', '--json')).stdout)
   const message = expect.stringMatching(cause)
   expect(findings).toContainEqual(expect.objectContaining({ subject: 'kernel', result: 'error', message }))
