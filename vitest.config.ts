@@ -58,7 +58,7 @@ export default defineConfig({
     // All projects and runs share the transformed sources.
     experimental: { fsModuleCache: true, fsModuleCachePath: 'node_modules/.cache/vitest' },
     projects: [
-      project('unit', deterministic, 'packages/*/src/**', 'test/fuzz'),
+      project('unit', deterministic, 'packages/*/src/**', 'test/fuzz', 'bench/support/**'),
       project('simulated', deterministic, 'test/simulated'),
       project('repository', deterministic, 'test/{acceptance,checks,docs,kube}/**'),
       project('simulated-long', { ...deterministic, execArgv: [] }, 'test/simulated/long'),

@@ -16,9 +16,11 @@ export interface Outage {
 /** The monotonic clock that probes are stamped with, in milliseconds. */
 export const monotonic = (): number => Number(process.hrtime.bigint()) / 1e6
 
-interface Probe {
+/** A probe: its send time, and the node and time of the first reply. */
+export interface Probe {
   readonly at: number
   node?: string
+  answeredAt?: number
 }
 
 /** Parses the output of `answers ask`: the send time of each probe, and the node that answered it. */
@@ -36,13 +38,21 @@ export class ProbeClient {
     createInterface(process.stdout).on('line', line => this.#read(line))
   }
 
+  /** All probes so far, in the order in which they were sent. */
+  get probes(): readonly Probe[] {
+    return this.#probes
+  }
+
   #read(line: string): void {
     const [kind, number, ns, name] = line.split(' ')
     const at = Number(ns) / 1e6
     if (kind === '>') this.#probes.push({ at })
     else if (kind === '<' && name !== undefined) {
       const probe = this.#probes[Number(number)]
-      if (probe) probe.node ??= name
+      if (probe) {
+        probe.node ??= name
+        probe.answeredAt ??= at
+      }
       if (this.#node !== name || at - this.#last > 100) this.#since = at
       this.#node = name
       this.#last = at

@@ -1,9 +1,8 @@
-import { type ChildProcess, execFileSync } from 'node:child_process'
-import { join } from 'node:path'
+import type { ChildProcess } from 'node:child_process'
 import { getuid } from 'node:process'
-import { fileURLToPath } from 'node:url'
 import type { LabPort } from '@carillon/cli/unstable'
 import { Lab, setUp } from '../../test/harness/lab.ts'
+import { compile } from './compile.ts'
 
 /** A host of a segment. */
 export interface SegmentNode {
@@ -70,11 +69,7 @@ export class Segment extends Lab {
 
   /** Compiles a C++ file of bench/support into the segment's folder. Returns the path of the binary. */
   compile(source: string): string {
-    const program = join(this.folder, source.replace(/\.cc$/, ''))
-    // This file runs compiled, in node_modules/.cache/bench/support.
-    const path = fileURLToPath(new URL(`../../../../bench/support/${source}`, import.meta.url))
-    execFileSync('g++', ['-O2', '-std=c++17', '-o', program, path])
-    return program
+    return compile(source, this.folder)
   }
 
   override async [Symbol.asyncDispose](): Promise<void> {

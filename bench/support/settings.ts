@@ -4,6 +4,17 @@ import { env } from 'node:process'
 export function count(name: string, fallback: number): number {
   const text = env[name]
   if (text === undefined || text === '') return fallback
+  return positiveInteger(name, text)
+}
+
+/** Reads comma-separated positive integers from an environment variable, without duplicates. Throws if one is invalid. */
+export function counts(name: string, fallback: readonly number[]): readonly number[] {
+  const text = env[name]
+  if (text === undefined || text === '') return fallback
+  return [...new Set(text.split(',').map(word => positiveInteger(name, word)))]
+}
+
+function positiveInteger(name: string, text: string): number {
   const value = Number(text)
   if (!Number.isInteger(value) || value < 1)
     throw new Error(`${name} must be a positive integer, not "${text}"`)

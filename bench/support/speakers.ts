@@ -131,8 +131,18 @@ spec: { addresses: [10.78.64.0/18] }
   }
 }
 
+interface KeepalivedOptions {
+  /** @default [4, 6] */
+  readonly families?: readonly (4 | 6)[]
+  /** False sets `nopreempt`. @default true */
+  readonly preempts?: boolean
+}
+
 /** keepalived with one VRRP instance per family and `seconds` as `advert_int`. The first node has the highest priority. */
-export function keepalived(seconds: number): SpeakerKind {
+export function keepalived(
+  seconds: number,
+  { families = [4, 6], preempts = true }: KeepalivedOptions = {},
+): SpeakerKind {
   const instance = (family: 4 | 6, number: number): string => {
     const version = family === 4 && seconds >= 1 ? 2 : 3
     const addresses = family === 4 ? [`${vip[4]}/24`] : ['fe80::56', `${vip[6]}/64`]
@@ -143,6 +153,7 @@ export function keepalived(seconds: number): SpeakerKind {
   priority ${Math.max(10, 150 - 30 * (number - 1))}
   advert_int ${seconds}
   version ${version}
+  ${preempts ? '' : 'nopreempt'}
   virtual_ipaddress {
     ${addresses.join('\n    ')}
   }
@@ -158,7 +169,8 @@ export function keepalived(seconds: number): SpeakerKind {
       const path = join(folder, 'keepalived.conf')
       const version = seconds >= 1 ? 2 : 3
       const global = `global_defs {\n  router_id ${name}\n  vrrp_version ${version}\n}\n`
-      writeFileSync(path, `${global}${instance(4, number)}${instance(6, number)}`)
+      const instances = families.map(family => instance(family, number))
+      writeFileSync(path, [global, ...instances].join(''))
       const files = ['-p', join(folder, 'main.pid'), '-r', join(folder, 'vrrp.pid')]
       return ['keepalived', '--dont-fork', '--log-console', '-P', '-f', path, ...files]
     },
