@@ -6,6 +6,7 @@
  * @property {string} [label] the row's heading, if it differs from the name
  * @property {string} [topic] if it differs from the table's
  * @property {string[]} [only] the products that have this result, if not all of the table's do
+ * @property {string} [notesLabel] lists the note of each product's result below the table, after this text and the product
  */
 
 /**
@@ -20,6 +21,7 @@
  */
 
 const carillon = ['Carillon']
+const keepalived = ['keepalived 1', 'keepalived 0.1']
 const withDsr = ['Carillon', 'Carillon DSR']
 
 /**
@@ -124,6 +126,33 @@ peak RSS of nft. Detours are removed by a second update, once the moved connecti
         only: carillon,
       },
       { name: 'SIGTERM, IPv4, 2 hosts', label: 'handover on SIGTERM, 2 hosts' },
+    ],
+  },
+  {
+    title: 'Random faults',
+    topic: 'chaos',
+    method: `Each run is a seeded history of up to nine faults, applied to all three products at the same time: link down, silent and one-way
+cuts, packet loss, partitions, \`kill -9\`, SIGTERM, SIGSTOP, VM pauses and reboots. A history has two or three hosts, and half have
+\`--sticky\` and \`nopreempt\`. keepalived's number is \`advert_int\` (default 1). Neither product is tuned otherwise: for example,
+\`garp_master_refresh\` would shorten keepalived's outages from stale ARP entries. Cells are sums or maxima over all histories, not medians.
+
+An outage is time in which a healthy host could serve, and a client that probes every 20 ms got no reply within 100 ms. A host is healthy from
+the moment that its fault ends, so a restart counts in full, including [Carillon's slower start](#memory-and-startup). Only the first start,
+before the faults, is excluded. The Linux client has default neighbor timers. The router is the hosts' default gateway, and its ARP entry never
+expires. A history ends 7 s after its last fault, which cuts off any remaining outage. There are two owners while several hosts answer an
+observer's ARP requests, sent every 100 ms. No service manager cleans up after \`kill -9\`, so keepalived's host answers ARP until the restart.
+
+A product loses a history if its total outage for either client is more than 0.5 s longer than the other's.
+\`CARILLON_BENCH_SEEDS=3,7 npm run bench -- chaos\` replays histories and prints their faults and outages; timing differs between replays.`,
+    products: [...carillon, ...keepalived],
+    rows: [
+      { name: 'Linux client: total outage' },
+      { name: 'Linux client: worst outage' },
+      { name: 'router: total outage' },
+      { name: 'router: worst outage' },
+      { name: 'two owners', label: 'time with two owners' },
+      { name: 'histories that Carillon wins', only: keepalived },
+      { name: 'histories that Carillon loses', only: keepalived, notesLabel: 'Histories lost to' },
     ],
   },
   {

@@ -48,6 +48,20 @@ function tableRow({ name, label = name, only }, products, measurement) {
 }
 
 /**
+ * Returns one list item for each product of a row, with the note of its result.
+ *
+ * @param {Row} row
+ * @param {string[]} products
+ * @param {Measurement} measurement
+ */
+function noteItems({ name, only, notesLabel }, products, measurement) {
+  if (notesLabel === undefined) return []
+  return (only ?? products).map(
+    product => `- ${notesLabel} ${product}: ${findFigure(measurement, name, product).note}.`,
+  )
+}
+
+/**
  * Returns the section of a table and the measurements that it shows.
  *
  * @param {Table} table
@@ -56,14 +70,23 @@ function tableRow({ name, label = name, only }, products, measurement) {
 function section({ title, topic, method, products, rows }, load) {
   const shown = rows.flatMap(row => {
     const measurement = load(row.topic ?? topic)
-    return measurement ? [{ measurement, text: tableRow(row, products, measurement) }] : []
+    if (!measurement) return []
+    return [
+      {
+        measurement,
+        text: tableRow(row, products, measurement),
+        notes: noteItems(row, products, measurement),
+      },
+    ]
   })
   const topics = new Set(shown.map(({ measurement }) => measurement.topic))
   const links = [...topics].map(name => `[${name}](benchmarks/${name}.json)`).join(', ')
   const head = `${line(['', 'runs', ...products])}\n|---|--:|${'--:|'.repeat(products.length)}`
+  const items = shown.flatMap(({ notes }) => notes)
+  const list = items.length === 0 ? '' : `\n\n${items.join('\n')}`
   return {
     measurements: shown.map(({ measurement }) => measurement),
-    text: `## ${title}\n\n${method} Topic: ${links}.\n\n${head}\n${shown.map(({ text }) => text).join('\n')}`,
+    text: `## ${title}\n\n${method} Topic: ${links}.\n\n${head}\n${shown.map(({ text }) => text).join('\n')}${list}`,
   }
 }
 
