@@ -215,9 +215,15 @@ metrics:
     addressPoolUsage:
       # One alert `MetalLBAddressPoolUsage…Percent` for each `percent`, with optional `labels`.
       thresholds:
-        - {percent: 75, labels: {severity: warning}}
-        - {percent: 85, labels: {severity: warning}}
-        - {percent: 95, labels: {severity: critical}}
+        - percent: 75
+          labels:
+            severity: warning
+        - percent: 85
+          labels:
+            severity: warning
+        - percent: 95
+          labels:
+            severity: critical
 
 ipam:
   # URL of the IPAM, such as `https://netbox.example.com`; empty: no IPAM.

@@ -14,7 +14,8 @@ group.lead(
   'primary',
   async term => {
     const results = await Promise.allSettled(vips.split(',').map(vip => holdAddress(vip, { term })))
-    for (const result of results) console.log(result.status === 'fulfilled' ? 'holds' : `${result.reason}`)
+    for (const result of results)
+      process.stdout.write(`${result.status === 'fulfilled' ? 'holds' : result.reason}\n`)
     if (term.isValid()) await once(term.signal, 'abort')
     for (const result of results) if (result.status === 'fulfilled') await result.value.close()
   },
