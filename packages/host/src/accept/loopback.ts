@@ -204,10 +204,10 @@ export class LoopbackBackend implements DeliveryBackend {
 
   #recordFailure(address: string, error: CarillonError): void {
     const isWanted = this.#wanted.has(address)
-    if (error.code !== 'EEXIST') {
-      // The address may have been released, or have left the plan, during the request.
-      if (isWanted || this.#errors.has(address)) this.#errors.set(address, error)
-    } else if (this.#fence) {
+    // The address may have been released during the request, or this backend closed. A retry would then never end.
+    if (!isWanted && !this.#errors.has(address)) return
+    if (error.code !== 'EEXIST') this.#errors.set(address, error)
+    else if (this.#fence) {
       const message = 'another holder or program has added it to lo, where it would outlast the lease'
       this.#errors.set(address, new CarillonError('EEXIST', message))
     } else {
