@@ -7,15 +7,15 @@ import { record, runs } from './support/measurements.ts'
 
 const services = 50
 /** After a node's return, its peers write detours for about eleven seconds. */
-const restMs = 15_000
+const idleMs = 15_000
 
-/** Cuts off n2 at rest, and n3 as soon as n2 serves again. */
+/** Cuts off n2 in an idle cluster, and n3 as soon as n2 serves again. */
 async function measureFailures(lab: IngressCluster, product: string, variant: Variant): Promise<void> {
   const addresses = await lab.addServices(services, variant)
   for (let run = 0; run < runs; run++) {
-    await pause(restMs)
+    await pause(idleMs)
     for (const [node, when] of [
-      ['n2', 'at rest'],
+      ['n2', 'idle'],
       ['n3', 'after a return'],
     ] as const) {
       await lab.settle(addresses)

@@ -83,7 +83,7 @@ turns, and the figure is the time until the last failed request was opened: 15 s
         ['Cluster, DSR', 'Local, DSR', 'Cluster', 'Local'].map(variant => ({ name: `${event}: ${variant}` })),
       ),
       ...['Cluster, DSR', 'Cluster'].flatMap(variant =>
-        ['at rest', 'after a return'].map(when => ({
+        ['idle', 'after a return'].map(when => ({
           name: `node failure, 50 Services, ${when}: ${variant}`,
           only: ['Carillon'],
         })),
@@ -337,7 +337,7 @@ export const headlines = [
   {
     label: 'Requests succeed behind Traefik, 50 Services, with the settings of the Ingress guide',
     topic: 'ingress',
-    name: 'node failure, 50 Services, at rest: Cluster, DSR',
+    name: 'node failure, 50 Services, idle: Cluster, DSR',
     peers: {},
   },
 ]
