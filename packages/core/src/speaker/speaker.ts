@@ -194,6 +194,7 @@ export class Speaker implements AsyncDisposable {
       changed: replan,
       reclaim,
       isServing: () => vips.isAnyVerified,
+      isInDoubt: () => vips.areAllInDoubt,
       uplinks,
     })
     this.#rejoin = rejoin

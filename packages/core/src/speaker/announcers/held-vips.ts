@@ -32,6 +32,12 @@ export class HeldVips {
     return this.states().some(([, { cause }]) => cause === 'verified')
   }
 
+  /** Whether this isolated node is elected for VIPs, but has no sign that it serves any of them. */
+  get areAllInDoubt(): boolean {
+    const states = this.states()
+    return states.length > 0 && states.every(([, { name, isContested }]) => name !== 'active' || isContested)
+  }
+
   /** The state of each VIP, while this node probes first. */
   states(): readonly (readonly [address: string, state: VipStatus])[] {
     return this.probers.flatMap(runner =>

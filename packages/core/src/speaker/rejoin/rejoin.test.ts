@@ -61,6 +61,7 @@ function setup({ answers }: { readonly answers?: () => Promise<boolean> } = {}) 
     changed: () => {},
     reclaim: () => reclaims.push(clock.now()),
     isServing: () => false,
+    isInDoubt: () => false,
     uplinks: { isCutOff: false, hasLostGateway: () => false },
   })
   const isCatchingUp = (): boolean => rejoin.policy.probesFirst && !rejoin.policy.isIsolated

@@ -25,6 +25,8 @@ interface RejoinContext extends NodeSettings {
   readonly reclaim: (addresses: ReadonlySet<string> | undefined) => void
   /** See `PeerSummary.isServing`. */
   readonly isServing: () => boolean
+  /** See `PeerSummary.isInDoubt`. */
+  readonly isInDoubt: () => boolean
   readonly uplinks: Pick<UplinkMonitor, 'isCutOff' | 'hasLostGateway'>
 }
 
@@ -83,10 +85,16 @@ export class Rejoin implements Disposable {
     this.#observe()
   }
 
-  /** Call when the result of `isServing` or `isCutOff` may have changed. */
+  /** Call when the result of `isServing`, `isInDoubt` or `isCutOff` may have changed. */
   checkLinks(): void {
-    const { isServing, isSeeking } = this.#machine.state.peers
-    if (this.#isServing() !== isServing || this.#isSeeking() !== isSeeking) this.#observe()
+    const { isServing, isSeeking, isInDoubt = false } = this.#machine.state.peers
+    if (this.#isServing() !== isServing || this.#isSeeking() !== isSeeking || this.#isInDoubt() !== isInDoubt)
+      this.#observe()
+  }
+
+  /** Only a hold-down depends on this. In a shorter isolation, the probes may not have finished. */
+  #isInDoubt(): boolean {
+    return this.#context.holdDownMs > 0 && this.#policy.isSoleSurvivor && this.#context.isInDoubt()
   }
 
   /** Peers that have left may return without this node's knowledge while it is cut off, so a silent node must then release its VIPs. */
@@ -121,6 +129,7 @@ export class Rejoin implements Disposable {
       hasMetalLbPeers: metadata.length > 0 && peers.isCompatibilityMode,
       canAnswer: this.#canAnswer,
       isServing: this.#isServing(),
+      isInDoubt: this.#isInDoubt(),
     }
   }
 

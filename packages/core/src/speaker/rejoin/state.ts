@@ -72,6 +72,8 @@ export interface PeerSummary {
   readonly canAnswer: boolean
   /** This node is isolated, but its link works and no other host answers for a VIP that it holds. So its peers are cut off or down. */
   readonly isServing: boolean
+  /** This node is isolated, and its link receives nothing or another host keeps claiming its VIPs. So its peer has had the clients. */
+  readonly isInDoubt?: boolean
 }
 
 export const initialState: NodeState = {
