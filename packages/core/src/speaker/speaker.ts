@@ -612,6 +612,7 @@ export class Speaker implements AsyncDisposable {
     this.#aliveNodes[Symbol.dispose]()
     this.#linkStates[Symbol.dispose]()
     this.#uplinks[Symbol.dispose]()
+    this.#overlaps[Symbol.dispose]()
     this.#reconciler[Symbol.dispose]()
     this.#rejoin[Symbol.dispose]()
     this.#standbyNotifier[Symbol.dispose]()

@@ -1,11 +1,13 @@
 import type { Advertisement, Plan } from '@carillon/model'
 import type { Clock, Membership } from '@carillon/runtime'
+import { Timers } from '@carillon/runtime/unstable'
 import { encodeMessage, SpeakerMessages } from '../../speaker-messages.ts'
 import type { Peers } from '../peers.ts'
 import { handoverMs } from '../timeouts.ts'
 
 /** A full message may be truncated, so it makes the owner repeat all its addresses. */
 const maxAddresses = 16
+const resendMs = 1000
 
 interface OverlapsContext {
   readonly node: string
@@ -22,10 +24,12 @@ interface OverlapsContext {
  * sender for less, the sender may have announced it last. The sender's path to the owner may be broken, or its view outdated, so a
  * second peer gets the message too, and relays it to the owner in its own plan.
  */
-export class Overlaps {
+export class Overlaps implements Disposable {
   /** When this node last repeated its claims, which can coincide with a handover. */
   reclaimedAt: number = Number.NEGATIVE_INFINITY
   readonly #context: OverlapsContext
+  readonly #resends: Timers<Uint8Array>
+  #isClosed = false
   #plan: Plan | undefined
   #held: readonly Advertisement[] = []
   #heldSince: ReadonlyMap<string, number> = new Map()
@@ -33,6 +37,7 @@ export class Overlaps {
   constructor(context: OverlapsContext) {
     const { clock, membership, ended } = context
     this.#context = context
+    this.#resends = new Timers(clock)
     if (!membership) return
     SpeakerMessages.of(membership).on('released', ({ addresses, isBrief, isRelayed }) => {
       if (!Array.isArray(addresses)) return
@@ -68,7 +73,7 @@ export class Overlaps {
     released: readonly string[],
     fields: { readonly isBrief: unknown; readonly isRelayed: boolean },
   ): void {
-    const { membership, peers } = this.#context
+    const { peers } = this.#context
     const readers = released.length > 0 ? peers.others().filter(peers.isReader) : []
     for (const [i, { name }] of readers.entries()) {
       const addresses = released
@@ -76,7 +81,20 @@ export class Overlaps {
         .slice(0, maxAddresses)
       const relay = fields.isRelayed ? name : (readers.at(i - 1)?.name ?? name)
       for (const to of addresses.length > 0 ? new Set([name, relay]) : [])
-        void membership?.send?.(to, encodeMessage({ says: 'released', addresses, ...fields }))
+        void this.#send(to, encodeMessage({ says: 'released', addresses, ...fields }), to === name)
     }
+  }
+
+  /** The owner has no other way to learn of the overlap, so its notice is repeated for as long as the owner is alive. */
+  async #send(to: string, message: Uint8Array, isOwner: boolean): Promise<void> {
+    const { membership } = this.#context
+    const isSent = await membership?.send?.(to, message)
+    if (isSent !== false || !isOwner || this.#isClosed || !membership?.alive()?.has(to)) return
+    this.#resends.set(message, resendMs, () => void this.#send(to, message, true))
+  }
+
+  [Symbol.dispose](): void {
+    this.#isClosed = true
+    this.#resends.cancelAll()
   }
 }
