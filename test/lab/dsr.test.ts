@@ -4,7 +4,7 @@ import { clientAddresses, DsrLab, podAddress, port, vips } from './support/dsr-l
 import { outcomesOf } from './support/flows.ts'
 import { describeLab } from './support/needs.ts'
 
-describeLab('direct server return (DSR)', ['nft', 'conntrack'], () => {
+describeLab('direct server return (DSR)', ['nft', 'conntrack', 'arping'], () => {
   it('preserves the client source IP, and keeps TCP and UDP flows when a Pod is added', async () => {
     await using lab = await DsrLab.build('dsr', 3, 'lan')
     await lab.setPods(['2.1'])
@@ -49,6 +49,12 @@ describeLab('direct server return (DSR)', ['nft', 'conntrack'], () => {
     expect(await outcomesOf(flows)).toEqual({ kept: 20 })
 
     await lab.writePods(['2.1'], [], ['1.1'])
+    // An earlier request would take the client back to n01, which resets the flows that n02 has accepted.
+    await eventually(
+      'only n02 to answer ARP',
+      () => lab.speakers.arping(to),
+      macs => String(macs) === mac,
+    )
     await lab.sh('client', `ip neighbour delete ${to} dev eth0`)
     await lab.served('direct', ['2.1'], true)
     expect(await lab.speakers.neighbour(to)).toBe(mac)
