@@ -17,7 +17,7 @@ const programs = [
 
 const requestsPerSecond = 50
 
-/** The requests of 200 ms: those that are open while a VIP moves, and those that a busy machine adds. */
+/** The requests of 200 ms, which allows for a VIP's move and for a busy machine. */
 const marginRequests = 10
 
 describeLab('Traefik, set up as in docs/ingress.md', programs, () => {
@@ -94,7 +94,7 @@ describeLab('Traefik, set up as in docs/ingress.md', programs, () => {
     expect([outcomes['Cluster, DSR'].failed, outcomes['Local, DSR'].failed]).toEqual([0, 0])
   })
 
-  it("fails no request with DSR in a rollout with the guide's grace period, and completes those that are open", async () => {
+  it("fails no request with DSR in a rollout with the guide's grace period, and completes open requests", async () => {
     const slow: Promise<string>[] = []
     const outcomes = await observe('rollout', async () => {
       const timer = setInterval(() => slow.push(curl(`http://${vipOf('Local, DSR')}/slow`)), 1000)

@@ -210,7 +210,7 @@ export class StickyOwners {
     const isAway = isPaused || lowestPriority
     const before = this.byAddress
     const owners = plannedOwnersOf(plan, vips)
-    // If the only peer reports its isolation, this node may be the one that cannot send.
+    // If the only peer reports its isolation, the cause may be that this node cannot send.
     const isInDoubt = isIsolated || (probesFirst && !isConverged)
     if (isAway || isInDoubt || this.#wasIsolated) this.#noteOutage()
     if (isAway || isInDoubt) {
