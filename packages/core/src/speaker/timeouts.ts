@@ -59,6 +59,7 @@ export const groupTakeoverMs = 3000
 /**
  * The requests to the default gateway. The first is delayed, because a switch's rate limit would drop it at the end of a burst of
  * announcements. The interval grows to a sixtieth of the time without a change. A last member is cut off after `maxMisses` requests without a reply.
+ * While other neighbours reply, a silent one counts as failed after `partialMs`.
  */
 export const uplinkCheck = {
   delayMs: 100,
@@ -67,4 +68,5 @@ export const uplinkCheck = {
   backOffRatio: 60,
   maxMs: 60_000,
   maxMisses: 3,
+  partialMs: 600_000,
 } as const

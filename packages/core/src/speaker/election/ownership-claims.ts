@@ -66,15 +66,16 @@ const keepMs = 600_000
  *
  * - `serving`: it was isolated, but a gateway or a client replied, and no other host answered for its VIPs.
  * - `connected`: it has not lost most of its peers.
+ * - `gateway`: it was on the smaller side, but not isolated, and its default gateway has replied throughout.
  * - `receiving`: it was isolated, but received frames or replies from a member's host, and no other host answered for its VIPs.
  *   No node whose default gateway was silent has better evidence than this.
  * - `none`: it was isolated, on the smaller side, paused or down.
  */
-export type Evidence = 'serving' | 'connected' | 'receiving' | 'none'
+export type Evidence = 'serving' | 'connected' | 'gateway' | 'receiving' | 'none'
 
 /** How often a node outbids a challenger. If both nodes were `connected`, the earlier owner has the last bid. */
 const maxDefences = (evidence: Evidence, isEarlier: boolean): number =>
-  ({ serving: 4, connected: isEarlier ? 3 : 2, receiving: 1, none: 0 })[evidence]
+  ({ serving: 4, connected: isEarlier ? 3 : 2, gateway: 2, receiving: 1, none: 0 })[evidence]
 
 /**
  * The replicated table behind sticky ownership. Each owner claims the addresses that it was elected for,

@@ -22,7 +22,7 @@ interface StickyOwnersContext {
   readonly membership: Membership | undefined
   readonly channel: ClusterChannel | Blackboard
   readonly rejoin: Pick<Rejoin, 'policy' | 'contestedAt' | 'contested'>
-  readonly uplinks?: Pick<UplinkMonitor, 'hasLostGateway' | 'reachesClients'>
+  readonly uplinks?: Pick<UplinkMonitor, 'hasLostGateway' | 'reachesGateway' | 'reachesClients'>
   /** The names of the unconfirmed peers. Scans all peers. */
   readonly unconfirmed?: () => readonly string[]
   /** Called when a peer's claim changes the owner of an address. */
@@ -76,6 +76,8 @@ export class StickyOwners {
   /** When this node was last isolated, on the smaller side, paused or down, and the addresses that it served nevertheless. */
   #outageAt = Number.NEGATIVE_INFINITY
   #served: ReadonlyMap<string, Evidence | undefined> = new Map()
+  /** The same time, except for the outages in which this node was only on the smaller side. */
+  #aloneAt = Number.NEGATIVE_INFINITY
   /** Gives a challenger that has released its claim the time to concede, and this node the time to learn that it was replaced. */
   readonly #settling: Debounce
 
@@ -121,7 +123,9 @@ export class StickyOwners {
       const previous = before.get(claim.address) ?? claim.node
       if (previous === claim.node || (previous !== self && this.#alive.size > maxSmallCluster)) continue
       const receiver = previous === self ? claim.node : previous
-      if (!byReceiver.get(receiver)?.push(claim)) byReceiver.set(receiver, [claim])
+      const claims = byReceiver.get(receiver) ?? []
+      claims.push(claim)
+      byReceiver.set(receiver, claims)
     }
     for (const [receiver, claims] of byReceiver) this.#send([receiver], claims)
     changed()
@@ -154,10 +158,17 @@ export class StickyOwners {
   }
 
   #evidenceFor(address: string, now: number): Evidence {
-    const { uplinks } = this.#context
-    const evidence = now - this.#outageAt >= defenceMs ? 'connected' : (this.#served.get(address) ?? 'none')
+    const evidence = this.#evidenceOfOutage(address, now)
     // However large this side is, the clients behind the gateway were on the other side.
-    return evidence !== 'none' && uplinks?.hasLostGateway(address) ? 'receiving' : evidence
+    if (evidence !== 'none' && this.#context.uplinks?.hasLostGateway(address)) return 'receiving'
+    return evidence
+  }
+
+  #evidenceOfOutage(address: string, now: number): Evidence {
+    if (now - this.#outageAt >= defenceMs) return 'connected'
+    const hadPeers = now - this.#aloneAt >= defenceMs
+    if (hadPeers && this.#context.uplinks?.reachesGateway(address)) return 'gateway'
+    return this.#served.get(address) ?? 'none'
   }
 
   /** Sends this node's claims to members that have joined, which may have claimed the same addresses during a partition. */
@@ -212,7 +223,10 @@ export class StickyOwners {
     const owners = plannedOwnersOf(plan, vips)
     // If the only peer reports its isolation, the cause may be that this node cannot send.
     const isInDoubt = isIsolated || (probesFirst && !isConverged)
-    if (isAway || isInDoubt || this.#wasIsolated) this.#noteOutage()
+    if (isAway || isInDoubt || this.#wasIsolated) {
+      this.#noteOutage()
+      this.#aloneAt = this.#outageAt
+    }
     if (isAway || isInDoubt) {
       const evidence = new Map<string, Evidence>()
       for (const [vip, { cause, verifiedBy, isContested }] of vips.states()) {

@@ -57,7 +57,8 @@ export class LinkProber {
 
   /** The gateways and the kernel's neighbours on the link to an address, except gossip members. */
   async neighboursOf(target: string): Promise<readonly string[]> {
-    const [link, family] = [this.linkTo(target), familyOf(target)]
+    const link = this.linkTo(target)
+    const family = familyOf(target)
     const entries = await this.#entriesOn(link, family)
     const addresses = [...this.#gatewaysOn(link, family), ...entries.map(({ address }) => address)]
     return [...new Set(addresses)].slice(0, maxTargets)
@@ -164,7 +165,10 @@ export class LinkProber {
         layer2Runner(this.#context.runners, address)?.resolve({ address, interfaces: [link.name], waitMs }),
       ),
     )
-    return replies.some(Boolean) ? replies.some(answers => answers?.length) : undefined
+    const sent = replies.filter(answers => answers !== undefined)
+    // This node could not probe.
+    if (sent.length === 0) return undefined
+    return sent.some(answers => answers.length > 0)
   }
 
   #memberAddresses(): readonly string[] {

@@ -2,7 +2,7 @@ import type { Advertisement } from '@carillon/model'
 import { type Clock, familyOf } from '@carillon/runtime'
 import { Debounce, diffLists, sameSet } from '@carillon/runtime/unstable'
 import { defenceMs, uplinkCheck } from '../timeouts.ts'
-import type { LinkProber, Uplink } from './link-prober.ts'
+import { type LinkProber, maxTargets, type Uplink } from './link-prober.ts'
 
 interface UplinkMonitorContext {
   readonly clock: Clock
@@ -22,7 +22,10 @@ interface Situation {
 }
 
 interface Result {
-  readonly neighbours: readonly string[]
+  /** The neighbours that have not replied. */
+  readonly silent: readonly string[]
+  /** A neighbour that was silent has replied. */
+  readonly hasRecovered: boolean
   /** Undefined if no neighbour is known, besides the hosts of members. */
   readonly replies: boolean | undefined
   /** The number of consecutive checks without a reply. */
@@ -32,7 +35,8 @@ interface Result {
 }
 
 const noResult: Result = {
-  neighbours: [],
+  silent: [],
+  hasRecovered: false,
   replies: undefined,
   misses: 0,
   gatewayLostUntil: Number.NEGATIVE_INFINITY,
@@ -47,7 +51,8 @@ const intervalAfter = (unchangedMs: number): number =>
  * switch is down, so a router could keep the previous owner's MAC address for hours.
  *
  * Whenever this node acquires a VIP or the members change, it sends a request to its default gateway, or else to known neighbours.
- * Without a reply it repeats the request, and announces its VIPs again with the first reply. A node that has lost all its peers keeps
+ * It repeats each request that gets no reply, and announces its VIPs again with the first reply. One reply does not speak for the other
+ * neighbours, because it may come from the same switch, even from a member's second link. A node that has lost all its peers keeps
  * checking, because only its gateway can reveal an outage. Otherwise an idle node sends nothing.
  */
 export class UplinkMonitor implements Disposable {
@@ -100,6 +105,12 @@ export class UplinkMonitor implements Disposable {
     return results.some(result => result !== undefined && this.#context.clock.now() < result.gatewayLostUntil)
   }
 
+  /** Whether the default gateway on the VIP's link replies, and has not just been silent. */
+  reachesGateway(vip: string): boolean {
+    const hasGateway = this.#context.prober.uplinkTo(vip)?.hasGateway === true
+    return hasGateway && this.#resultFor(vip)?.replies === true && !this.hasLostGateway(vip)
+  }
+
   /**
    * Whether a gateway or a client replies on the VIP's link, given a neighbour that has replied there. The host of a failed member
    * replies too, and may have been cut off together with this node.
@@ -135,7 +146,10 @@ export class UplinkMonitor implements Disposable {
     this.#isChecking = false
     if (this.#isClosed) return
     this.#apply(results)
-    const isPending = [...results.values()].some(({ misses }) => misses > 0)
+    const waitsForAll = startedAt - this.#changedAt < uplinkCheck.partialMs
+    const isPending = [...results.values()].some(
+      ({ misses, silent }) => misses > 0 || (waitsForAll && silent.length > 0),
+    )
     if (this.#isOutdated) this.#timer.within(uplinkCheck.delayMs)
     else if (isPending || (this.#isAlone && results.size > 0))
       this.#timer.within(Math.max(0, startedAt + intervalAfter(startedAt - this.#changedAt) - clock.now()))
@@ -146,25 +160,33 @@ export class UplinkMonitor implements Disposable {
     const before = this.#results.get(uplink.key) ?? noResult
     const known = await prober.neighboursOn(uplink)
     // The kernel forgets its neighbours during an outage.
-    const neighbours = known.length === 0 && before.misses > 0 ? before.neighbours : known
-    const replies = await prober.anyRepliesOn(uplink.link, neighbours, uplinkCheck.timeoutMs)
-    if (replies === false) {
+    const remembered = uplink.hasGateway ? [] : before.silent.slice(0, maxTargets)
+    const neighbours = [...new Set([...remembered, ...known])]
+    const answers = await Promise.all(
+      neighbours.map(neighbour => prober.anyRepliesOn(uplink.link, [neighbour], uplinkCheck.timeoutMs)),
+    )
+    const silent = neighbours.filter((_, i) => answers[i] === false)
+    const hasRecovered = neighbours.some((neighbour, i) => answers[i] && before.silent.includes(neighbour))
+    const hasReply = answers.includes(true)
+    if (silent.length > 0 && !hasReply) {
       const gatewayLostUntil = uplink.hasGateway ? Number.POSITIVE_INFINITY : before.gatewayLostUntil
-      return { neighbours, replies, misses: before.misses + 1, gatewayLostUntil }
+      return { silent, hasRecovered, replies: false, misses: before.misses + 1, gatewayLostUntil }
     }
     const gatewayLostUntil = Math.min(before.gatewayLostUntil, clock.now() + defenceMs)
-    return { neighbours, replies, misses: 0, gatewayLostUntil }
+    return { silent, hasRecovered, replies: hasReply || undefined, misses: 0, gatewayLostUntil }
   }
 
   #apply(results: ReadonlyMap<string, Result>): void {
     const { clock, reannounce, changed } = this.#context
-    const [before, wasCutOff] = [this.#results, this.isCutOff]
+    const before = this.#results
+    const wasCutOff = this.isCutOff
     this.#results = results
     const flipped = [...results].filter(
       ([key, { replies }]) => before.has(key) && before.get(key)?.replies !== replies,
     )
     if (flipped.length > 0) this.#changedAt = clock.now()
-    if (flipped.some(([, { replies }]) => replies)) reannounce()
+    const hasRecovered = [...results.values()].some(result => result.hasRecovered)
+    if (hasRecovered || flipped.some(([, { replies }]) => replies)) reannounce()
     if (flipped.length > 0 || wasCutOff !== this.isCutOff) changed()
   }
 

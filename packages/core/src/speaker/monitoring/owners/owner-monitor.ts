@@ -44,6 +44,9 @@ const settledMs = 2000
 /** How long probes must fail before a report if the owner has not confirmed that it announces the address. */
 const unconfirmedMs = 10_000
 
+/** The most failed owners whose paths are remembered. */
+const maxDownOwners = 64
+
 /** When a probe fails, up to this many more addresses of the same owner are probed in parallel. */
 const maxExtraProbes = 2
 
@@ -116,7 +119,9 @@ export class OwnerMonitor implements Disposable {
     this.#faults.retain(owned => this.#targets.has(owned))
     const alive = membership.alive()
     const isAlive = (name: string): boolean => alive?.has(name) === true
-    for (const name of this.#owners.keys()) if (!isAlive(name)) this.#owners.delete(name)
+    // The paths to an owner outlast its failure, or a port that fails as the owner returns would never have worked.
+    const down = [...this.#owners.keys()].filter(name => !isAlive(name))
+    for (const name of down.slice(0, -maxDownOwners)) this.#owners.delete(name)
     this.#indirectProbers.retain(isAlive)
     this.#schedule()
   }
