@@ -80,7 +80,7 @@ export { readPlainYaml } from './source/text/read-plain-yaml.ts'
 export {
   /** @deprecated Internal to Carillon; has no public replacement. */
   PoolGauges,
-} from './speaker/pool-gauges.ts'
+} from './speaker/reports/pool-gauges.ts'
 
 /** @deprecated Compare lists yourself. */
 export interface Differences<T> {
@@ -171,4 +171,4 @@ export {
 export type {
   /** @deprecated Use `IneligibleReason`. */
   IneligibleReason as Obstacle,
-} from './speaker/eligibility/ineligible-reason.ts'
+} from './speaker/reports/eligibility/ineligible-reason.ts'

@@ -12,11 +12,11 @@ import { parseRecord, type UnknownRecord } from '@carillon/runtime/unstable'
 export const topics = {
   /** Request and response for an election config: `speaker/election/election-config-message.ts`. */
   view: 64 << 20,
-  /** ARP and NDP monitoring of address owners: `speaker/monitoring/owners/monitor-message.ts`. */
+  /** ARP and NDP monitoring of address owners: `speaker/inputs/owner-checks/monitor-message.ts`. */
   witness: 4096,
-  /** The faults of addresses that a node has detected, pushed to every speaker: `speaker/monitoring/faults/fault-message.ts`. */
+  /** The faults of addresses that a node has detected, pushed to every speaker: `speaker/reports/faults/fault-message.ts`. */
   faults: 1 << 20,
-  /** Request and response for a probe of the neighbours that an owner cannot reach: `speaker/monitoring/owners/neighbour-vote.ts`. */
+  /** Request and response for a probe of the neighbours that an owner cannot reach: `speaker/inputs/owner-checks/neighbour-vote.ts`. */
   neighboursSilent: 4096,
   neighbourReplies: 4096,
   /** VIPs that the sender has released to the receiver: `speaker/announcers/overlaps.ts`. */

@@ -5,9 +5,12 @@ import { ManifestReader } from '@carillon/core/unstable'
 import { readElectionConfig } from '../../../packages/core/src/speaker/election/election-config.ts'
 import { readElectionConfigMessage } from '../../../packages/core/src/speaker/election/election-config-message.ts'
 import { decodeClaims } from '../../../packages/core/src/speaker/election/ownership-claims.ts'
-import { compactRanges, expandRanges } from '../../../packages/core/src/speaker/eligibility/compact-ranges.ts'
-import { readFaults } from '../../../packages/core/src/speaker/monitoring/faults/fault-message.ts'
-import { readMonitorMessage } from '../../../packages/core/src/speaker/monitoring/owners/monitor-message.ts'
+import {
+  compactRanges,
+  expandRanges,
+} from '../../../packages/core/src/speaker/inputs/eligibility/compact-ranges.ts'
+import { readMonitorMessage } from '../../../packages/core/src/speaker/inputs/owner-checks/monitor-message.ts'
+import { readFaults } from '../../../packages/core/src/speaker/reports/faults/fault-message.ts'
 import { decodeNodeMetadata } from '../../../packages/model/src/ownership/node-metadata.ts'
 import { segmentsOf } from '../../../packages/model/src/unstable.ts'
 import { readReportMessage } from '../../../packages/speaker/src/queries/report-message.ts'

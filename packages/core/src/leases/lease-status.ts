@@ -1,4 +1,4 @@
-import type { LeaseStatus } from '../speaker/status.ts'
+import type { LeaseStatus } from '../speaker/reports/status.ts'
 
 /** The state of a DHCP client. */
 interface Lease {

@@ -25,13 +25,12 @@ export { announcerContext } from './announcers/announcer-context.ts'
 export type { AnnouncerDefinition, ClaimContext } from './announcers/announcer-definition.ts'
 export { defineAnnouncer } from './announcers/define-announcer.ts'
 export type { Delivery } from './announcers/delivery.ts'
-export type { IneligibleReason } from './eligibility/ineligible-reason.ts'
-export type { SpeakerEvent } from './history.ts'
-export type { AddressFault } from './monitoring/faults/fault-message.ts'
-export { Faults, type FaultsOptions } from './monitoring/faults/faults.ts'
 export type { SpeakerEvents, SpeakerOptions } from './options.ts'
-export { PoolGauges } from './pool-gauges.ts'
-export { Speaker } from './speaker.ts'
+export type { IneligibleReason } from './reports/eligibility/ineligible-reason.ts'
+export type { AddressFault } from './reports/faults/fault-message.ts'
+export { Faults, type FaultsOptions } from './reports/faults/faults.ts'
+export type { SpeakerEvent } from './reports/history.ts'
+export { PoolGauges } from './reports/pool-gauges.ts'
 export type {
   AnnouncerStatus,
   DirectReturnStatus,
@@ -43,4 +42,5 @@ export type {
   SilentStatus,
   SpeakerOverview,
   SpeakerStatus,
-} from './status.ts'
+} from './reports/status.ts'
+export { Speaker } from './speaker.ts'

@@ -4,7 +4,7 @@ import type { ClusterChannel } from '../cluster-channel.ts'
 import type { Blackboard } from '../deprecated.ts'
 import type { Source } from '../source/source.ts'
 import type { Delivery } from './announcers/delivery.ts'
-import type { SpeakerEvent } from './history.ts'
+import type { SpeakerEvent } from './reports/history.ts'
 
 /** Options of a `Speaker`. */
 export interface SpeakerOptions {

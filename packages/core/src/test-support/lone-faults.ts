@@ -1,5 +1,5 @@
 import { type Clock, noMetrics } from '@carillon/runtime'
-import { Faults } from '../speaker/monitoring/faults/faults.ts'
+import { Faults } from '../speaker/reports/faults/faults.ts'
 
 const nothing = (): void => {}
 

@@ -14,7 +14,7 @@ import type {
 import { answersLocally } from '@carillon/model/unstable'
 import { type CarillonError, type Clock, familyOf, type Logger } from '@carillon/runtime'
 import { backOffMs, retryBackOff } from '@carillon/runtime/unstable'
-import type { SpeakerEvent } from '../history.ts'
+import type { SpeakerEvent } from '../reports/history.ts'
 
 interface RunnerContext {
   readonly clock: Clock

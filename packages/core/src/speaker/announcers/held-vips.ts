@@ -2,7 +2,7 @@ import type { Advertisement, VipStatus } from '@carillon/model'
 import { answersLocally } from '@carillon/model/unstable'
 import { familyOf } from '@carillon/runtime'
 import { holdsVip, sameSet } from '@carillon/runtime/unstable'
-import type { AnnouncePolicy } from '../rejoin/policy.ts'
+import type { AnnouncePolicy } from '../inputs/rejoin/policy.ts'
 import type { AnnouncerRunner } from './announcer-runner.ts'
 
 /**

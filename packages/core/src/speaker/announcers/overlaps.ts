@@ -2,7 +2,7 @@ import type { Advertisement, Plan } from '@carillon/model'
 import type { Clock, Membership } from '@carillon/runtime'
 import { Timers } from '@carillon/runtime/unstable'
 import { encodeMessage, SpeakerMessages } from '../../speaker-messages.ts'
-import type { Peers } from '../peers.ts'
+import type { Peers } from '../inputs/peers.ts'
 import { handoverMs } from '../timeouts.ts'
 
 /** A full message may be truncated, so it makes the owner repeat all its addresses. */

@@ -2,8 +2,8 @@ import type { NodeMetadata, Problem } from '@carillon/model'
 import { protocolVersions } from '@carillon/model/unstable'
 import type { Clock, Logger, Membership } from '@carillon/runtime'
 import { Debounce, listed } from '@carillon/runtime/unstable'
-import type { SpeakerEvent } from '../history.ts'
-import type { Peers } from '../peers.ts'
+import type { Peers } from '../inputs/peers.ts'
+import type { SpeakerEvent } from '../reports/history.ts'
 import { rolloutMs } from '../timeouts.ts'
 
 /** An option that changes the election, and so takes effect only if all speakers have it. */

@@ -3,7 +3,7 @@ import { FakeClock, MemoryMembership } from '@carillon/runtime/testing'
 import { expect, it } from 'vitest'
 import { inputs } from '../../../../model/src/test-support/plan-fixtures.ts'
 import type { ClusterChannel } from '../../cluster-channel.ts'
-import type { AnnouncePolicy } from '../rejoin/policy.ts'
+import type { AnnouncePolicy } from '../inputs/rejoin/policy.ts'
 import { settleMs } from '../timeouts.ts'
 import { StickyOwners } from './sticky-owners.ts'
 

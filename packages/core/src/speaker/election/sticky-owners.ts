@@ -4,8 +4,8 @@ import { Debounce } from '@carillon/runtime/unstable'
 import { type ClusterChannel, clusterChannel } from '../../cluster-channel.ts'
 import type { Blackboard } from '../../deprecated.ts'
 import type { HeldVips } from '../announcers/held-vips.ts'
-import type { UplinkMonitor } from '../links/uplink-monitor.ts'
-import type { Rejoin } from '../rejoin/rejoin.ts'
+import type { UplinkMonitor } from '../inputs/links/uplink-monitor.ts'
+import type { Rejoin } from '../inputs/rejoin/rejoin.ts'
 import { defenceMs, settleMs } from '../timeouts.ts'
 import {
   decodeClaims,

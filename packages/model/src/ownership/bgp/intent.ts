@@ -1,12 +1,12 @@
 import { type Family, familyOf, formatAddress, maskAddress, parseAddress } from '@carillon/runtime'
 import { sameSet } from '@carillon/runtime/unstable'
+import type { BgpPool } from '../../compile/bgp-pools.ts'
+import type { Endpoints } from '../../compile/endpoints.ts'
 import type { NodeAddresses } from '../../node-addresses.ts'
 import type { Service } from '../../resources/index.ts'
 import type { Cluster, NodeFacts } from '../cluster.ts'
-import type { Endpoints } from '../endpoints.ts'
 import type { EligibilityCheck, SilenceReason } from '../verdict.ts'
 import type { BgpPolicy } from './policy.ts'
-import type { BgpPool } from './pools.ts'
 
 /** A prefix that is announced for an address of a Service. */
 export interface Route {

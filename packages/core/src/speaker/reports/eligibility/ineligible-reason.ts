@@ -1,0 +1,222 @@
+import type { LabelMap, Plan } from '@carillon/model'
+import {
+  type NodeConditions,
+  type NodeFacts,
+  reasons,
+  type SilenceReason,
+  type SpeakerRole,
+} from '@carillon/model'
+import { dutyOf, everyAddress, isGeneratedPool } from '@carillon/model/unstable'
+import type { Link } from '@carillon/runtime'
+import { listed } from '@carillon/runtime/unstable'
+import { isolatedReasonPrefix } from '../../inputs/rejoin/policy.ts'
+import { formatRange } from './format-range.ts'
+import { type NodeRoles, unusableAds } from './node-roles.ts'
+
+/** A reason why a node is ineligible or has the lowest priority, for all addresses or for some. */
+export interface IneligibleReason {
+  readonly because: SilenceReason
+  /** The affected role: IPv4 or IPv6 on layer 2, or BGP. Absent: all roles, or only `addresses`. */
+  readonly duty?: SpeakerRole
+  /** The L2Advertisement whose addresses are affected; absent: all. */
+  readonly advertisement?: string
+  /** The range (`a-b`) or the subnet that is affected; absent: all addresses. */
+  readonly addresses?: string
+  /** Present if a health check fails: its result, or empty if the node could not publish the result. */
+  readonly healthCheck?: string
+  /** The effect and its cause, as a sentence that follows the node's name. */
+  readonly message: string
+  /** How to fix the cause. */
+  readonly advice: string
+}
+
+/** Everything known about a node that can affect its eligibility. */
+export interface EligibilityFacts {
+  readonly facts: NodeFacts | undefined
+  readonly plan?: Partial<Pick<Plan, 'addresses'>>
+  /** The conditions that the node's speaker publishes. */
+  readonly conditions: NodeConditions | undefined
+  /** Returns the roles of a node with these labels. */
+  readonly roles: (labels: LabelMap) => NodeRoles
+  /** The node's interfaces. Known only for the local node. */
+  readonly links?: readonly Link[]
+  /** The IP of another host that uses the same node name and won the conflict. */
+  readonly duplicateNameAt?: string | undefined
+  /** Other nodes that registered with the same IP as the node. */
+  readonly sameAddress?: readonly string[] | undefined
+  /** The node whose election config is the reference for comparisons. */
+  readonly comparedTo: string
+  /** Speakers read local manifests instead of the Kubernetes API. */
+  readonly standalone: boolean
+  /** The node has no configuration although its peers have one. */
+  readonly lacksConfig: boolean
+  /** The node is a witness: a third host that has no configuration and only takes part in gossip. */
+  readonly isWitness: boolean
+}
+
+const roleEffects: Readonly<Record<SpeakerRole, string>> = {
+  ipv4: 'cannot be elected for IPv4 addresses',
+  ipv6: 'cannot be elected for IPv6 addresses',
+  bgp: 'cannot announce over BGP',
+}
+
+const unlabelled: LabelMap = {}
+
+/** Maximum number of nodes listed in a message. */
+const maxNodes = 4
+
+/** Advice for nodes that registered with the same IP. */
+export const uniqueNodeIpAdvice =
+  'set --node-ip on each kubelet to the unique IP of its node on the shared network'
+
+/** Derives advice from the reason why a role is unavailable. Peers receive only this text, not an error code. */
+function adviceFor(why: string): string {
+  if (why.startsWith(isolatedReasonPrefix))
+    return 'check that the other speakers are running and that port 7946 (TCP and UDP) is open between the nodes'
+  const capability = /\bCAP_[A-Z_]+/.exec(why)?.[0]
+  return capability === undefined
+    ? 'check the interfaces and the speaker log on that node'
+    : `run that speaker as root, or grant it ${capability}: AmbientCapabilities in systemd, securityContext.capabilities.add in a pod`
+}
+
+/** Describes why an interface is unusable. */
+function describeInterface(name: string, links: readonly Link[] | undefined): string {
+  const link = links?.find(candidate => candidate.name === name)
+  if (link && !link.up) return `interface ${name} is down`
+  if (link && !link.carrier) return `interface ${name} has no carrier`
+  if (link) return `interface ${name} is down or cannot be used`
+  return `interface ${name} is missing${links ? '' : ' or down'}`
+}
+
+function* conditionReasons({
+  facts,
+  plan,
+  conditions,
+  roles,
+  links,
+  isWitness,
+}: EligibilityFacts): Iterable<IneligibleReason> {
+  if (!conditions || isWitness) return
+  const { unable, without, lost: deprioritized, unserved: unhealthy, drained } = conditions
+  if (drained) {
+    const { sentence, advice } = reasons.drained
+    yield { because: 'drained', message: `cannot be elected: ${sentence}`, advice }
+    return
+  }
+  for (const [addresses, why] of unhealthy ?? []) {
+    yield {
+      because: 'cannotAnnounce',
+      addresses,
+      healthCheck: why,
+      message: `has the lowest priority for ${formatRange(addresses, plan)}${why && `: ${why}`}`,
+      advice: 'check the backend on that node: its health check is failing',
+    }
+  }
+  if (everyAddress.some(prefix => deprioritized?.has(prefix))) {
+    const { sentence, advice } = reasons.nodeCordoned
+    yield { because: 'nodeCordoned', message: `has the lowest priority: ${sentence}`, advice }
+  }
+  // The rest of `lost` is either a suppressed range (`a-b`) or a subnet whose link is down.
+  for (const addresses of deprioritized ?? []) {
+    if (unhealthy?.has(addresses) || everyAddress.includes(addresses)) continue
+    if (conditions.subnets?.has(addresses)) {
+      const message = `has the lowest priority for ${addresses}: its link to that subnet is in hold-down`
+      yield { because: 'heldDown', addresses, message, advice: reasons.heldDown.advice }
+      continue
+    }
+    const duty = dutyOf(addresses.includes(':') ? 6 : 4)
+    yield addresses.includes('-')
+      ? {
+          because: 'cannotAnnounce',
+          addresses,
+          message: `has the lowest priority for ${formatRange(addresses, plan)}: its replies do not arrive`,
+          advice: `check for an ${duty === 'ipv4' ? 'ARP' : 'NDP'} filter on that node and on its switch port`,
+        }
+      : {
+          because: 'cannotAnnounce',
+          duty,
+          addresses,
+          message: `has the lowest priority for ${addresses}: its link to that subnet is down`,
+          advice: 'bring the link up on that node, and check that its switch port forwards',
+        }
+  }
+  // Most nodes have all roles and interfaces available, so skip computing their roles.
+  if (Object.keys(unable).length + Object.keys(without).length === 0) return
+  const nodeRoles = roles(facts?.labels ?? unlabelled)
+  for (const duty of nodeRoles.keys()) {
+    const why = unable[duty]
+    if (why !== undefined) {
+      yield {
+        because: 'cannotAnnounce',
+        duty,
+        message: `${roleEffects[duty]}: ${why}`,
+        advice: adviceFor(why),
+      }
+      continue
+    }
+    for (const { name, interfaces } of unusableAds(nodeRoles, duty, conditions)) {
+      const isGenerated = isGeneratedPool(name)
+      const scope = isGenerated ? `on ${interfaces.join(' or ')}` : `of L2Advertisement ${name}`
+      const remedy = isGenerated
+        ? 'correct its name'
+        : 'exclude the node with the nodeSelectors of the advertisement'
+      yield {
+        because: 'cannotAnnounce',
+        duty,
+        advertisement: name,
+        message: `${roleEffects[duty]} ${scope}: ${interfaces.map(interfaceName => describeInterface(interfaceName, links)).join(', ')}`,
+        advice: `bring the interface up, or ${remedy}`,
+      }
+    }
+  }
+}
+
+function* nodeReasons(input: EligibilityFacts): Iterable<IneligibleReason> {
+  const { facts, duplicateNameAt, sameAddress = [], comparedTo, standalone, lacksConfig } = input
+  if (duplicateNameAt !== undefined) {
+    yield {
+      because: 'notAlive',
+      message: `announces nothing: the host at ${duplicateNameAt} has the same node name`,
+      advice: 'set a unique name on each host with --node',
+    }
+  }
+  if (sameAddress.length > 0) {
+    yield {
+      because: 'notAlive',
+      message: `cannot reach other speakers: ${listed(sameAddress, maxNodes)} registered with the same IP`,
+      advice: uniqueNodeIpAdvice,
+    }
+  }
+  if (lacksConfig) {
+    yield {
+      because: 'otherManifests',
+      message: 'has no configuration, unlike other nodes',
+      advice: standalone
+        ? 'copy the manifests of the other hosts to it'
+        : 'check that it can read from the API server',
+    }
+  } else if (facts?.apart) {
+    yield {
+      because: 'otherManifests',
+      message: `uses different ${standalone ? 'manifests' : 'object versions'} than ${comparedTo}`,
+      advice: standalone
+        ? 'use the same manifests on every host'
+        : 'check that both can read from the API server, and that all speakers have the same flags',
+    }
+  }
+  for (const [applies, because] of [
+    [facts?.networkUnavailable, 'nodeNetworkUnavailable'],
+    [facts?.excluded, 'nodeLabeledExcludeBalancers'],
+    [facts?.leaving, 'nodeToBeDeleted'],
+    [facts?.held, 'heldDown'],
+  ] as const) {
+    const { sentence, advice } = reasons[because]
+    const effect = because === 'heldDown' ? 'has the lowest priority' : 'cannot be elected'
+    if (applies) yield { because, message: `${effect}: ${sentence}`, advice }
+  }
+}
+
+/** Returns all known reasons why a node is ineligible or has the lowest priority. */
+export function ineligibleReasonsOf(facts: EligibilityFacts): readonly IneligibleReason[] {
+  return [...nodeReasons(facts), ...conditionReasons(facts)]
+}

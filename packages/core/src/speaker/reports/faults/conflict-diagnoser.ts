@@ -1,0 +1,180 @@
+import type { AddressAnswer, AddressConflict, AddressQuery } from '@carillon/model'
+import { hostOf } from '@carillon/model/unstable'
+import { canonicalAddress, type Membership, type Neighbour } from '@carillon/runtime'
+import { uniqueNodeIpAdvice } from '../eligibility/ineligible-reason.ts'
+import type { AddressFault } from './fault-message.ts'
+
+interface ConflictDiagnoserContext {
+  readonly node: string
+  readonly membership: Membership | undefined
+  /** Calls `Announcer.resolve` of the announcer that handles the address. */
+  readonly resolve: (query: AddressQuery) => Promise<readonly AddressAnswer[] | undefined>
+  /** Returns the kernel's neighbour table. */
+  readonly neighbours?: () => Promise<readonly Neighbour[] | undefined>
+}
+
+/** The fields of a conflict fault that describe the other device. */
+export type ConflictDiagnosis = Pick<AddressFault, 'on' | 'leftTo' | 'message' | 'advice'>
+
+type Host = readonly [name: string, at: string]
+
+/** Timeout for the ARP or NDP reply of a host. */
+const replyTimeoutMs = 200
+
+/** Maximum number of hosts probed per lookup. Each costs one request. */
+const maxProbedHosts = 32
+
+const keysDiffer = 'uses different gossip keys'
+
+/** Explanation and advice for each reason why gossip rejects a host's messages (`Membership.refusalOf`). */
+const rejections: Readonly<Record<string, readonly [why: string, advice: string]>> = {
+  noKeyFits: [keysDiffer, 'use the same --gossip-key-file on both hosts'],
+  plaintextRefused: [keysDiffer, 'use the same --gossip-key-file on both hosts'],
+  encryptedRefused: [keysDiffer, 'use the same --gossip-key-file on both hosts'],
+  wrongLabel: ['uses a different gossip label', 'use the same --gossip-label on both hosts'],
+}
+
+/**
+ * Identifies the other device in an address conflict, and explains the conflict.
+ *
+ * A conflict event carries only a MAC address. That may belong to a cluster host that gossip cannot reach, in
+ * which case the cause is a split brain and the fix is in the firewall or the gossip keys. To tell such a
+ * host from a foreign device, this class resolves the gossip IPs of all known hosts and compares the MAC
+ * addresses. A host that receives nothing does not reply, so its MAC address is remembered from when it joined.
+ */
+export class ConflictDiagnoser implements Disposable {
+  readonly #context: ConflictDiagnoserContext
+  /** The last gossip address of every member seen so far. */
+  readonly #hosts = new Map<string, string>()
+  /** The MAC address of each member on the local segments, by name. */
+  readonly #macs = new Map<string, string>()
+  /** Cached lookups by MAC address and interface, because one device may conflict on thousands of addresses. */
+  readonly #lookups = new Map<string, Promise<Host | undefined>>()
+
+  constructor(context: ConflictDiagnoserContext) {
+    this.#context = context
+    context.membership?.events.on('membership:changed', this.#membersChanged)
+  }
+
+  readonly #membersChanged = (): void => {
+    this.#lookups.clear()
+    this.#recordHosts()
+    this.#recordMacs().catch(() => {})
+  }
+
+  async #recordMacs(): Promise<void> {
+    const { membership, neighbours } = this.#context
+    const missing = [...(membership?.alive() ?? [])].flatMap(name => {
+      const at = this.#hosts.get(name)
+      return at === undefined || this.#macs.has(name) ? [] : [[name, at] as const]
+    })
+    if (missing.length === 0) return
+    const table = new Map((await neighbours?.())?.map(({ address, mac }) => [address, mac]))
+    for (const [name, at] of missing) {
+      const mac = table.get(hostOf(at))
+      if (mac !== undefined) this.#macs.set(name, mac)
+    }
+  }
+
+  #recordHosts(): void {
+    const { node, membership } = this.#context
+    for (const { name, address } of membership?.members() ?? [])
+      if (name !== node) this.#hosts.set(name, address)
+  }
+
+  /** Describes a conflict on an address that `owner` announces. `owner` may be this node or a peer. */
+  async diagnose(
+    { address, mac, interface: via, isLeft }: AddressConflict,
+    owner: string,
+  ): Promise<ConflictDiagnosis> {
+    const host = await this.#hostOf(mac, via)
+    const { node, membership } = this.#context
+    const device = `${mac} on ${via}`
+    const describe = (other: string): string =>
+      isLeft ? `${address} is held by ${other}` : `${address} is announced by "${owner}" and by ${other}`
+    const [sameIpNode] = membership?.sameAddress ?? []
+    if (!host && sameIpNode !== undefined) {
+      return {
+        message: `${describe(device)}: "${node}" and "${sameIpNode}" registered with the same IP and cannot reach each other`,
+        ...(isLeft && { leftTo: mac }),
+        advice: uniqueNodeIpAdvice,
+      }
+    }
+    if (!host) {
+      return {
+        message: isLeft
+          ? `${describe(device)}: "${owner}" is isolated and cannot tell whether that device is a node`
+          : `${address}, which node "${owner}" announces, is also used by ${device}`,
+        ...(isLeft && { leftTo: mac }),
+        advice: 'remove the address from that device or from the pool',
+      }
+    }
+    const [name, at] = host
+    const { message, advice } = this.#explain(name, at)
+    return {
+      on: name,
+      message: `${describe(`"${name}"`)}, which ${message}`,
+      ...(isLeft && { leftTo: name }),
+      advice,
+    }
+  }
+
+  #explain(name: string, at: string): { readonly message: string; readonly advice: string } {
+    const { node, membership } = this.#context
+    if (membership?.alive()?.has(name))
+      return {
+        message: 'elects different owners',
+        advice: `compare "carillon members" on ${name} and ${node}`,
+      }
+    const rejection = rejections[membership?.refusalOf?.(hostOf(at)) ?? '']
+    if (rejection) return { message: rejection[0], advice: rejection[1] }
+    const port = /:(\d+)$/.exec(at)?.[1] ?? '7946'
+    return {
+      message: `has no gossip connection with ${node}`,
+      advice: `open port ${port} between ${hostOf(at)} and ${node}, for UDP and TCP; "carillon doctor" helps to find the firewall`,
+    }
+  }
+
+  #hostOf(mac: string, via: string): Promise<Host | undefined> {
+    const key = `${mac} ${via}`
+    const known = this.#lookups.get(key)
+    if (known) return known
+    const lookup = this.#find(mac, via)
+    this.#lookups.set(key, lookup)
+    // Do not cache a miss: the host may reply later.
+    void lookup.then(host => !host && this.#lookups.delete(key))
+    return lookup
+  }
+
+  /** Finds the cluster host with this MAC address. */
+  async #find(mac: string, via: string): Promise<Host | undefined> {
+    const { membership, resolve } = this.#context
+    this.#recordHosts()
+    await this.#recordMacs().catch(() => {})
+    // Every probe is a broadcast, and many nodes may have conflicts at the same time.
+    const remembered = [...this.#hosts].find(([name]) => this.#macs.get(name) === mac)
+    if (remembered) return remembered
+    const known = [...this.#hosts.values()].map(hostOf)
+    // A seed that never joined has no node name, so its IP serves as the name.
+    const seeds = (membership?.unanswered?.() ?? []).filter(at => !known.includes(hostOf(at)))
+    const all = [...this.#hosts, ...seeds.map(at => [hostOf(at), at] as const)]
+    const targets = all.flatMap(([name, at]) => {
+      const address = canonicalAddress(hostOf(at))
+      return address === undefined ? [] : [{ name, at, address }]
+    })
+    // Successive lookups thereby reach all hosts of a large cluster.
+    targets.sort((a, b) => Number(this.#macs.has(a.name)) - Number(this.#macs.has(b.name)))
+    const answers = await Promise.all(
+      targets.slice(0, maxProbedHosts).map(async ({ name, at, address }) => {
+        const found = await resolve({ address, interfaces: [via], waitMs: replyTimeoutMs })
+        if (found?.[0]) this.#macs.set(name, found[0].mac)
+        return found?.some(answer => answer.mac === mac) ? ([name, at] as const) : undefined
+      }),
+    )
+    return answers.find(found => found !== undefined)
+  }
+
+  [Symbol.dispose](): void {
+    this.#context.membership?.events.off('membership:changed', this.#membersChanged)
+  }
+}

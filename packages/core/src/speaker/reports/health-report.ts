@@ -1,0 +1,95 @@
+import { type NodeFacts, type Plan, rangesHave } from '@carillon/model'
+import { segmentsOf } from '@carillon/model/unstable'
+import type { Counter, Gauge, Labels, Metrics } from '@carillon/runtime'
+import { listed } from '@carillon/runtime/unstable'
+import { formatRange } from './eligibility/format-range.ts'
+import type { SpeakerEvent } from './history.ts'
+
+/** Address ranges (`a-b`) whose health check fails, each with the result of the check, which may be empty. */
+type Failures = ReadonlyMap<string, string>
+
+const none: Failures = new Map()
+
+/** Maximum number of ranges, and of results, listed in a message. */
+const maxListed = 3
+
+/** The backends of a drained node are expected to stop, so its checks do not count. */
+const failuresOf = (facts: NodeFacts | undefined): Failures =>
+  facts?.inability?.drained ? none : (facts?.inability?.unserved ?? none)
+
+/**
+ * The entries of `failures` with a first or last address that `others` does not cover. The bounds of a range
+ * also change when a Service is added or removed, so ranges are not compared as text.
+ */
+function notCovered(failures: Failures, others: Failures): Failures {
+  const ranges = segmentsOf(others.keys())
+  const isCovered = (range: string): boolean =>
+    others.has(range) || range.split('-').every(address => rangesHave(ranges, address))
+  return new Map([...failures].filter(([range]) => !isCovered(range)))
+}
+
+const rangesText = (failures: Failures, plan: Plan): string =>
+  listed(
+    [...failures.keys()].map((range, i) => formatRange(range, i < maxListed ? plan : undefined)),
+    maxListed,
+  )
+
+/** Reports the health checks of all nodes as events, and those of this node as metrics. */
+export class HealthReport {
+  readonly #node: string
+  readonly #report: (event: Omit<SpeakerEvent, 'at'>) => void
+  readonly #failingGauge: Gauge
+  readonly #failureCounter: Counter
+  /** By node; only nodes with failures. */
+  readonly #failures = new Map<string, Failures>()
+  #series: readonly Labels[] = []
+
+  constructor(node: string, metrics: Metrics, report: (event: Omit<SpeakerEvent, 'at'>) => void) {
+    this.#node = node
+    this.#report = report
+    this.#failingGauge = metrics.gauge(
+      'carillon_health_check_failing',
+      '1 while a health check for the address fails on this node',
+      ['service', 'ip'],
+    )
+    this.#failureCounter = metrics.counter(
+      'carillon_health_check_failures_total',
+      'Times that health checks on this node began to fail',
+    )
+    this.#failureCounter.inc({}, 0)
+  }
+
+  update(plan: Plan, alive: ReadonlySet<string> | undefined): void {
+    const isAlive = (name: string): boolean => alive?.has(name) ?? true
+    // A node that is down has not recovered, and its checks are reported again when it returns.
+    for (const name of this.#failures.keys()) if (!isAlive(name)) this.#failures.delete(name)
+    for (const [name, facts] of plan.nodes) if (isAlive(name)) this.#compare(name, facts, plan)
+    this.#publish(plan)
+  }
+
+  #compare(node: string, facts: NodeFacts, plan: Plan): void {
+    const [before, now] = [this.#failures.get(node) ?? none, failuresOf(facts)]
+    if (now === before) return
+    if (now.size > 0) this.#failures.set(node, now)
+    else this.#failures.delete(node)
+    const failed = notCovered(now, before)
+    if (failed.size > 0) {
+      const results = [...new Set(failed.values())].filter(Boolean).slice(0, maxListed).join('; ')
+      const message = `health check failed on ${node} for ${rangesText(failed, plan)}${results && `: ${results}`}`
+      this.#report({ type: 'healthCheckFailed', node, message })
+      if (node === this.#node) this.#failureCounter.inc()
+    }
+    if (now.size === 0 && before.size > 0 && !facts.inability?.drained)
+      this.#report({ type: 'healthCheckPassed', node, message: `health checks pass on ${node} again` })
+  }
+
+  #publish(plan: Plan): void {
+    for (const labels of this.#series) this.#failingGauge.remove(labels)
+    const own = this.#failures.get(this.#node)
+    const ranges = segmentsOf(own?.keys() ?? [])
+    this.#series = [...(own ? plan.services.values() : [])].flatMap(({ key, addresses }) =>
+      addresses.filter(ip => rangesHave(ranges, ip)).map(ip => ({ service: key, ip })),
+    )
+    for (const labels of this.#series) this.#failingGauge.set(1, labels)
+  }
+}

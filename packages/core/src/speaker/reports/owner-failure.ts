@@ -1,0 +1,63 @@
+import { type NodeFacts, rangesHave, type SilenceReason } from '@carillon/model'
+import { everyAddress, segmentsOf } from '@carillon/model/unstable'
+import type { SpeakerEvent } from './history.ts'
+
+/** What is known about the previous owner of an address. */
+export interface PreviousOwner {
+  readonly because: SilenceReason | undefined
+  readonly facts: NodeFacts | undefined
+  /** 0 if the node left the cluster gracefully. */
+  readonly gapMs: number | undefined
+}
+
+/** The parsed ranges of `NodeConditions.lost`, because a failover looks up every address that moves. */
+const parsed = new WeakMap<ReadonlySet<string>, ReturnType<typeof segmentsOf>>()
+
+/**
+ * Returns how the previous owner of a group of addresses failed; nothing if it did not fail. The election's
+ * reason is not enough: a failing health check or a lost link only lowers the priority, and so is `notOwner`.
+ */
+export function ownerFailure(
+  { because, facts, gapMs }: PreviousOwner,
+  addresses: readonly string[],
+): Pick<SpeakerEvent, 'failure' | 'detail'> {
+  if (because === 'notAlive') return gapMs === 0 ? {} : { failure: 'nodeDown' }
+  const { lost, unserved, drained, subnets } = facts?.inability ?? {}
+  if (drained) return {}
+  const isIneligible = because === 'cannotAnnounce' || because === 'nodeNetworkUnavailable'
+  const otherwise = isIneligible ? ({ failure: 'network' } as const) : {}
+  if (
+    !lost ||
+    !(isIneligible || because === 'notOwner' || because === 'otherSubnet' || because === 'syncGroup')
+  )
+    return otherwise
+  const ranges = parsed.get(lost) ?? segmentsOf(lost)
+  parsed.set(lost, ranges)
+  const covering = ranges.filter(range => addresses.some(address => rangesHave([range], address)))
+  const [detail] = covering.flatMap(({ text }) => unserved?.get(text) ?? [])
+  if (detail !== undefined && !isIneligible)
+    return { failure: 'healthCheck', ...(detail !== '' && { detail }) }
+  // A cordon and a hold-down are no failures.
+  const failed = covering.find(
+    ({ text }) => !everyAddress.includes(text) && !subnets?.has(text) && !unserved?.has(text),
+  )?.text
+  if (failed === undefined) return otherwise
+  return {
+    failure: 'network',
+    detail: failed.includes('/') ? `its link to ${failed} is down` : 'its replies do not arrive',
+  }
+}
+
+/** The failure that caused a move, in words. */
+export function describeFailure({
+  from,
+  failure,
+  detail,
+}: Pick<SpeakerEvent, 'from' | 'failure' | 'detail'>): string | undefined {
+  const texts = {
+    nodeDown: `${from} is down`,
+    healthCheck: `health check failed on ${from}`,
+    network: `${from} is unreachable for clients`,
+  }
+  return failure && `${texts[failure]}${detail ? `: ${detail}` : ''}`
+}

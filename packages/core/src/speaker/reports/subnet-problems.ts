@@ -1,0 +1,45 @@
+import { type Problem, rangesHave } from '@carillon/model'
+import { hostOf, protocolVersions, segmentsOf } from '@carillon/model/unstable'
+import { isAliveMember, type Member } from '@carillon/runtime'
+import { listed } from '@carillon/runtime/unstable'
+import type { Peers } from '../inputs/peers.ts'
+
+/** Maximum number of nodes, and of subnets, listed in the message. */
+const maxNodes = 8
+
+/**
+ * Warns if an older speaker disables subnet-aware elections while some node is not attached to every subnet.
+ * That node could be elected for an address that clients cannot reach there. A member that publishes no
+ * subnets counts as attached to the subnet of its gossip address.
+ */
+export function subnetProblems(node: string, members: readonly Member[], peers: Peers): readonly Problem[] {
+  const aliveMembers = members
+    .filter(isAliveMember)
+    .map(member => ({ member, metadata: peers.metadataOf(member) }))
+  const older = aliveMembers
+    .filter(
+      ({ member, metadata }) =>
+        member.name !== node &&
+        (metadata?.rules ?? protocolVersions.metalLb) < protocolVersions.subnetAffinity,
+    )
+    .map(({ member }) => member.name)
+    .sort()
+  if (older.length === 0) return []
+  const subnets = new Set(aliveMembers.flatMap(({ metadata }) => [...(metadata?.subnets ?? [])]))
+  const isEverywhere = (prefix: string): boolean =>
+    aliveMembers.every(
+      ({ member, metadata }) =>
+        metadata?.subnets?.has(prefix) || rangesHave(segmentsOf([prefix]), hostOf(member.address)),
+    )
+  const partialSubnets = [...subnets].filter(prefix => !isEverywhere(prefix)).sort()
+  if (partialSubnets.length === 0) return []
+  return [
+    {
+      severity: 'warning',
+      kind: 'Speaker',
+      name: node,
+      field: 'subnets',
+      message: `nodes that are not in ${partialSubnets.slice(0, maxNodes).join(', ')} may be elected for addresses in it, because the speakers on ${listed(older, maxNodes)} do not support subnet-aware elections: upgrade or replace them, or set nodeSelectors in the L2Advertisement`,
+    },
+  ]
+}
