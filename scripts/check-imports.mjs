@@ -66,6 +66,7 @@ const testsOfSources = [
   'test/simulated/golden-vectors.test.ts',
   'test/simulated/long/spread.test.ts',
   'test/simulated/support/freezer.ts',
+  'test/simulator/checkers/plan-checker.ts',
   'test/fuzz/parsers',
   'test/kube/ipam-ownership.test.ts',
   'test/kube/kubeconfig.test.ts',

@@ -1,5 +1,6 @@
 import { Deadlines } from './checkers/deadlines.ts'
 import { addFaultTime, type FaultTime, recoveryMs } from './checkers/fault-time.ts'
+import { checkPlans } from './checkers/plan-checker.ts'
 import { routeChecker } from './checkers/route-checker.ts'
 import { Situation } from './checkers/situation.ts'
 import { VipChecker } from './checkers/vip-checker.ts'
@@ -125,12 +126,14 @@ export async function play(scenario: Scenario, hasLogs = false): Promise<Result>
     trace.violate('error', String((error as Error).stack))
     return []
   }
+  const planChecker = checkPlans(trace)
   process.on('uncaughtException', failed)
   const outagesMs = await cluster
     .form()
     .then(() => (scenario.leaseMs ? runLeaseFaults : runFaults)(cluster))
     .catch(failed)
   process.off('uncaughtException', failed)
+  planChecker[Symbol.dispose]()
   for (const { type, because } of nodes.flatMap(({ instance }) => instance?.history() ?? []))
     trace.states.add(because ? `${type}: ${because}` : type)
   trace.add(`fingerprint ${(site.random() * 2 ** 32).toString(16)}`)

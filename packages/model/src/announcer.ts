@@ -270,3 +270,8 @@ export interface BuiltInFactory<A extends Announcer = ClosableAnnouncer> {
   /** `ReturnType` and type inference use the last overload. */
   <Result extends A = A>(context: AnnouncerContext): Result
 }
+
+/** An announcer of Carillon that can report on one of its advertisements, without listing all of them as `status` does. */
+export interface StatusLookup {
+  statusOf(address: string): AnnouncementStatus | undefined
+}

@@ -3,8 +3,12 @@ import type { Service } from './resources/index.ts'
 
 /** Events of a `ServiceHealth`. */
 export interface ServiceHealthEvents {
-  /** `isDrained`, or a result of `failureOf` or `isBusy`, may have changed. */
-  'health:changed': () => void
+  /**
+   * `isDrained`, or a result of `failureOf` or `isBusy`, may have changed.
+   *
+   * @param addresses the only addresses whose results may have changed, if they are known
+   */
+  'health:changed': (addresses?: Iterable<string>) => void
 }
 
 /** The results of this host's health checks. */
@@ -14,7 +18,7 @@ export interface ServiceHealth {
   readonly isDrained?: boolean
   /**
    * Why the health check of a Service's address fails on this host, as a message, or undefined if it passes.
-   * Called for each plan; never throws.
+   * Called when the Service has changed, and after `health:changed`; never throws.
    */
   failureOf(service: Service, address: string): string | undefined
   /**

@@ -1,9 +1,15 @@
 import type { Service, ServiceHealth, ServiceHealthEvents } from '@carillon/model'
 import { type Clock, EventEmitter } from '@carillon/runtime'
-import { Debounce, sameMap } from '@carillon/runtime/unstable'
+import { changedKeys, Debounce } from '@carillon/runtime/unstable'
 import type { Entry } from './addresses/entry-reader.ts'
 import { HealthMonitor } from './health-check.ts'
 import type { HealthCheck } from './virtual-address.ts'
+
+interface SharedCheck {
+  readonly monitor: HealthMonitor
+  /** The number of addresses that have the check. */
+  users: number
+}
 
 /** Why this node should not own its addresses: their health checks, failed announcements, or a drain. */
 export class AddressHealth implements ServiceHealth, Disposable {
@@ -12,57 +18,102 @@ export class AddressHealth implements ServiceHealth, Disposable {
   readonly #intervalMs: number
   /** Each event causes a plan, so results that arrive together are reported once. */
   readonly #changes: Debounce
-  #byCheck: ReadonlyMap<HealthCheck, HealthMonitor> = new Map()
-  #byAddress: ReadonlyMap<string, HealthMonitor> = new Map()
+  readonly #byCheck = new Map<HealthCheck, SharedCheck>()
+  readonly #byAddress = new Map<string, SharedCheck>()
+  /** What the next event is about. */
+  readonly #changedAddresses = new Set<string>()
+  readonly #changedChecks = new Set<SharedCheck>()
   #failed: ReadonlyMap<string, string> = new Map()
   #isDrained = false
 
   constructor(clock: Clock, intervalMs: number) {
     this.#clock = clock
     this.#intervalMs = intervalMs
-    this.#changes = new Debounce(clock, () => this.events.emit('health:changed'))
+    this.#changes = new Debounce(clock, () => this.#emit())
   }
 
-  readonly #changed = (): void => this.#changes.within(0)
+  #emit(): void {
+    const addresses = [...this.#changedAddresses]
+    if (this.#changedChecks.size > 0)
+      this.#byAddress.forEach((shared, address) => {
+        if (this.#changedChecks.has(shared)) addresses.push(address)
+      })
+    this.#changedAddresses.clear()
+    this.#changedChecks.clear()
+    this.events.emit('health:changed', addresses)
+  }
 
-  /** Runs exactly the checks of these entries. Entries with the same URL or function share one. */
-  set(entries: readonly Entry[]): void {
-    const checks = new Set(entries.map(({ healthCheck }) => healthCheck))
-    const unused = new Set([...this.#byCheck.values()].filter(({ check }) => !checks.has(check)))
-    const byCheck = new Map([...this.#byCheck].filter(([check]) => checks.has(check)))
+  #changed(address: string): void {
+    this.#changedAddresses.add(address)
+    this.#changes.within(0)
+  }
+
+  /** Runs the checks of `added` instead of those of `removed`. Entries with the same URL or function share one. */
+  replace(removed: readonly Entry[], added: readonly Entry[]): void {
+    const released: SharedCheck[] = []
+    for (const { addresses } of removed)
+      for (const address of addresses) {
+        const shared = this.#byAddress.get(address)
+        if (!shared) continue
+        shared.users--
+        released.push(shared)
+      }
+    for (const { addresses, healthCheck } of added) {
+      const shared =
+        healthCheck === undefined ? undefined : this.#checkFor(healthCheck, addresses[0] as string)
+      for (const address of addresses) this.#assign(address, shared)
+      if (shared) shared.users += addresses.length
+    }
+    for (const shared of released) if (shared.users === 0) this.#stop(shared)
+  }
+
+  /** Stops checking these addresses, which no entry has any more. */
+  forget(addresses: Iterable<string>): void {
+    for (const address of addresses) this.#assign(address, undefined)
+  }
+
+  #checkFor(check: HealthCheck, address: string): SharedCheck {
+    const known = this.#byCheck.get(check)
+    if (known) return known
+    const before = this.#byAddress.get(address)
     // A replaced check keeps its state, because programs create a new closure for each list.
-    for (const { addresses, healthCheck } of entries) {
-      const before = this.#byAddress.get(addresses[0] ?? '')
-      if (healthCheck === undefined || byCheck.has(healthCheck) || !before || !unused.delete(before)) continue
-      before.check = healthCheck
-      byCheck.set(healthCheck, before)
-    }
-    const byAddress = new Map<string, HealthMonitor>()
-    for (const { addresses, healthCheck } of entries) {
-      if (healthCheck === undefined) continue
-      const monitor =
-        byCheck.get(healthCheck) ??
-        new HealthMonitor(healthCheck, this.#intervalMs, this.#clock, this.#changed)
-      byCheck.set(healthCheck, monitor)
-      for (const address of addresses) byAddress.set(address, monitor)
-    }
-    for (const monitor of unused) monitor[Symbol.dispose]()
-    for (const [address, monitor] of byAddress)
-      if (monitor.failure !== this.#byAddress.get(address)?.failure) this.#changed()
-    for (const [address, monitor] of this.#byAddress)
-      if (monitor.failure && !byAddress.has(address)) this.#changed()
-    this.#byCheck = byCheck
-    this.#byAddress = byAddress
+    const shared = before?.users === 0 ? before : this.#start(check)
+    this.#byCheck.delete(shared.monitor.check)
+    shared.monitor.check = check
+    this.#byCheck.set(check, shared)
+    return shared
+  }
+
+  #start(check: HealthCheck): SharedCheck {
+    const monitor = new HealthMonitor(check, this.#intervalMs, this.#clock, () => {
+      this.#changedChecks.add(shared)
+      this.#changes.within(0)
+    })
+    const shared = { monitor, users: 0 }
+    return shared
+  }
+
+  #stop({ monitor }: SharedCheck): void {
+    monitor[Symbol.dispose]()
+    this.#byCheck.delete(monitor.check)
+  }
+
+  #assign(address: string, shared: SharedCheck | undefined): void {
+    const before = this.#byAddress.get(address)
+    if (before === shared) return
+    if (shared) this.#byAddress.set(address, shared)
+    else this.#byAddress.delete(address)
+    if (before?.monitor.failure !== shared?.monitor.failure) this.#changed(address)
   }
 
   /** Whether the check of an entry has no result yet. */
   isPending({ healthCheck }: Entry): boolean {
-    return healthCheck !== undefined && this.#byCheck.get(healthCheck)?.hasResult === false
+    return healthCheck !== undefined && this.#byCheck.get(healthCheck)?.monitor.hasResult === false
   }
 
   /** Sets the addresses that this node has failed to announce, each with the cause. */
   setFailed(failed: ReadonlyMap<string, string>): void {
-    if (!sameMap(failed, this.#failed)) this.#changed()
+    for (const address of changedKeys(this.#failed, failed)) this.#changed(address)
     this.#failed = failed
   }
 
@@ -77,15 +128,15 @@ export class AddressHealth implements ServiceHealth, Disposable {
   }
 
   failureOf(_: Service, address: string): string | undefined {
-    return this.#failed.get(address) ?? this.#byAddress.get(address)?.failure
+    return this.#failed.get(address) ?? this.#byAddress.get(address)?.monitor.failure
   }
 
   isBusy(_: Service, address: string): boolean {
-    return !this.#failed.has(address) && this.#byAddress.get(address)?.isBusy === true
+    return !this.#failed.has(address) && this.#byAddress.get(address)?.monitor.isBusy === true
   }
 
   [Symbol.dispose](): void {
-    for (const monitor of this.#byCheck.values()) monitor[Symbol.dispose]()
+    for (const { monitor } of this.#byCheck.values()) monitor[Symbol.dispose]()
     this.#changes.cancel()
   }
 }

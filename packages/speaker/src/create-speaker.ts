@@ -20,9 +20,9 @@ import {
 } from './environment.ts'
 import { GatedSource } from './gated-source.ts'
 import { openGuestNode } from './guest-node.ts'
+import { libraryMessages } from './messages.ts'
 import type { VipSpeaker } from './vip-speaker.ts'
 import type { Optional } from './virtual-address.ts'
-import { rewordFor } from './wording.ts'
 
 /** Options of `createSpeaker`. */
 export interface CreateSpeakerOptions
@@ -126,33 +126,29 @@ export async function createSpeaker<Data = unknown>(
     throw new TypeError('with the option source, BGP peers are BGPPeer resources: use bgp() without peers')
 
   const discovered: string[] = []
-  const addresses = source ? undefined : new AddressSource(bgpPeers)
+  const addresses = source ? undefined : new AddressSource(environment.node, bgpPeers)
   const gate = new GatedSource(source ?? (addresses as AddressSource))
   const health = new AddressHealth(clock, healthCheckIntervalMs)
-  const reword = rewordFor(addresses)
   const key = options.key === undefined ? undefined : Buffer.from(options.key)
-  const node = await openGuestNode(
-    {
-      ...environment,
-      ...definedFields({ sticky, spread, holdDownMs, whenIsolated, ignoreExcludeLb, bgpDrainTimeMs }),
-      ...(accept && { accept: { how: 'local' } }),
-      gossip: {
-        bind,
-        profile,
-        join: peers,
-        discover: async () => discovered,
-        nameOption: 'the option name',
-        keyOption: 'the option keyFile or key',
-        ...definedFields({ keyFile, label, advertise: advertise && definedFields(advertise) }),
-        ...(key && { keyFile: 'the option key', readKey: async () => key }),
-      },
-      source: gate,
-      standalone,
-      assignments: standalone ? 'allocate' : 'adopt',
-      health,
+  const node = await openGuestNode({
+    ...environment,
+    ...definedFields({ sticky, spread, holdDownMs, whenIsolated, ignoreExcludeLb, bgpDrainTimeMs }),
+    ...(accept && { accept: { how: 'local' } }),
+    gossip: {
+      bind,
+      profile,
+      join: peers,
+      discover: async () => discovered,
+      nameOption: 'the option name',
+      keyOption: 'the option keyFile or key',
+      ...definedFields({ keyFile, label, advertise: advertise && definedFields(advertise) }),
+      ...(key && { keyFile: 'the option key', readKey: async () => key }),
     },
-    reword,
-  )
+    source: gate,
+    standalone,
+    assignments: standalone ? 'allocate' : 'adopt',
+    health,
+  })
   const own = announcersOf(node.speaker, environment)
   const embedded = new EmbeddedSpeaker({
     node,
@@ -161,7 +157,7 @@ export async function createSpeaker<Data = unknown>(
     health,
     gate,
     discovered,
-    reword,
+    messages: libraryMessages(!source, standalone),
     plain: addresses && { source: addresses, list: new AddressList(protocolsOf(own)) },
     announcers: new Set(own.map(({ name }) => name)),
     failOverAfterMs: options.failOverAfterMs,

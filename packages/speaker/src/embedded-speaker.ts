@@ -13,7 +13,6 @@ import type { AddressState } from './states/address-state.ts'
 import { Observer, type ObserverParts } from './states/observer.ts'
 import type { VipSpeaker, VipSpeakerEvents } from './vip-speaker.ts'
 import type { AddressEntry, InvalidAddress, ListOptions, NodeDescription } from './virtual-address.ts'
-import { rewordAll } from './wording.ts'
 
 /** The parts that `createSpeaker` has opened. */
 export interface VipSpeakerParts extends ObserverParts {
@@ -140,13 +139,10 @@ export class EmbeddedSpeaker extends SpeakerEmitter implements VipSpeaker {
   }
 
   explain(keyOrAddress: string): AddressExplanation | undefined {
-    const { plain, node, reword } = this.#parts
+    const { node, messages } = this.#parts
     const { plan } = node.speaker
     const state = this.state(keyOrAddress)
-    return (
-      plan &&
-      rewordAll(explainAddress(plan, this.#serviceOf(keyOrAddress), plain !== undefined, state), reword)
-    )
+    return plan && explainAddress(plan, this.#serviceOf(keyOrAddress), messages, state)
   }
 
   #addressOf(keyOrAddress: string): string | undefined {
@@ -157,9 +153,7 @@ export class EmbeddedSpeaker extends SpeakerEmitter implements VipSpeaker {
     const { plain, node } = this.#parts
     const address = this.#addressOf(keyOrAddress) ?? ''
     return (
-      plain?.source.serviceOf(address) ??
-      node.speaker.plan?.addresses.get(address)?.services[0] ??
-      keyOrAddress
+      plain?.source.idOf(address) ?? node.speaker.plan?.addresses.get(address)?.services[0] ?? keyOrAddress
     )
   }
 
@@ -168,8 +162,8 @@ export class EmbeddedSpeaker extends SpeakerEmitter implements VipSpeaker {
   }
 
   #status(of: string | undefined): SpeakerStatus {
-    const { plain, node, reword } = this.#parts
-    return plain ? plainStatus(node.speaker, plain, reword, of) : rewordAll(node.speaker.status(of), reword)
+    const { plain, node, messages } = this.#parts
+    return plain ? plainStatus(node.speaker, plain, messages, of) : node.speaker.status(of)
   }
 
   drain(): Promise<void> {

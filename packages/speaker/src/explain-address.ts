@@ -1,3 +1,4 @@
+import type { Messages } from '@carillon/core/unstable'
 import { explain, type Plan, type Protocol, type SilenceReason } from '@carillon/model'
 import type { AddressState } from './states/address-state.ts'
 
@@ -22,26 +23,19 @@ export interface AddressExplanation {
   readonly problem?: string
 }
 
-/** The speaker's messages speak of Services and advertisements, which a program with plain addresses has never seen. */
-const plainMessages: Partial<Record<SilenceReason, string>> = {
-  noMatchingAdvertisement: 'the node does not match the nodeSelector of the address',
-  otherManifests: 'the node has a different list of addresses or nodes than this node',
-  notOwner: 'the node is a standby: another node won the election',
-}
-
 export function explainAddress(
   plan: Plan,
   service: string,
-  isPlain: boolean,
+  messages: Messages,
   state: AddressState | undefined,
 ): AddressExplanation | undefined {
   const explanation = explain(plan, service)
   if (!explanation) return undefined
-  const nodes = explanation.nodes.map(({ node, protocol, verdict, meaning }): NodeVerdict => {
+  const nodes = explanation.nodes.map(({ node, protocol, verdict }): NodeVerdict => {
     if (verdict.speak && state?.reason === 'AnnouncementFailed' && (state.owner ?? node) === node)
       return { node, protocol, announces: false, reason: 'cannotAnnounce', message: state.message }
     if (verdict.speak) return { node, protocol, announces: true }
-    const message = (isPlain ? plainMessages[verdict.because] : undefined) ?? meaning?.sentence ?? ''
+    const message = messages.reason(verdict.because, protocol).sentence
     return { node, protocol, announces: false, reason: verdict.because, message }
   })
   return {

@@ -1,19 +1,16 @@
 import { guardAgainstStalls } from '@carillon/runtime/unstable'
 import type { Environment } from './environment.ts'
+import { libraryMessages } from './messages.ts'
 import { openNode, type SpeakerNode } from './node/open-node.ts'
 import type { NodeOptions } from './node/options.ts'
 import { scopedMetrics } from './scoped-metrics.ts'
-import { type Reword, rewordAll, rewordingLogger } from './wording.ts'
 
 /** The kernel checks lifetimes about once a second, so a VIP leaves lo within ten seconds of the end of the process. */
 const lifetimeSeconds = 8
 
 /** Opens a node inside another program: its VIPs expire without the process, and its gauges end with the node. */
-export async function openGuestNode(
-  options: NodeOptions & Environment,
-  reword: Reword,
-): Promise<SpeakerNode> {
-  const { accept, gossip, stallTimeoutMs } = options
+export async function openGuestNode(options: NodeOptions & Environment): Promise<SpeakerNode> {
+  const { accept, gossip, stallTimeoutMs, source, standalone = false } = options
   const metrics = scopedMetrics(options.metrics)
   // Gossip has its own watchdog.
   const stopGuard =
@@ -23,16 +20,15 @@ export async function openGuestNode(
     metrics[Symbol.dispose]()
   }
   try {
-    const log = rewordingLogger(options.log, reword)
     const node = await openNode({
       ...options,
-      log,
+      messages: libraryMessages(source.addressList !== undefined, standalone),
       metrics,
       ...(accept && { accept: { lifetimeSeconds, ...accept } }),
     })
     return { ...node, close: () => node.close().finally(cleanUp), abort: () => node.abort().finally(cleanUp) }
   } catch (error) {
     cleanUp()
-    throw rewordAll(error, reword)
+    throw error
   }
 }

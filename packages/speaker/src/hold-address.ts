@@ -29,7 +29,6 @@ import type { SpeakerNode } from './node/open-node.ts'
 import type { NodeOptions } from './node/options.ts'
 import { shareSessions } from './shared-sessions.ts'
 import type { VirtualAddress } from './virtual-address.ts'
-import { type Reword, rewordAll, rewordFor } from './wording.ts'
 
 /** Options of `holdAddress`. While `healthCheck` fails, the address is withdrawn. */
 export interface HoldAddressOptions
@@ -100,15 +99,14 @@ export async function holdAddress(address: string, options: HoldAddressOptions =
   const { healthCheck, accept = hasLoopback(options) } = options
   if (leased && !accept)
     throw new TypeError('term requires accept, because the lease covers the address on lo')
-  const source = new AddressSource(peerResourcesOf(environment.announcers))
-  const reword = rewordFor(source)
+  const source = new AddressSource(environment.node, peerResourcesOf(environment.announcers))
   const shared = environment.announcers.map(create =>
     shareSessions(create, options.network ?? globalThis, metrics),
   )
   const parts = { ...environment, announcers: shared, source, standalone: true, checkOwners: false }
   const node = await (accept
-    ? openWithMark({ ...parts, ...leased?.nodeOptions(parts) }, target.addresses[0] ?? '', reword)
-    : openGuestNode(parts, reword))
+    ? openWithMark({ ...parts, ...leased?.nodeOptions(parts) }, target.addresses[0] ?? '')
+    : openGuestNode(parts))
   const { speaker } = node
   let monitor: HealthMonitor | undefined
   let closed: Promise<void> | undefined
@@ -122,7 +120,9 @@ export async function holdAddress(address: string, options: HoldAddressOptions =
   const announcers = announcersOf(speaker, environment)
   try {
     const addresses = addressesOf(target, options, protocolsOf(announcers))
-    const update = (): void => source.setEntries(monitor?.failure === undefined ? addresses : [])
+    const entries = new Map(addresses.map(entry => [entry.key, entry]))
+    const update = (): void =>
+      void source.setList({ entries: monitor?.failure === undefined ? entries : new Map() })
     if (healthCheck !== undefined)
       monitor = new HealthMonitor(healthCheck, healthCheckIntervalMs, clock, update)
     await monitor?.started
@@ -134,7 +134,7 @@ export async function holdAddress(address: string, options: HoldAddressOptions =
     unfollow = leased?.follow(node, close)
   } catch (error) {
     await close()
-    throw rewordAll(error, reword)
+    throw error
   }
   return {
     get isAnnounced() {
@@ -202,18 +202,11 @@ function cannotHold(address: string, reason: string, cause?: unknown): CarillonE
 }
 
 /** The mark depends on the address, so that a restarted holder adopts its leftovers. If it is taken, the next one is used. */
-async function openWithMark(
-  options: NodeOptions & Environment,
-  address: string,
-  reword: Reword,
-): Promise<SpeakerNode> {
+async function openWithMark(options: NodeOptions & Environment, address: string): Promise<SpeakerNode> {
   for (let attempt = 0; ; attempt++) {
     const gossipPort = 1 + (((hashOf(address) >>> 0) + attempt) % markCount)
     try {
-      return await openGuestNode(
-        { ...options, accept: { ...options.accept, how: 'local', gossipPort } },
-        reword,
-      )
+      return await openGuestNode({ ...options, accept: { ...options.accept, how: 'local', gossipPort } })
     } catch (error) {
       const isTaken = error instanceof CarillonError && error.details.gossipPort === gossipPort
       if (!isTaken || attempt === markCount) throw error

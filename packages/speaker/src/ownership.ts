@@ -1,5 +1,5 @@
 import type { Plan } from '@carillon/model'
-import type { LocalOutcomes } from './states/outcome.ts'
+import { changedKeys } from '@carillon/runtime/unstable'
 
 /** An address with its key. With a `source`, the key is the `namespace/name` of a Service. */
 export interface AddressEvent {
@@ -27,26 +27,25 @@ type Emit = <Name extends keyof OwnershipEvents>(
   event: Parameters<OwnershipEvents[Name]>[0],
 ) => void
 
-/** The key of a Service. */
-type KeyOf = (service: string) => string
+const none: readonly never[] = []
 
-/** The keys that use an address. Only the Services of a `source` can share one. */
-interface Users {
-  readonly keys: readonly string[]
-  readonly owner?: string | undefined
+/** The owner of an address, and the keys that use it. Only the Services of a `source` can share one. */
+function usersOf(
+  plan: Plan | undefined,
+  address: string,
+): { readonly keys: readonly string[]; readonly owner: string | undefined } {
+  const { node: owner, services = none, advertisement } = plan?.addresses.get(address) ?? {}
+  // A key without an owner has no events.
+  if (owner === undefined) return { keys: none, owner }
+  return { keys: advertisement?.key === undefined ? services : [advertisement.key], owner }
 }
-
-const isUsedBy = ({ keys }: Users, services: readonly string[], keyOf: KeyOf): boolean =>
-  keys.length === services.length && services.every((service, i) => keys[i] === keyOf(service))
-
-const unused: Users = { keys: [] }
 
 /** Derives ownership events. For each key and address, `acquired` and `released` alternate. */
 export class Ownership {
   readonly #emit: Emit
-  readonly #held = new Map<string, Users>()
-  readonly #owners = new Map<string, Users>()
-  #keyOf: KeyOf = service => service
+  /** The keys of each address that this node announces. */
+  readonly #held = new Map<string, readonly string[]>()
+  #plan: Plan | undefined
 
   constructor(emit: Emit) {
     this.#emit = emit
@@ -54,48 +53,43 @@ export class Ownership {
 
   /** The addresses that this node announces. */
   get held(): readonly AddressEvent[] {
-    return [...this.#held].flatMap(([address, { keys }]) => keys.map(key => ({ key, address })))
+    return [...this.#held].flatMap(([address, keys]) => keys.map(key => ({ key, address })))
   }
 
-  /** @param keyOf must keep returning the keys that the plan was made for */
-  setPlan({ addresses }: Plan, keyOf: KeyOf): void {
-    this.#keyOf = keyOf
-    for (const { address, services, node: owner } of addresses.values()) {
-      const before = this.#owners.get(address) ?? unused
-      if (before.owner !== owner || !isUsedBy(before, services, keyOf))
-        this.#setOwner(address, before, { keys: services.map(keyOf), owner })
-    }
-    if (this.#owners.size > addresses.size)
-      for (const [address, before] of this.#owners)
-        if (!addresses.has(address)) this.#setOwner(address, before, unused)
-  }
-
-  #setOwner(address: string, before: Users, after: Users): void {
-    if (after === unused) this.#owners.delete(address)
-    else this.#owners.set(address, after)
-    for (const key of new Set([...after.keys, ...before.keys])) {
-      const [previous, owner] = [before, after].map(users =>
-        users.keys.includes(key) ? users.owner : undefined,
-      )
-      if (owner !== previous) this.#emit('ownerChanged', { key, address, owner, previous })
+  setPlan(plan: Plan): void {
+    const earlier = this.#plan
+    this.#plan = plan
+    for (const address of changedKeys(earlier?.addresses, plan.addresses)) {
+      const before = usersOf(earlier, address)
+      const after = usersOf(plan, address)
+      for (const key of after.keys) {
+        const previous = before.keys.includes(key) ? before.owner : undefined
+        if (previous !== after.owner)
+          this.#emit('ownerChanged', { key, address, owner: after.owner, previous })
+      }
+      for (const key of before.keys)
+        if (!after.keys.includes(key))
+          this.#emit('ownerChanged', { key, address, owner: undefined, previous: before.owner })
     }
   }
 
-  setHeld(held: LocalOutcomes['held']): void {
-    for (const [address, before] of this.#held) if (!held.has(address)) this.#hold(address, before, unused)
-    for (const [address, services] of held) {
-      const before = this.#held.get(address) ?? unused
-      if (!isUsedBy(before, services, this.#keyOf))
-        this.#hold(address, before, { keys: services.map(this.#keyOf) })
+  /** @param changes the keys for which this node now announces each address, which may be none */
+  updateHeld(changes: ReadonlyMap<string, readonly string[]>): void {
+    // Releases come first, so that a key that moves to another address is never held twice.
+    for (const [address, keys] of changes)
+      for (const key of this.#held.get(address) ?? none)
+        if (!keys.includes(key)) this.#emit('released', { key, address })
+    for (const [address, keys] of changes) {
+      const before = this.#held.get(address) ?? none
+      if (keys.length === 0) this.#held.delete(address)
+      else this.#held.set(address, keys)
+      for (const key of keys)
+        if (!before.includes(key)) this.#emit('acquired', { key, address, again: false })
     }
   }
 
-  #hold(address: string, before: Users, after: Users): void {
-    if (after === unused) this.#held.delete(address)
-    else this.#held.set(address, after)
-    for (const key of before.keys) if (!after.keys.includes(key)) this.#emit('released', { key, address })
-    for (const key of after.keys)
-      if (!before.keys.includes(key)) this.#emit('acquired', { key, address, again: false })
+  releaseAll(): void {
+    this.updateHeld(new Map(Array.from(this.#held.keys(), address => [address, none])))
   }
 
   /** Emits `acquired` again for these held addresses, or for all. */

@@ -1,8 +1,7 @@
 import type { Speaker, SpeakerStatus } from '@carillon/core'
-import { reasonText } from '@carillon/model'
+import type { Messages } from '@carillon/core/unstable'
 import type { AddressList } from './addresses/address-list.ts'
 import type { AddressSource } from './addresses/address-source.ts'
-import { type Reword, rewordAll } from './wording.ts'
 
 type ServiceStatus = SpeakerStatus['services'][number]
 
@@ -14,21 +13,22 @@ type ServiceStatus = SpeakerStatus['services'][number]
 export function plainStatus(
   speaker: Speaker,
   { list, source }: { readonly list: AddressList; readonly source: AddressSource },
-  reword: Reword,
+  messages: Messages,
   of?: string,
 ): SpeakerStatus {
   const selected = of === undefined ? undefined : list.entries.get(of)
-  const [first = of, ...others] =
-    selected?.addresses.map(address => source.serviceOf(address) ?? address) ?? []
+  const [first = of, ...others] = selected?.addresses.map(address => source.idOf(address) ?? address) ?? []
   const status = speaker.status(first)
   const parts = [status, ...others.map(service => speaker.status(service))]
   const byKey = new Map<string, ServiceStatus>()
   for (const service of parts.flatMap(({ services }) => services)) {
-    const key = source.addressList.entries.get(`${service.namespace}/${service.name}`)?.key
+    const key = speaker.plan?.services.get(`${service.namespace}/${service.name}`)?.entryKey
     if (key === undefined) continue
     const before = byKey.get(key)
     byKey.set(key, {
-      ...(before ?? rewordAll(of === undefined ? service : withDetails(service), reword)),
+      ...(before ?? (of === undefined ? service : withDetails(service, messages))),
+      // The name of the sync group is generated from the key.
+      ...(service.syncGroup !== undefined && { syncGroup: key, electedBy: key }),
       namespace: '',
       name: key,
       pool: null,
@@ -36,18 +36,15 @@ export function plainStatus(
       announcements: [...(before?.announcements ?? []), ...service.announcements],
     })
   }
-  const problems = status.problems.map(problem =>
-    problem.name.startsWith('host-addresses')
-      ? { ...problem, kind: 'Speaker', name: status.node, field: 'addresses' }
-      : problem,
-  )
   const members = status.members.map(({ obstacles, ...member }) => ({
     ...member,
     ...(obstacles && { obstacles: obstacles.map(({ advertisement: _, ...obstacle }) => obstacle) }),
   }))
   const faults = parts.flatMap(part => part.faults ?? [])
   return {
-    ...rewordAll({ ...status, services: [], pools: [], members, faults }, reword),
+    ...status,
+    members,
+    faults,
     services: [...byKey.values()],
     problems: [
       ...list.invalid.map(({ key: name, ...error }) => ({
@@ -56,16 +53,16 @@ export function plainStatus(
         name,
         ...error,
       })),
-      ...rewordAll(problems, reword),
+      ...status.problems,
     ],
   }
 }
 
 /** Without a `detail`, `carillon explain` would print its own text for operators. */
-const withDetails = (service: ServiceStatus): ServiceStatus => ({
+const withDetails = (service: ServiceStatus, messages: Messages): ServiceStatus => ({
   ...service,
   silent: service.silent.map(node => {
-    const { sentence, advice } = reasonText(node.because, node.protocol)
+    const { sentence, advice } = messages.reason(node.because, node.protocol)
     return { detail: `${sentence}; ${advice}`, ...node }
   }),
 })

@@ -5,12 +5,16 @@ export interface Range {
 }
 
 /** The fewest ranges that hold exactly these numbers, in ascending order. */
-export function toRanges(values: Iterable<number>): Range[] {
+export function toRanges(values: readonly number[]): Range[] {
   const ranges: { first: number; last: number }[] = []
-  for (const value of [...new Set(values)].sort((a, b) => a - b)) {
-    const open = ranges.at(-1)
-    if (open && value === open.last + 1) open.last = value
-    else ranges.push({ first: value, last: value })
+  let open: { first: number; last: number } | undefined
+  for (const value of new Uint32Array(values).sort()) {
+    if (open && value <= open.last + 1) {
+      open.last = value
+      continue
+    }
+    open = { first: value, last: value }
+    ranges.push(open)
   }
   return ranges
 }

@@ -9,6 +9,7 @@ import type {
   ClosableAnnouncer,
   StandbyAddress,
 } from '@carillon/model'
+import type { StatusLookup } from '@carillon/model/unstable'
 import type { CarillonError, Family } from '@carillon/runtime'
 import {
   type Channel,
@@ -46,7 +47,7 @@ type ForwardedAnnouncer = Required<
  * Main-thread proxy for an announcer in the network worker. Caches its status, and restarts the worker and
  * resends the state if it exits.
  */
-export class RemoteAnnouncer implements ForwardedAnnouncer {
+export class RemoteAnnouncer implements ForwardedAnnouncer, StatusLookup {
   readonly name: 'arp' | 'ndp'
   readonly speakers = 'one' as const
   readonly families: readonly Family[]
@@ -54,11 +55,9 @@ export class RemoteAnnouncer implements ForwardedAnnouncer {
   readonly #options: Layer2Options
   readonly #context: AnnouncerContext
   readonly #openChannel: ThreadConnector
-  readonly #desired = new ReplicatedSet()
-  readonly #standby = new ReplicatedSet()
+  readonly #desired = new ReplicatedSet<Advertisement>(advertisement => ({ advertisement }))
+  readonly #standby = new ReplicatedSet<StandbyAddress>(standby => standby)
   readonly #statuses = new Map<string, AnnouncementStatus>()
-  /** The addresses to announce, in the caller's order. */
-  #addresses: ReadonlySet<string> = new Set()
   #channel: Channel<AnnouncerProcedures> | undefined
   #opening: Promise<void> | undefined
   #isOpen = false
@@ -163,23 +162,20 @@ export class RemoteAnnouncer implements ForwardedAnnouncer {
   }
 
   announce(desired: readonly Advertisement[]): void {
-    const before = this.#addresses
-    const after = new Set(desired.map(({ address }) => address))
-    this.#addresses = after
-    const change = this.#desired.update(desired.map(advertisement => ({ advertisement })))
+    const { change, added = [] } = this.#desired.update(desired) ?? {}
     if (!change) return
     this.#sendChange('announce', change)
     this.#forget(change)
     // The worker sends no new status for an address that it already took over as standby, so emit the cached
     // status.
-    for (const address of after) {
-      const status = before.has(address) ? undefined : this.#statuses.get(address)
+    for (const address of added) {
+      const status = this.#statuses.get(address)
       if (status) this.events.emit('announcement:changed', status)
     }
   }
 
   standBy(successions: readonly StandbyAddress[]): void {
-    const change = this.#standby.update(successions)
+    const change = this.#standby.update(successions)?.change
     if (!change) return
     this.#sendChange('standBy', change)
     this.#forget(change)
@@ -192,7 +188,7 @@ export class RemoteAnnouncer implements ForwardedAnnouncer {
 
   #forget({ removed }: SerializedChange): void {
     for (const address of removed.split(' '))
-      if (!this.#addresses.has(address) && !this.#standby.has(address)) this.#statuses.delete(address)
+      if (!this.#desired.has(address) && !this.#standby.has(address)) this.#statuses.delete(address)
   }
 
   #announced(statuses: readonly SerializedStatus[]): void {
@@ -200,17 +196,22 @@ export class RemoteAnnouncer implements ForwardedAnnouncer {
       const cause = error && (deserializeError(error) as CarillonError)
       for (const address of addresses.split(' ')) {
         const status: AnnouncementStatus = { address, ...rest, ...(cause && { error: cause }) }
-        if (this.#addresses.has(address) || this.#standby.has(address)) this.#statuses.set(address, status)
-        if (this.#addresses.has(address)) this.events.emit('announcement:changed', status)
+        if (this.#desired.has(address) || this.#standby.has(address)) this.#statuses.set(address, status)
+        if (this.#desired.has(address)) this.events.emit('announcement:changed', status)
       }
     }
   }
 
   status(): readonly AnnouncementStatus[] {
-    return Array.from(
-      this.#addresses,
-      address => this.#statuses.get(address) ?? { address, state: 'pending', via: [] },
-    )
+    return this.#desired.addresses.map(address => this.#statusOfDesired(address))
+  }
+
+  statusOf(address: string): AnnouncementStatus | undefined {
+    return this.#desired.has(address) ? this.#statusOfDesired(address) : undefined
+  }
+
+  #statusOfDesired(address: string): AnnouncementStatus {
+    return this.#statuses.get(address) ?? { address, state: 'pending', via: [] }
   }
 
   ability(): AnnouncerCapability {

@@ -12,6 +12,7 @@ import { CarillonError, type Family, type Logger } from '@carillon/runtime'
 import { diffLists, sameList } from '@carillon/runtime/unstable'
 import { EventEmitter } from 'eventemitter3'
 import { Bfd } from '../bfd/index.ts'
+import { resourceTerms } from '../fsm/terms.ts'
 import { PathAttributesPool } from '../rib/index.ts'
 import type { BgpRoute, RouteStatus } from '../session/routes.ts'
 import type { SessionStatus } from '../session/status.ts'
@@ -55,6 +56,8 @@ export class BgpPeersAnnouncer implements BgpAnnouncer {
   readonly #pending = new Set<Entry>()
   /** Names of the peers that this node has sessions with. */
   #peers: ReadonlySet<string> = new Set()
+  /** What the configuration calls a peer. */
+  #peerNoun = resourceTerms.peer
   /** Peers that have no routes declared yet. */
   readonly #newPeers = new Set<string>()
   /** Whether `#desired` lists an address more than once. */
@@ -95,6 +98,7 @@ export class BgpPeersAnnouncer implements BgpAnnouncer {
     if (this.#closed) return
     const peers = peersOf(settings).filter(peer => this.#isValid(peer))
     const before = this.#peers
+    this.#peerNoun = peers[0]?.terms?.peer ?? this.#peerNoun
     this.#peers = new Set(peers.map(peer => peer.name))
     for (const name of this.#peers) if (!before.has(name)) this.#newPeers.add(name)
     for (const name of before) if (!this.#peers.has(name)) this.#newPeers.delete(name)
@@ -271,14 +275,14 @@ export class BgpPeersAnnouncer implements BgpAnnouncer {
   #routeState(peer: string, address: string): RouteStatus {
     const route = this.#peers.has(peer) ? this.#speaker.route(peer, address) : undefined
     if (!route) {
-      const message = `this node has no session with BGPPeer "${peer}": the peer does not exist, its nodeSelectors do not select the node, or its password is unavailable`
+      const message = `this node has no session with ${this.#peerNoun} "${peer}": the peer does not exist, its nodeSelectors do not select the node, or its password is unavailable`
       return { state: 'failed', error: new CarillonError('UNKNOWN_PEER', message, { peer }) }
     }
     if (route.state !== 'failed') return route
     const { code, message, details } = route.error
     return {
       state: 'failed',
-      error: new CarillonError(code, `BGPPeer "${peer}": ${message}`, { ...details, peer }),
+      error: new CarillonError(code, `${this.#peerNoun} "${peer}": ${message}`, { ...details, peer }),
     }
   }
 

@@ -1,5 +1,6 @@
 import type { BackOffOptions } from '@carillon/runtime/unstable'
 import type { RouteFamily } from '../wire/message.ts'
+import type { PeerTerms } from './terms.ts'
 
 /** Retry interval: doubles with each failure in a row, from `firstMs` to `maxMs`. */
 export type BackOff = Pick<BackOffOptions, 'firstMs' | 'maxMs'>
@@ -32,6 +33,8 @@ export interface FsmSettings {
   readonly restartTime?: number
   /** Sent in the hostname capability. */
   readonly hostName?: string
+  /** For advice. @default the names in a BGPPeer */
+  readonly terms?: PeerTerms
 }
 
 /** Hold time until the peer's OPEN is accepted (RFC 4271 section 8.2.2: "a large value", 4 minutes suggested). */

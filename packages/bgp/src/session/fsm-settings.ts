@@ -30,5 +30,6 @@ export function fsmSettings(peer: PeerSettings, node: string): FsmSettings {
     delayOpenMs: passive ? passiveDelayMs : 0,
     ...(restartTime !== undefined && { restartTime }),
     hostName: node,
+    ...(peer.terms && { terms: peer.terms }),
   }
 }

@@ -51,7 +51,7 @@ export class LocalSide {
 
   /** The session is established. */
   established(negotiated: Negotiated, connection: Connection): RouteParameters {
-    const { localAs, restartTime } = this.#peer
+    const { localAs, restartTime, terms } = this.#peer
     const { internal, enhancedRefresh } = negotiated
     this.#hasBeenUp = true
     this.offer.accepted()
@@ -64,6 +64,7 @@ export class LocalSide {
       ...(this.offer.marksRoutes && { onlyToCustomer: localAs }),
       enhancedRefresh,
       restarting: restartTime !== undefined,
+      terms,
     }
   }
 

@@ -9,6 +9,7 @@ import {
   type Network,
   type Stream,
 } from '@carillon/runtime'
+import { resourceTerms } from '../fsm/terms.ts'
 import type { PeerSettings } from '../speaker/peer.ts'
 import type { OwnConnections } from './own-connections.ts'
 
@@ -86,7 +87,7 @@ export class OtherSpeaker {
     const message = found
       ? `another BGP speaker on this host has the session with ${address} from ${seen.from}`
       : before
-    throw taken(message, { peer: peer.name, address, from: seen.from })
+    throw taken(peer, message, { peer: peer.name, address, from: seen.from })
   }
 
   /**
@@ -113,7 +114,7 @@ export class OtherSpeaker {
       if (former.some(other => isDeepStrictEqual([other.local, other.remote], [local, remote]))) return
       this.#seen = { at: clock.now(), from, refused: true }
       const message = `another BGP speaker on this host was refused by ${address}; yielding the session to it`
-      yieldTo(taken(message, { peer: peer.name, address, from }))
+      yieldTo(taken(peer, message, { peer: peer.name, address, from }))
     }
     const open = async (): Promise<void> => {
       // Ignore existing connections: those of a killed speaker may close after the new speaker has
@@ -133,10 +134,14 @@ export class OtherSpeaker {
   }
 }
 
-const taken = (message: string, details: ErrorDetails): CarillonError =>
+const taken = (
+  { terms = resourceTerms }: Pick<PeerSettings, 'terms'>,
+  message: string,
+  details: ErrorDetails,
+): CarillonError =>
   new CarillonError(
     'SESSION_TAKEN',
-    `${message}: a router accepts one session per address, so set a separate sourceAddress in this BGPPeer`,
+    `${message}: a router accepts one session per address, so set a separate sourceAddress in this ${terms.peer}`,
     details,
   )
 

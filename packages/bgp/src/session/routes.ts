@@ -1,4 +1,5 @@
 import { CarillonError } from '@carillon/runtime'
+import { type PeerTerms, resourceTerms } from '../fsm/terms.ts'
 import type { NextHop } from '../local/next-hop.ts'
 import {
   AdjRibOut,
@@ -29,6 +30,7 @@ export interface RouteParameters extends Omit<SessionParameters, 'nextHops'> {
   readonly nextHops: Readonly<Partial<Record<RouteFamily, NextHop>>>
   /** The peer keeps our routes from before a restart until it receives End-of-RIB (RFC 4724). */
   readonly restarting: boolean
+  readonly terms?: PeerTerms | undefined
 }
 
 /** Changes to the declared routes. */
@@ -146,10 +148,11 @@ export class Routes {
   #failure(text: string): CarillonError {
     const { family } = readPrefix(text)
     const hop = this.#parameters?.nextHops[family]
+    const terms = this.#parameters?.terms ?? resourceTerms
     if (!hop)
       return new CarillonError(
         'FAMILY_NOT_CARRIED',
-        `the session does not carry ${names[family]} routes: set dualStackAddressFamily in the BGPPeer, and activate that family for this neighbour on the router`,
+        `the session does not carry ${names[family]} routes: set ${terms.dualStack} in the ${terms.peer}, and activate that family for this neighbour on the router`,
         { family },
       )
     if ('missing' in hop) return new CarillonError('NO_NEXT_HOP', hop.missing, { family })

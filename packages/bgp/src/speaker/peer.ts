@@ -1,5 +1,6 @@
 import type { BfdProfile } from '@carillon/model'
 import { CarillonError, canonicalAddress, familyOf } from '@carillon/runtime'
+import type { PeerTerms } from '../fsm/terms.ts'
 import type { RouteFamily } from '../wire/message.ts'
 
 /** A BGP neighbour. Times in milliseconds. */
@@ -58,6 +59,8 @@ export interface BgpPeer {
   readonly passive?: boolean
   /** Maximum number of hops to the peer, 1 to 254 (RFC 5082): the kernel drops packets with a lower TTL. */
   readonly ttlSecurity?: number
+  /** What the user's configuration calls this peer and its settings, for messages. @default the names in a BGPPeer */
+  readonly terms?: PeerTerms
 }
 
 /** A validated peer with all defaults filled in. */
@@ -91,6 +94,7 @@ export interface PeerSettings {
   readonly ttl: number
   /** Packets with a lower TTL are dropped. */
   readonly minimumTtl?: number
+  readonly terms?: PeerTerms
 }
 
 /** Defaults of a `BgpPeer`. */
@@ -203,5 +207,6 @@ export function peerSettings(peer: BgpPeer): PeerSettings {
     multiHop: device === undefined && (peer.ebgpMultiHop === true || (peer.ttlSecurity ?? 1) > 1),
     passive: peer.passive ?? false,
     ...ttlOf(peer, internal),
+    ...(peer.terms && { terms: peer.terms }),
   })
 }

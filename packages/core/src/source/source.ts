@@ -1,4 +1,5 @@
-import type { Allocation, AllocatorInput, Problem, Snapshot } from '@carillon/model'
+import type { Config, LabelMap, NodeAddresses, Pool, Problem, Snapshot } from '@carillon/model'
+import type { VipSpecs } from '@carillon/model/unstable'
 import type { CarillonError } from '@carillon/runtime'
 import type { EventEmitter } from 'eventemitter3'
 
@@ -10,14 +11,40 @@ export interface SourceEvents {
   'source:failed': (error: CarillonError) => void
 }
 
-/** The address list from which a source generates its resources. Every node gets that list, but at its own time. */
+/** What the compilation of an address list depends on, besides the list. Compared by identity. */
+export interface ListContext {
+  /** The addresses of the nodes themselves, which a list must not take. */
+  readonly nodeAddresses: NodeAddresses
+  /** The BGP peers of the source's snapshot. */
+  readonly peers: Config['peers']
+  /** The labels of this node. */
+  readonly labels: LabelMap
+}
+
+/** An address list as the speaker needs it. Immutable. */
+export interface CompiledList {
+  readonly specs: VipSpecs
+  /** The list as MetalLB's resources, which is how peers compare and fetch it. `items` is computed on demand. */
+  readonly listed: { readonly digest: string; readonly items: readonly string[] }
+  /** `summaryOn` for this node. */
+  readonly summary: readonly Pool[]
+  /** A few pools that ask of a node with these labels what the list does: its families, interfaces and subnets. */
+  summaryOn(labels: LabelMap): readonly Pool[]
+  /** The pools that the list stands for. Expensive. */
+  pools(): readonly Pool[]
+  /** The BGP peers, with the terms of the program. */
+  readonly peers: Config['peers']
+  readonly problems: readonly Problem[]
+  /** The hostname labels in `preferredNodes`. */
+  readonly preferredHosts: readonly string[]
+}
+
+/** A program's address list, which stands in for pools, advertisements and Services. Every node gets it, but at its own time. */
 export interface SourceList {
   /** A decimal number that grows with each version of the list. */
   readonly revision: string | undefined
-  /** The entry behind each Service, by `namespace/name`. A change replaces the entry and the map. */
-  readonly entries: ReadonlyMap<string, { readonly key: string; readonly data: unknown }>
-  /** Replaces the `Allocator`, which would decide all Services again after each change of a pool. */
-  readonly allocator: { update(input: AllocatorInput): Allocation }
+  /** Returns the same object while nothing has changed. */
+  compile(context: ListContext): CompiledList
 }
 
 /** A source of resources: Kubernetes, a folder of manifests, memory. */

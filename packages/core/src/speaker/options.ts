@@ -5,6 +5,7 @@ import type { Blackboard } from '../deprecated.ts'
 import type { Source } from '../source/source.ts'
 import type { Delivery } from './announcers/delivery.ts'
 import type { SpeakerEvent } from './reports/history.ts'
+import type { Messages } from './reports/messages.ts'
 
 /** Options of a `Speaker`. */
 export interface SpeakerOptions {
@@ -112,6 +113,11 @@ export interface SpeakerOptions {
    * @default 1500
    */
   readonly bgpDrainTimeMs?: number
+  /**
+   * The words of logs, faults and the status.
+   * @default those of the `carillon` program
+   */
+  readonly messages?: Messages
 }
 
 /** Events of a `Speaker`. */
@@ -129,8 +135,12 @@ export interface SpeakerEvents {
   'addresses:affirmed': (addresses?: ReadonlySet<string>) => void
   /** Accompanies `addresses:affirmed`. */
   'addresses:contested': (addresses?: ReadonlySet<string>) => void
-  /** `Speaker.announcements` has changed. */
-  'announcements:changed': () => void
+  /**
+   * `Speaker.announcements` has changed.
+   *
+   * @param addresses the only VIPs that are affected, if they are known
+   */
+  'announcements:changed': (addresses?: readonly string[]) => void
   /** `Speaker.faults` has changed. */
   'faults:changed': () => void
   /** The configuration problems that affect this node have changed. The list is empty when all are fixed. */

@@ -1,55 +1,37 @@
 import type {
   Announcer,
   ClassOptions,
-  Config,
   LabelMap,
   Plan,
+  Problem,
   Protocol,
-  Reason,
   SessionStatus,
   Shutdown,
-  StandbyAddress,
 } from '@carillon/model'
-import { ConfigParser, type Problem } from '@carillon/model'
 import type { Prefixes, PrefixStates } from '@carillon/model/unstable'
-import type { CarillonError, Link, Links, Logger, Network } from '@carillon/runtime'
+import type { CarillonError, Link } from '@carillon/runtime'
 import { cooldownFactor, Debounce } from '@carillon/runtime/unstable'
 import { EventEmitter } from 'eventemitter3'
-import { type Announcement, announcementsOf } from './announcers/announcement.ts'
+import { type Announcement, announcementFinder, announcementsOf } from './announcers/announcement.ts'
 import { AnnouncerSet } from './announcers/announcer-set.ts'
 import { Overlaps } from './announcers/overlaps.ts'
 import { StandbyNotifier } from './announcers/standby-notifier.ts'
 import { Reconciler } from './election/reconciler.ts'
-import { AliveNodes } from './inputs/eligibility/alive-nodes.ts'
-import { LinkProber } from './inputs/links/link-prober.ts'
-import { LinkStates } from './inputs/links/link-states.ts'
-import { UplinkMonitor } from './inputs/links/uplink-monitor.ts'
-import { Peers } from './inputs/peers.ts'
-import { HostPrefixes } from './inputs/prefixes/host-prefixes.ts'
-import { Rejoin } from './inputs/rejoin/rejoin.ts'
+import { NodeInputs } from './inputs/node-inputs.ts'
+import { OwnerChecks } from './inputs/owner-checks/owner-checks.ts'
+import { VipInputs, type Vips } from './inputs/vip-inputs.ts'
 import type { SpeakerEvents, SpeakerOptions } from './options.ts'
-import { announcementProblems } from './reports/announcement-problems.ts'
-import { ConfigTracker } from './reports/config-tracker.ts'
-import { EligibilityReport } from './reports/eligibility/eligibility-report.ts'
 import type { IneligibleReason } from './reports/eligibility/ineligible-reason.ts'
-import { FailoverLog } from './reports/failover-log.ts'
-import { FailoverMetrics } from './reports/failover-metrics.ts'
-import { FaultMonitor } from './reports/faults/fault-monitor.ts'
 import type { Faults } from './reports/faults/faults.ts'
-import { HealthReport } from './reports/health-report.ts'
-import { History, type SpeakerEvent } from './reports/history.ts'
-import { NodeReport } from './reports/node-report.ts'
-import { OwnerTracker } from './reports/owner-tracker.ts'
-import { pendingReason } from './reports/pending-reason.ts'
-import { PreferredHosts } from './reports/preferred-hosts.ts'
-import { SpeakerMetrics } from './reports/speaker-metrics.ts'
+import { Journal } from './reports/journal.ts'
+import { operatorMessages } from './reports/messages.ts'
+import { Reports } from './reports/reports.ts'
 import {
   configurationOf,
   describeOverview,
   describeSpeaker,
   type SpeakerOverview,
   type SpeakerStatus,
-  type StatusParts,
 } from './reports/status.ts'
 
 const noLabels: LabelMap = {}
@@ -79,34 +61,20 @@ export class Speaker implements AsyncDisposable {
   /** The addresses that clients may be unable to reach, as detected by any speaker of the cluster. */
   readonly faults: Faults
   readonly #options: SpeakerOptions
-  /** `startedAt` on the monotonic clock. */
-  readonly #createdAt: number
-  readonly #log: Logger
-  readonly #parser = new ConfigParser()
-  readonly #configuration: ConfigTracker
-  readonly #classes: ClassOptions
-  readonly #announcers: AnnouncerSet
-  readonly #rejoin: Rejoin
-  readonly #linkStates: LinkStates
-  readonly #uplinks: UplinkMonitor
-  readonly #overlaps: Overlaps
-  readonly #aliveNodes: AliveNodes
+  // Inputs
+  readonly #inputs: NodeInputs
+  readonly #vips: VipInputs
+  readonly #ownerChecks: OwnerChecks
+  // Election
   readonly #reconciler: Reconciler
-  readonly #monitor: FaultMonitor
+  // Announcers
+  readonly #announcers: AnnouncerSet
   readonly #standbyNotifier: StandbyNotifier
-  readonly #history = new History()
-  readonly #metrics: SpeakerMetrics
-  readonly #owners: OwnerTracker
-  readonly #failoverLog: FailoverLog
-  readonly #failoverMetrics: FailoverMetrics
-  readonly #nodeReport: NodeReport
-  readonly #healthReport: HealthReport
-  /** Absent in Kubernetes, where nodes come and go. */
-  readonly #preferredHosts: PreferredHosts | undefined
-  readonly #eligibility: EligibilityReport
+  readonly #overlaps: Overlaps
+  // Reports
+  readonly #journal: Journal
+  readonly #reports: Reports
   #plan: Plan | undefined
-  #links: Links | undefined
-  readonly #hostPrefixes: HostPrefixes
   readonly #plans: Debounce
   /** Source changes do not trigger a plan before this time. */
   #cooldownUntil = 0
@@ -115,208 +83,126 @@ export class Speaker implements AsyncDisposable {
   #closed = false
 
   constructor(options: SpeakerOptions) {
-    const { node, clock, log, metrics, source, membership, holdDownMs = 0 } = options
-    const {
-      loadBalancerClass,
-      alsoUnclassed = false,
-      standalone = false,
-      whenIsolated = 'announce',
-    } = options
+    const { node, clock, membership, loadBalancerClass, alsoUnclassed = false } = options
+    const { messages = operatorMessages(options.standalone ?? false) } = options
+    const { events } = this
+    const classes: ClassOptions = {
+      ...(loadBalancerClass !== undefined && { loadBalancerClass }),
+      alsoUnclassed,
+    }
+    const startedAt = clock.date()
+    const replan = (): void => this.replan()
+    const plan = (): Plan | undefined => this.#plan
+    const changed = this.#schedule
     this.#options = options
     this.node = node
-    this.#log = log
-    this.startedAt = clock.date()
-    this.#createdAt = clock.now()
-    const report = (event: Omit<SpeakerEvent, 'at'>): void => this.#report(event)
-    const replan = (): void => this.replan()
-    const changed = this.#schedule
+    this.startedAt = startedAt
     this.#plans = new Debounce(clock, replan)
-    this.#hostPrefixes = new HostPrefixes({ network: options.network, clock, log, changed })
-    this.#classes = { ...(loadBalancerClass !== undefined && { loadBalancerClass }), alsoUnclassed }
-    this.#configuration = new ConfigTracker(log, metrics, problems => source.locate?.(problems) ?? problems)
-    this.#metrics = new SpeakerMetrics(metrics, node, options.assignments !== 'adopt' && !source.addressList)
-    this.#owners = new OwnerTracker(clock, report, name => membership?.silentMs?.(name))
-    this.#failoverLog = new FailoverLog(clock, log, `${node} ${this.startedAt.getTime()}`)
-    this.#failoverMetrics = new FailoverMetrics(metrics, node)
-    this.#nodeReport = new NodeReport({ node, clock, metrics, membership, standalone, report })
-    this.#healthReport = new HealthReport(node, metrics, report)
-    this.#preferredHosts = standalone ? new PreferredHosts(clock, log) : undefined
 
+    const journal = new Journal(options, startedAt, event => events.emit('speaker:event', event))
+    const { report, failoverLog } = journal
     const announcers = new AnnouncerSet(options, {
-      failoverLog: this.#failoverLog,
+      failoverLog,
       report,
-      changed: () => this.events.emit('announcements:changed'),
+      changed: addresses => events.emit('announcements:changed', addresses),
       replan,
       schedule: () => {
         if (!this.#closed) this.#plans.within(0)
       },
     })
-    this.#announcers = announcers
     const { runners } = announcers
-    const prepare = (): Promise<void> => announcers.prepare()
-    const reclaim = (addresses: ReadonlySet<string> | undefined): void => {
-      if (this.#isShuttingDown) return
-      this.#overlaps.reclaimedAt = clock.now()
-      announcers.reannounce()
-      void prepare()
-      this.events.emit('addresses:contested', addresses)
-      this.events.emit('addresses:affirmed', addresses)
-    }
-    const { vips } = announcers
-    const prober = new LinkProber({
-      network: options.network,
-      membership,
+    const inputs = new NodeInputs(options, {
+      announcers,
+      plan,
+      report,
+      reclaim: addresses => this.#reclaim(addresses),
+      reannounce: () => {
+        if (!this.#isShuttingDown) for (const runner of announcers.vips.probers) runner.reannounce()
+      },
+      changed,
+      replan,
+    })
+    const { peers, rejoin, uplinks, linkStates, hostPrefixes } = inputs
+    const reconciler = new Reconciler(options, {
+      links: linkStates,
+      uplinks,
+      classes,
+      runners,
+      peers,
+      rejoin,
+      messages,
+      report,
+      prepare: () => announcers.prepare(),
+      changed,
+      replan,
+    })
+    this.#journal = journal
+    this.#announcers = announcers
+    this.#inputs = inputs
+    this.#reconciler = reconciler
+    this.#vips = new VipInputs(options, { classes, peers, hostPrefixes, changed })
+    this.#overlaps = new Overlaps({ node, clock, membership, peers, ended: rejoin.contested })
+    this.#reports = new Reports(options, {
+      startedAt,
+      classes,
+      messages,
+      journal,
+      events,
+      inputs,
+      reconciler,
+      announcers,
+    })
+    const { faults, diagnoser } = this.#reports.faultMonitor
+    this.faults = faults
+    this.#ownerChecks = new OwnerChecks(options, {
       runners,
       links: () => this.links,
-      isVip: address => this.#plan?.addresses.has(address) === true,
-    })
-    const uplinks = new UplinkMonitor({
-      clock,
-      prober,
-      reannounce: () => {
-        if (!this.#isShuttingDown) for (const runner of vips.probers) runner.reannounce()
-      },
+      peers,
+      plan,
+      faults,
+      diagnoser,
+      isRunning: () => this.#isRunning,
       changed: replan,
     })
-    this.#uplinks = uplinks
-    const peers = new Peers(node, membership)
-    const rejoin = new Rejoin({
-      clock,
-      log,
-      membership,
-      peers,
-      source,
-      holdDownMs,
-      hasKubeProxy: !standalone,
-      whenIsolated,
-      report,
-      prepare,
-      changed: replan,
-      reclaim,
-      isServing: () => vips.isAnyVerified,
-      isInDoubt: () => vips.areAllInDoubt,
-      uplinks,
-    })
-    this.#rejoin = rejoin
-    this.#overlaps = new Overlaps({ node, clock, membership, peers, ended: rejoin.contested })
-    // A held VIP that is verified late in an isolation was cut off meanwhile, so a peer may have taken it over.
-    for (const { announcer } of announcers.vips.probers)
-      announcer.events.on(
-        'address:acquired',
-        address => rejoin.policy.isSoleSurvivor && !this.withholds(address) && rejoin.contested(),
-      )
-    this.#aliveNodes = new AliveNodes({
-      node,
-      clock,
-      source,
-      membership,
-      standalone,
-      holdDownMs,
-      peers,
-      rejoin,
-      changed,
-    })
-    this.#linkStates = new LinkStates({
-      node,
-      clock,
-      holdDownMs,
-      prober,
-      peers,
-      rejoin,
-      vips,
-      changed: replan,
-    })
-    const reconciler = new Reconciler(options, {
-      links: this.#linkStates,
-      uplinks,
-      classes: this.#classes,
-      runners,
-      peers,
-      rejoin,
-      prefixes: () => this.prefixes,
-      report,
-      prepare,
-      changed,
-      replan,
-    })
-    this.#reconciler = reconciler
-    const monitor = new FaultMonitor(options, {
-      runners,
-      links: () => this.#links?.current() ?? [],
-      peers,
-      isRunning: () => this.#started && !this.#isShuttingDown && !this.#closed,
-      report,
-      replan,
-      changed: () => {
-        this.#failoverMetrics.setFaults(this.faults.all())
-        this.events.emit('faults:changed')
-      },
-    })
-    this.#monitor = monitor
-    this.faults = monitor.faults
-    const standbyAddresses = (): readonly StandbyAddress[] => reconciler.standbyAddresses()
     this.#standbyNotifier = new StandbyNotifier({
       clock,
       // A fast failover precedes the plan, so it would attract traffic that this host does not accept yet.
       runners: options.delivery?.acceptsOnStandby === false ? [] : runners,
-      standbyAddresses,
-      onStandby: monitor.onStandby,
-    })
-    this.#eligibility = new EligibilityReport({
-      node,
-      clock,
-      log,
-      metrics,
-      membership,
-      standalone,
-      peers,
-      links: () => this.#links?.current(),
-      report,
+      standbyAddresses: () => reconciler.standbyAddresses(),
+      onStandby: this.#ownerChecks.onStandby,
     })
   }
 
   /** Resolves once the first plan has been applied. */
   async start(): Promise<void> {
-    const { source, membership, network } = this.#options
+    const { source, membership } = this.#options
+    const inputs = this.#inputs
     source.events.on('snapshot:changed', this.#scheduleEdit)
     source.events.on('source:failed', this.#sourceFailed)
     membership?.events.on('membership:changed', this.#schedule)
     membership?.events.on('meta:changed', this.#schedule)
-    await Promise.all([source.start(), this.#openLinks(network), this.#announcers.start()])
+    const linksChanged = (): void => this.#reports.faultMonitor.linksChanged()
+    await Promise.all([source.start(), inputs.watchLinks(linksChanged), this.#announcers.start()])
     const expected = this.#warmUp()
     // Prepare before joining: peers hand addresses to this node as soon as it is a member.
     if (expected) await this.#options.prepare?.(expected)
     await membership?.start?.()
-    if (expected) await this.#linkStates.start(expected, this.#reconciler.conditions.subnets ?? [])
-    this.#rejoin.join()
+    if (expected) await inputs.linkStates.start(expected, this.#reconciler.conditions.subnets ?? [])
+    inputs.rejoin.join()
     await this.#reconciler.waitForConfigs(() => this.#warmUp())
     this.#started = true
-    this.#report({ type: 'started', message: `speaker of ${this.node} started` })
+    this.#journal.report({ type: 'started', message: `speaker of ${this.node} started` })
     this.replan()
   }
 
-  /** Watches the interfaces, for the status, faults and IPv6 prefixes. A failure is not fatal: announcers watch their own. */
-  async #openLinks(network: Network): Promise<void> {
-    try {
-      const links = await network.links()
-      if (this.#closed) await links[Symbol.asyncDispose]()
-      else {
-        this.#links = links
-        this.#hostPrefixes.setLinks(links.current())
-        links.changed(all => {
-          this.#monitor.linksChanged()
-          this.#hostPrefixes.setLinks(all)
-        })
-      }
-    } catch (error) {
-      this.#log.warn({ err: error }, 'cannot list the network interfaces for the status')
-    }
+  get #isRunning(): boolean {
+    return this.#started && !this.#isShuttingDown && !this.#closed
   }
 
   /** Schedules a plan, coalescing a burst of changes. */
   readonly #schedule = (): void => {
     if (this.#closed) return
-    this.#failoverLog.start()
+    this.#journal.failoverLog.start()
     this.#plans.within(0)
   }
 
@@ -329,111 +215,84 @@ export class Speaker implements AsyncDisposable {
   }
 
   readonly #sourceFailed = (error: CarillonError): void => {
-    this.#log.error(
+    this.#options.log.error(
       { code: error.code, ...error.details },
       'cannot read the resources; keeping the current announcements',
     )
-    this.#report({ type: 'sourceFailed', message: error.message })
+    this.#journal.report({ type: 'sourceFailed', message: error.message })
   }
 
   /** Computes and applies a new plan now. Never throws: on failure, the previous plan stays active. */
   replan(): void {
-    if (!this.#started || this.#closed || this.#isShuttingDown) return
-    const { clock } = this.#options
+    if (!this.#isRunning) return
+    const { clock, log } = this.#options
     const startedAt = clock.now()
     try {
       this.#replan()
     } catch (error) {
-      this.#metrics.failed()
-      this.#log.error({ err: error }, 'planning failed; keeping the current announcements')
+      this.#reports.metrics.failed()
+      log.error({ err: error }, 'planning failed; keeping the current announcements')
       return
     }
     const took = clock.now() - startedAt
     this.#cooldownUntil = clock.now() + cooldownFactor * took
-    this.#metrics.planned(took)
-    this.#rejoin.checkLinks()
+    this.#reports.metrics.planned(took)
+    this.#inputs.rejoin.checkLinks()
   }
 
+  /** Each stage costs what has changed since the previous plan. */
   #replan(): void {
-    const { membership, source } = this.#options
-    const liveness = this.#aliveNodes.update()
-    this.#failoverLog.begin(liveness.alive, name => membership?.silentMs?.(name))
-    const parsed = this.#parser.parse(source.current())
-    const { config } = parsed
-    this.#hostPrefixes.setPools(config.pools)
-    const plan = this.#reconciler.update(config, liveness, this.#monitor.suppressed)
-    const labels = plan.nodes.get(this.node)?.labels ?? noLabels
-    this.#checkConfiguration(config, parsed.problemsOn(labels))
+    // 1. Inputs
+    const liveness = this.#inputs.aliveNodes.update()
+    this.#reports.beforePlan(liveness.alive)
+    const vips = this.#vips.update()
+    // 2. Election
+    const plan = this.#reconciler.update(vips, liveness, this.#ownerChecks.suppressed)
     this.#plan = plan
-    this.#eligibility.update({
-      plan,
-      config,
-      own: this.#reconciler.conditions,
-      divergentNodes: this.#reconciler.divergentNodes,
-    })
-    const { isPaused, probesFirst } = this.#rejoin.policy
-    const { standsBy } = this.#reconciler
-    this.#announcers.apply(plan, { config, labels }, { isPaused, probesFirst, standsBy })
-    this.#standbyNotifier.update(isPaused)
-    this.#linkStates.update(plan, this.#reconciler.conditions.subnets)
-    const { held } = this.#announcers.vips
-    this.#uplinks.update({ held, alive: liveness.alive, subnets: this.#reconciler.conditions.subnets })
-    this.#overlaps.update(plan, held)
-    this.#reconciler.claim(plan, this.#announcers.vips)
-    // Causes are reported before the moves that they lead to.
-    this.#nodeReport.update(liveness.alive, plan)
-    this.#healthReport.update(plan, liveness.alive)
-    this.#owners.update(plan)
-    this.#failoverMetrics.endPlan()
-    this.#preferredHosts?.update(source.current(), liveness.alive ?? [this.node])
-    this.#monitor.update(plan)
-    this.#failoverLog.end()
-    this.#metrics.update(plan.pools, this.#announcers)
+    this.#reports.elected(vips, plan)
+    // 3. Announcers
+    this.#announce(vips, plan, liveness.alive)
+    // 4. Reports
+    this.#reports.applied(vips, plan, liveness.alive)
     this.events.emit('plan:changed', plan)
   }
 
-  #checkConfiguration(config: Config, problems: readonly Problem[]): void {
-    const before = this.#configuration.problems
-    const takeover = (): object => ({ takeover: this.#failoverLog.takeover })
-    const { applied, refused } = this.#configuration.update(config, problems, takeover)
-    const { length } = config.pools
-    if (applied)
-      this.#report({
-        type: 'configurationApplied',
-        message: `configuration with ${length} ${length === 1 ? 'pool' : 'pools'} applied`,
-      })
-    const [first] = refused
-    if (first) {
-      const more = refused.length > 1 ? ` (and ${refused.length - 1} more)` : ''
-      this.#report({
-        type: 'configurationRefused',
-        message: `invalid object in the configuration: ${first.kind} ${first.name} ${first.field}: ${first.message}${more}`,
-      })
-    }
-    if (problems !== before) this.events.emit('configuration:checked', problems)
+  /** Passes a plan to the announcers, and the VIPs that this node then holds to the parts that watch over them. */
+  #announce({ config }: Vips, plan: Plan, alive: ReadonlySet<string> | undefined): void {
+    const { rejoin, linkStates, uplinks } = this.#inputs
+    const { isPaused, probesFirst } = rejoin.policy
+    const { standsBy } = this.#reconciler
+    const labels = plan.nodes.get(this.node)?.labels ?? noLabels
+    this.#announcers.apply(plan, { config, labels }, { isPaused, probesFirst, standsBy })
+    this.#standbyNotifier.update(isPaused)
+    const { vips } = this.#announcers
+    const { subnets } = this.#reconciler.conditions
+    linkStates.update(plan, subnets)
+    uplinks.update({ held: vips.held, alive, subnets })
+    this.#overlaps.update(plan, vips.held)
+    this.#reconciler.claim(plan, vips)
+  }
+
+  /** Repeats the announcements, hooks and events of this node, because a peer may have announced these VIPs, or any. */
+  #reclaim(addresses: ReadonlySet<string> | undefined): void {
+    if (this.#isShuttingDown) return
+    this.#overlaps.reclaimedAt = this.#options.clock.now()
+    this.#announcers.reannounce()
+    void this.#announcers.prepare()
+    this.events.emit('addresses:contested', addresses)
+    this.events.emit('addresses:affirmed', addresses)
   }
 
   /** Computes a plan without applying it. This fills the caches, so that the first real plan does not delay gossip. */
   #warmUp(): Plan | undefined {
     try {
-      const { config } = this.#parser.parse(this.#options.source.current())
-      const { inHoldDown } = this.#aliveNodes.update()
-      return this.#reconciler.update(config, {
-        alive: new Set([this.node]),
-        ...(inHoldDown && { inHoldDown }),
-      })
+      const { inHoldDown } = this.#inputs.aliveNodes.update()
+      const liveness = { alive: new Set([this.node]), ...(inHoldDown && { inHoldDown }) }
+      return this.#reconciler.update(this.#vips.update(), liveness)
     } catch (error) {
-      this.#log.debug({ err: error }, 'the first plan failed')
+      this.#options.log.debug({ err: error }, 'the first plan failed')
       return undefined
     }
-  }
-
-  #report(event: Omit<SpeakerEvent, 'at'>): void {
-    const dated = { at: this.#options.clock.date().toISOString(), ...event }
-    this.#history.add(dated)
-    this.#failoverLog.countMove(event)
-    this.#failoverMetrics.countMove(event)
-    this.events.emit('speaker:event', dated)
   }
 
   /** The active plan. Undefined until this speaker has started. */
@@ -443,37 +302,37 @@ export class Speaker implements AsyncDisposable {
 
   /** The interfaces of this node. Empty until they have been read. */
   get links(): readonly Link[] {
-    return this.#links?.current() ?? []
+    return this.#inputs.links ?? []
   }
 
   /** The global IPv6 prefixes of this node. */
   get prefixes(): Prefixes {
-    return this.#hostPrefixes.prefixes
+    return this.#inputs.hostPrefixes.prefixes
   }
 
   /** Which of `prefixes` a router advertises, and which have expired. */
   get prefixStates(): PrefixStates {
-    return this.#hostPrefixes.states
+    return this.#inputs.hostPrefixes.states
   }
 
   /** The problems of the current configuration that affect this node. */
   get problems(): readonly Problem[] {
-    return this.#configuration.problems
+    return this.#reports.configuration.problems
   }
 
   /** The state of the configuration; see `SpeakerStatus`. */
   get configuration(): SpeakerStatus['configuration'] {
-    return configurationOf({ plan: this.#plan, problems: this.#configuration.problems })
+    return configurationOf({ plan: this.#plan, problems: this.#reports.configuration.problems })
   }
 
   /** True once a plan is active, unless this node can perform none of its roles. */
   get ready(): boolean {
-    return this.#plan !== undefined && !this.#eligibility.hasNoRoleAvailable
+    return this.#plan !== undefined && !this.#reports.eligibility.hasNoRoleAvailable
   }
 
   /** Returns the reasons why this node is ineligible or has the lowest priority. */
   obstacles(): readonly IneligibleReason[] {
-    return this.#eligibility.reasonsFor(this.node)
+    return this.#reports.eligibility.reasonsFor(this.node)
   }
 
   /** Returns the announcers that have failed, each with the reason, such as a missing capability. */
@@ -494,6 +353,15 @@ export class Speaker implements AsyncDisposable {
     return protocol === 'layer2' ? all.filter(({ status }) => !this.withholds(status.address)) : all
   }
 
+  /**
+   * Returns a function that finds the part of `announcements` for one address or prefix, for listeners of `announcements:changed`. It
+   * reads the announcers once, so get a new one after each change.
+   */
+  announcementFinder(protocol: Protocol): (address: string) => readonly Announcement[] {
+    const find = announcementFinder(this.#announcers.runners, protocol)
+    return address => (protocol === 'layer2' && this.withholds(address) ? [] : find(address))
+  }
+
   /** Whether this node is elected for a layer 2 address but does not hold it, because it is paused, probes, or defers to another host. */
   withholds(address: string): boolean {
     return this.#announcers.vips.withholds(address)
@@ -509,61 +377,22 @@ export class Speaker implements AsyncDisposable {
    * @param of selects Services: `namespace/name`, or an address
    */
   status(of?: string): SpeakerStatus {
-    return describeSpeaker(this.#parts(of))
+    return describeSpeaker(this.#reports.statusParts(of))
   }
 
   /** The status without the parts that grow with the number of addresses. Cheap enough to poll every second. */
   overview(): SpeakerOverview {
-    return describeOverview(this.#parts(undefined))
+    return describeOverview(this.#reports.statusParts(undefined))
   }
 
   /** Returns when this node saw the current owner of a Service (`namespace/name`) elected. */
   ownedSince(service: string): Date | undefined {
-    return this.#owners.since(service)
+    return this.#reports.owners.since(service)
   }
 
   /** Like `ownedSince`, for the entry at index `place` of the Service's `placements`. */
   placedSince(service: string, place: number): Date | undefined {
-    return this.#owners.since(service, place)
-  }
-
-  #parts(of: string | undefined): StatusParts {
-    const { version, membership, clock, source, assignments } = this.#options
-    const { config } = this.#configuration
-    const whyPending = (key: string): Reason | undefined =>
-      config && pendingReason(key, source.current(), config, this.#classes)
-    return {
-      node: this.node,
-      version,
-      startedAt: this.startedAt,
-      upMs: Math.round(clock.now() - this.#createdAt),
-      now: clock.date(),
-      // Without gossip every node of the source is shown.
-      members: membership?.alive() ? this.#nodeReport.withReaped(membership.members()) : undefined,
-      unencrypted: membership?.isEncrypted === false,
-      unanswered: membership?.unanswered?.() ?? [],
-      alive: this.#aliveNodes.alive(),
-      links: this.#links?.current() ?? [],
-      runners: this.#announcers.runners,
-      plan: this.#plan,
-      problems: [
-        ...this.#configuration.problems,
-        ...this.#reconciler.problems(),
-        ...announcementProblems(
-          this.node,
-          this.#plan,
-          this.#configuration.config,
-          this.#options.source.current().services,
-        ),
-        ...(this.#preferredHosts?.problems ?? []),
-      ],
-      faults: this.faults,
-      owners: this.#owners,
-      events: this.#history.list(),
-      ineligibleReasonsOf: (name, member) => this.#eligibility.reasonsFor(name, member),
-      whyPending: assignments === 'adopt' ? whyPending : undefined,
-      of,
-    }
+    return this.#reports.owners.since(service, place)
   }
 
   /**
@@ -584,7 +413,8 @@ export class Speaker implements AsyncDisposable {
    */
   prepareShutdown(shutdown?: Shutdown): void {
     this.#isShuttingDown = true
-    this.#monitor.prepareShutdown()
+    this.#ownerChecks.prepareShutdown()
+    this.#reports.faultMonitor.prepareShutdown()
     this.#standbyNotifier[Symbol.dispose]()
     this.#announcers.prepareShutdown(shutdown)
   }
@@ -609,23 +439,18 @@ export class Speaker implements AsyncDisposable {
     source.events.off('source:failed', this.#sourceFailed)
     membership?.events.off('membership:changed', this.#schedule)
     membership?.events.off('meta:changed', this.#schedule)
-    this.#aliveNodes[Symbol.dispose]()
-    this.#linkStates[Symbol.dispose]()
-    this.#uplinks[Symbol.dispose]()
-    this.#overlaps[Symbol.dispose]()
-    this.#reconciler[Symbol.dispose]()
-    this.#rejoin[Symbol.dispose]()
-    this.#standbyNotifier[Symbol.dispose]()
-    this.#eligibility[Symbol.dispose]()
-    this.#monitor[Symbol.dispose]()
-    this.#nodeReport[Symbol.dispose]()
-    this.#preferredHosts?.[Symbol.dispose]()
+    this.#inputs.stop()
+    const parts = [
+      this.#vips,
+      this.#overlaps,
+      this.#reconciler,
+      this.#standbyNotifier,
+      this.#ownerChecks,
+      this.#reports,
+    ]
+    for (const part of parts) part[Symbol.dispose]()
     await this.#announcers[Symbol.asyncDispose]()
-    await Promise.allSettled([
-      source[Symbol.asyncDispose](),
-      this.#hostPrefixes[Symbol.asyncDispose](),
-      this.#links?.[Symbol.asyncDispose](),
-    ])
+    await Promise.allSettled([source[Symbol.asyncDispose](), this.#inputs[Symbol.asyncDispose]()])
     this.events.removeAllListeners()
   }
 }

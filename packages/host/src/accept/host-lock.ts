@@ -20,7 +20,7 @@ export async function lockHostState(gossipPort: number): Promise<Disposable> {
     if (error.code !== 'EADDRINUSE') return
     throw new CarillonError(
       'HOST_REFUSES',
-      `another speaker on this host uses --accept with gossip port ${gossipPort}: stop that speaker, or choose another port with --gossip-bind`,
+      `another speaker on this host accepts VIPs with gossip port ${gossipPort}: stop that speaker, or bind gossip to another port`,
       { gossipPort },
     )
   })

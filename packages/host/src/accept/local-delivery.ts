@@ -1,16 +1,9 @@
 import type { Delivery, Speaker } from '@carillon/core'
-import type {
-  Advertisement,
-  AnnouncementStatus,
-  Announcer,
-  AnnouncerEvents,
-  AnnouncerFactory,
-  ClosableAnnouncer,
-  Plan,
-} from '@carillon/model'
-import { CarillonError, familyOf } from '@carillon/runtime'
+import type { Advertisement, AnnouncerFactory, ClosableAnnouncer, Plan } from '@carillon/model'
+import { familyOf } from '@carillon/runtime'
 import { EventEmitter } from 'eventemitter3'
 import type { KernelRefusal } from '../refusals/kernel-refusal.ts'
+import { DeliveryAnnouncer } from './delivery-announcer.ts'
 import type { DeliveryBackend } from './delivery-backend.ts'
 import type { TargetEndpoint } from './targets.ts'
 
@@ -29,6 +22,8 @@ export class LocalDelivery implements Delivery {
   readonly events: EventEmitter<LocalDeliveryEvents> = new EventEmitter()
   readonly announcers: readonly AnnouncerFactory<ClosableAnnouncer>[]
   readonly #backend: DeliveryBackend
+  readonly #layer2: DeliveryAnnouncer
+  readonly #bgp: DeliveryAnnouncer
   readonly #announcers: readonly DeliveryAnnouncer[]
   #speaker: Pick<Speaker, 'plan'> | undefined
   #open: number
@@ -47,14 +42,10 @@ export class LocalDelivery implements Delivery {
         lock?.[Symbol.dispose]()
       }
     }
-    const shared = { backend, update, close }
-    this.#announcers = [
-      new DeliveryAnnouncer('accept', 'one', { ...shared, addressesOf: ({ address }) => [address] }),
-      new DeliveryAnnouncer('accept-bgp', 'each', {
-        ...shared,
-        addressesOf: advertisement => this.#addressesOfPrefix(advertisement),
-      }),
-    ]
+    const context = { backend, update, close, addressesOfPrefix: this.#addressesOfPrefix.bind(this) }
+    this.#layer2 = new DeliveryAnnouncer('accept', 'one', context)
+    this.#bgp = new DeliveryAnnouncer('accept-bgp', 'each', context)
+    this.#announcers = [this.#layer2, this.#bgp]
     this.#open = this.#announcers.length
     this.announcers = this.#announcers.map(announcer => () => announcer)
     backend.onChange = addresses => {
@@ -76,7 +67,7 @@ export class LocalDelivery implements Delivery {
 
   /** Keeps accepting the VIPs of the current BGP routes, regardless of later plans, until the result is disposed. */
   hold(): Disposable {
-    const addresses = this.#addressesOf(this.#announcers.filter(({ speakers }) => speakers === 'each'))
+    const addresses = this.#bgp.vips
     this.#holds.add(addresses)
     return {
       [Symbol.dispose]: () => {
@@ -113,20 +104,17 @@ export class LocalDelivery implements Delivery {
   /** Subscribes to a speaker's plans, which map BGP prefixes to Service addresses. */
   follow(speaker: Pick<Speaker, 'plan' | 'events'>): void {
     this.#speaker = speaker
+    let isFirst = true
     speaker.events.on('plan:changed', plan => {
       void this.#backend.planned?.(plan)
-      this.#update()
+      // The first plan also tells the backend that the VIPs of a crashed process are not wanted.
+      if (isFirst || this.#bgp.routesAny(new Set(plan.changed))) this.#update()
+      isFirst = false
     })
   }
 
   #update(): void {
-    this.#backend.accept(new Set([this.#addressesOf(this.#announcers), ...this.#holds].flat()))
-  }
-
-  #addressesOf(announcers: readonly DeliveryAnnouncer[]): readonly string[] {
-    return announcers.flatMap(announcer =>
-      announcer.desired.flatMap(advertisement => announcer.addressesOf(advertisement)),
-    )
+    this.#backend.accept(new Set(this.#layer2.vips.concat(this.#bgp.vips, ...this.#holds)))
   }
 
   /** The Service addresses that a BGP prefix is advertised for. */
@@ -136,75 +124,5 @@ export class LocalDelivery implements Delivery {
     return services
       .flatMap(key => this.#speaker?.plan?.services.get(key)?.addresses ?? [])
       .filter(candidate => familyOf(candidate) === family)
-  }
-}
-
-interface Shared {
-  readonly backend: DeliveryBackend
-  readonly update: () => void
-  readonly close: () => Promise<void>
-  /** The VIPs that an advertisement covers. */
-  readonly addressesOf: (advertisement: Advertisement) => readonly string[]
-}
-
-class DeliveryAnnouncer implements ClosableAnnouncer {
-  readonly name: string
-  readonly speakers: Announcer['speakers']
-  readonly families = [4, 6] as const
-  readonly events: EventEmitter<AnnouncerEvents> = new EventEmitter()
-  desired: readonly Advertisement[] = []
-  readonly #shared: Shared
-  #closed = false
-
-  constructor(name: string, speakers: Announcer['speakers'], shared: Shared) {
-    this.name = name
-    this.speakers = speakers
-    this.#shared = shared
-  }
-
-  async start(): Promise<void> {}
-
-  announce(desired: readonly Advertisement[]): void {
-    if (this.#closed) return
-    this.desired = [...desired]
-    this.#shared.update()
-  }
-
-  addressesOf(advertisement: Advertisement): readonly string[] {
-    return this.#shared.addressesOf(advertisement)
-  }
-
-  status(): readonly AnnouncementStatus[] {
-    return this.desired.map(advertisement => this.#statusOf(advertisement))
-  }
-
-  #statusOf(advertisement: Advertisement): AnnouncementStatus {
-    const { address } = advertisement
-    const { backend } = this.#shared
-    const addresses = this.addressesOf(advertisement)
-    const states = addresses.map(vip => backend.stateOf(vip))
-    const error = states.find(state => state instanceof CarillonError)
-    if (error) return { address, state: 'failed', via: [], error }
-    if (states.includes('pending')) return { address, state: 'pending', via: [] }
-    const warning = addresses.map(vip => backend.warningOf?.(vip)).find(found => found !== undefined)
-    return { address, state: 'announced', via: [backend.via], ...(warning && { error: warning }) }
-  }
-
-  /** Emits `announcement:changed` for each advertisement that covers one of these addresses. */
-  report(changed: ReadonlySet<string>): void {
-    if (this.#closed) return
-    for (const advertisement of this.desired)
-      if (this.addressesOf(advertisement).some(address => changed.has(address)))
-        this.events.emit('announcement:changed', this.#statusOf(advertisement))
-  }
-
-  close(): Promise<void> {
-    return this[Symbol.asyncDispose]()
-  }
-
-  async [Symbol.asyncDispose](): Promise<void> {
-    if (this.#closed) return
-    this.#closed = true
-    await this.#shared.close()
   }
 }

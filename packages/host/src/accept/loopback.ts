@@ -158,7 +158,7 @@ export class LoopbackBackend implements DeliveryBackend {
 
   refusals(): readonly KernelRefusal[] {
     return [...this.#errors].map(([address, { message }]) => ({
-      feature: 'local delivery (--accept local)',
+      feature: 'local delivery',
       cause: message,
       addresses: [address],
     }))
@@ -170,8 +170,9 @@ export class LoopbackBackend implements DeliveryBackend {
   }
 
   #addMissing(addresses: Iterable<string> = this.#wanted): void {
-    const present = [this.#held, this.#foreign, this.#adding]
-    const missing = [...addresses].filter(address => !present.some(set => set.has(address)))
+    const missing = [...addresses].filter(
+      address => !this.#held.has(address) && !this.#foreign.has(address) && !this.#adding.has(address),
+    )
     if (missing.length === 0) return
     for (const address of missing) this.#adding.add(address)
     this.#track(this.#add(missing))

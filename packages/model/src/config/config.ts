@@ -132,6 +132,8 @@ export interface Peer {
    * Annotation `carillon.io/bgp-ttl-security`.
    */
   readonly ttlSecurity?: number
+  /** What the user's configuration calls this peer and its settings, for messages. @default the names in a BGPPeer */
+  readonly terms?: Readonly<Record<'peer' | 'localAs' | 'password' | 'holdTime' | 'dualStack', string>>
 }
 
 /** A validated BFDProfile with defaults. Times in milliseconds. */

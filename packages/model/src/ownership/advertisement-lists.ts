@@ -1,25 +1,44 @@
-import { compareText, sameList } from '@carillon/runtime/unstable'
+import { changedKeys, withItems } from '@carillon/runtime/unstable'
 import type { Advertisement } from '../announcer.ts'
 
-const none: readonly never[] = []
+const addressOf = ({ address }: Advertisement): string => address
 
-/** Lazily computed, sorted advertisement lists by node. An unchanged list keeps its identity across plans. */
+interface Derived<Entry> {
+  readonly source: ReadonlyMap<string, unknown>
+  readonly dependency: unknown
+  readonly list: readonly Entry[]
+}
+
+/**
+ * The sorted advertisement lists by node, which successive plans share. A list is updated on demand, for the addresses that have changed
+ * since it was last read. Unchanged lists and entries keep their identity.
+ */
 export class AdvertisementLists<Entry extends Advertisement> {
-  readonly #lists = new Map<string, readonly Entry[]>()
-  readonly #former: ReadonlyMap<string, readonly Entry[]>
+  readonly #byNode = new Map<string, Derived<Entry>>()
 
-  constructor(previous?: AdvertisementLists<Entry>) {
-    this.#former = new Map(previous && [...previous.#former, ...previous.#lists])
+  /**
+   * @param source a plan's addresses or prefixes
+   * @param dependency a further input of `entryOf`. All entries are computed again when it changes.
+   */
+  of<Planned>(
+    node: string,
+    source: ReadonlyMap<string, Planned>,
+    dependency: unknown,
+    entryOf: (planned: Planned, before: Entry | undefined) => Entry | undefined,
+  ): readonly Entry[] {
+    const last = this.#byNode.get(node)
+    const changed = changedKeys<unknown>(last?.source, source)
+    const stale = last?.dependency === dependency ? changed : new Set([...changed, ...source.keys()])
+    const list = withItems(last?.list ?? [], addressOf, stale, (address, before) => {
+      const planned = source.get(address)
+      return planned === undefined ? undefined : entryOf(planned, before)
+    })
+    this.#byNode.set(node, { source, dependency, list })
+    return list
   }
 
-  /** @param listOf computes the list in any order. It receives the previous plan's list, to reuse entries. */
-  of(node: string, listOf: (before: readonly Entry[]) => readonly Entry[]): readonly Entry[] {
-    const known = this.#lists.get(node)
-    if (known) return known
-    const before = this.#former.get(node) ?? none
-    const list = listOf(before).toSorted((a, b) => compareText(a.address, b.address))
-    const now = sameList(before, list) ? before : list
-    this.#lists.set(node, now)
-    return now
+  /** Forgets the list of a node that no longer exists. */
+  forget(node: string): void {
+    this.#byNode.delete(node)
   }
 }

@@ -1,3 +1,4 @@
+import { changedKeys } from '@carillon/runtime/unstable'
 import type { LabelMap } from '../config/config.ts'
 import type { Node } from '../resources/index.ts'
 import { conditionsForVersion, type NodeConditions, sameInability } from './node-metadata.ts'
@@ -173,3 +174,13 @@ export function isEligible(facts: NodeFacts): boolean {
   const { alive, apart, networkUnavailable, excluded, leaving } = facts
   return alive && !apart && !networkUnavailable && !excluded && !leaving
 }
+
+/** A node that has changed, appeared or disappeared. */
+export interface NodeChange {
+  readonly name: string
+  readonly before: NodeFacts | undefined
+  readonly after: NodeFacts | undefined
+}
+
+export const nodeChanges = (before: Cluster, after: Cluster): readonly NodeChange[] =>
+  Array.from(changedKeys(before, after), name => ({ name, before: before.get(name), after: after.get(name) }))

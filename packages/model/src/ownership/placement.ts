@@ -1,7 +1,7 @@
 import { type Candidate, familyOf, type RankedCandidate, rank } from '@carillon/runtime'
 import type { Cluster } from './cluster.ts'
 import { canAnnounce, priorityBonus } from './layer2/candidate-set.ts'
-import { type Election, forAddress } from './layer2/elections.ts'
+import { type Election, electionFor } from './layer2/elect-owner.ts'
 import { layer2IneligibleReason, layer2Score } from './layer2/intent.ts'
 import type { PreferredOwners } from './layer2/preferred-owner.ts'
 import { syncStep } from './layer2/sync-candidates.ts'
@@ -121,7 +121,7 @@ export function placementsOf(record: ServiceRecord, nodes: Nodes): readonly [Pla
   const first = elections[0]?.address
   if (elections.every(({ address }) => address === first))
     return [new Placement(addresses, ownerOf(record), first, nodes, record)]
-  const pairKeys = addresses.map(address => forAddress(elections, elections, assignment, address)?.address)
+  const pairKeys = addresses.map(address => electionFor(address, elections, assignment)?.address)
   const among = (pairKey: string | undefined): Placement => {
     const isOurs = (_: unknown, i: number): boolean => pairKeys[i] === pairKey
     const owner = ownerOf({ owners: owners.filter(isOurs) })

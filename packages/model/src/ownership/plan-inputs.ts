@@ -2,8 +2,16 @@ import type { Allocation } from '../allocation/index.ts'
 import type { Config } from '../config/config.ts'
 import type { Snapshot } from '../snapshot.ts'
 import type { ClusterInputs } from './cluster.ts'
-import type { ElectionOverrides } from './layer2/elections.ts'
+import type { ElectionOverrides } from './layer2/elect-owner.ts'
 import type { PreferredOwner } from './layer2/preferred-owner.ts'
+import type { VipSpecs } from './vip-spec.ts'
+
+/** The inputs of the `Engine`: those of a plan, with specifications instead of resources. */
+export interface EngineInputs extends Omit<PlanInputs, 'snapshot' | 'config' | 'allocation'> {
+  readonly specs: VipSpecs
+  readonly nodes: ClusterInputs['nodes']
+  readonly pools: Allocation['pools']
+}
 
 /** The inputs of a plan. */
 export interface PlanInputs extends Omit<ClusterInputs, 'nodes'>, ElectionOverrides {

@@ -3,6 +3,7 @@ import fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
 import type { Assignment } from '../allocation/index.ts'
 import type { AnnouncerRole, PeerRoute } from '../announcer.ts'
+import { ResourceCompiler } from '../compile/resource-compiler.ts'
 import type { EndpointSlice, Node } from '../resources/index.ts'
 import {
   type AdSpec,
@@ -19,7 +20,9 @@ import {
   service,
   slice,
 } from '../test-support/plan-fixtures.ts'
+import { planResults } from '../test-support/plan-results.ts'
 import { bgpOracle } from '../test-support/reference-bgp-plan.ts'
+import { referencePlan } from '../test-support/reference-planner.ts'
 import { describeInvalid, describePlan, type ServiceDocument } from './describe.ts'
 import { explain } from './explain.ts'
 import type { NodeConditions } from './node-metadata.ts'
@@ -900,6 +903,34 @@ describe('over any sequence of edits', () => {
         }
       }),
       { numRuns: 200 },
+    )
+  })
+
+  it('has the owners, reasons and standby lists of the reference planner', () => {
+    fc.assert(
+      fc.property(fc.array(fc.array(anyEdit, { minLength: 1, maxLength: 3 }), { maxLength: 12 }), rounds => {
+        const planner = new Planner()
+        const winners = () => planner.winners()
+        let world = initial
+        for (const [round, edits] of rounds.entries()) {
+          for (const edit of edits) world = edit(world)
+          // The standby list is cached for one node, and is not read after every plan.
+          const nodes = round % 3 === 1 ? [] : ['n2']
+          const actual = {
+            plan: planner.update(world),
+            winners,
+            standbyAddresses: planner.successions.bind(planner),
+          }
+          const expected = referencePlan({
+            ...world,
+            specs: new ResourceCompiler().update(world),
+            nodes: world.snapshot.nodes,
+            pools: world.allocation.pools,
+          })
+          expect(planResults(actual, nodes)).toEqual(planResults(expected, nodes))
+        }
+      }),
+      { numRuns: 300 },
     )
   })
 

@@ -1,6 +1,9 @@
 import { elect, type RankedCandidate } from '@carillon/runtime'
+import { type ChangeTracking, changedKeys } from '@carillon/runtime/unstable'
 import type { Allocation, Assignment } from '../allocation/index.ts'
 import { type Advertisement, type AnnouncerRole, roleOf } from '../announcer.ts'
+import { isGeneratedPool } from '../config/pools/generated-pool.ts'
+import { advertisementOf } from './advertisement.ts'
 import type { AdvertisementLists } from './advertisement-lists.ts'
 import { bgpChecks, bgpIneligibleReason, canServeFrom, prefixesWith } from './bgp/intent.ts'
 import type { BgpAdvertisement, RoutePlan } from './bgp/route-plan.ts'
@@ -86,11 +89,29 @@ export class ServicePlan {
   }
 
   get namespace(): string {
-    return this.#record.service.metadata.namespace
+    return this.#record.service?.metadata.namespace ?? this.key.slice(0, this.key.indexOf('/'))
   }
 
   get name(): string {
-    return this.#record.service.metadata.name
+    return this.#record.service?.metadata.name ?? this.key.slice(this.key.indexOf('/') + 1)
+  }
+
+  /** With `setAddresses`: the key of the entry. */
+  get entryKey(): string | undefined {
+    return this.#record.entry?.key
+  }
+
+  /** What the user calls the Service: the key of a list's entry, the IP of an `--address`, or else `key`. */
+  get displayName(): string {
+    const { key, entry, assignment } = this.#record
+    if (entry) return entry.key
+    return (isGeneratedPool(assignment.pool) && assignment.addresses[0]) || key
+  }
+
+  /** The prefixes in which nodes announce an address of the Service by BGP. */
+  prefixesWith(address: string): readonly string[] {
+    const { bgp } = this.#record
+    return bgp ? prefixesWith(bgp, address) : []
   }
 
   get state(): Assignment['state'] {
@@ -300,7 +321,7 @@ export class ServicePlan {
 }
 
 /** The Services of a state, each wrapped on first access. */
-class ServicePlans implements ReadonlyMap<string, ServicePlan> {
+class ServicePlans implements ReadonlyMap<string, ServicePlan>, ChangeTracking {
   readonly #state: PlanState
 
   constructor(state: PlanState) {
@@ -309,6 +330,12 @@ class ServicePlans implements ReadonlyMap<string, ServicePlan> {
 
   get size(): number {
     return this.#state.records.size
+  }
+
+  keysChangedSince(earlier: ReadonlyMap<string, unknown>): ReadonlySet<string> | undefined {
+    return earlier instanceof ServicePlans
+      ? changedKeys(earlier.#state.records, this.#state.records)
+      : undefined
   }
 
   has(key: string): boolean {
@@ -354,6 +381,9 @@ export class Plan {
    */
   readonly changed: readonly string[]
   readonly #state: PlanState
+  /** By node. The lists in `#state` follow whichever plan was read last, so each plan keeps those that it has returned. */
+  readonly #addressesByNode = new Map<string, readonly Layer2Advertisement[]>()
+  readonly #prefixesByNode = new Map<string, readonly BgpAdvertisement[]>()
 
   constructor(state: PlanState, changed: readonly string[]) {
     this.services = new ServicePlans(state)
@@ -381,27 +411,33 @@ export class Plan {
   advertisementsFor(node: string, role: 'each'): readonly BgpAdvertisement[]
   advertisementsFor(node: string, role: AnnouncerRole | 'one' | 'each'): readonly Advertisement[]
   advertisementsFor(node: string, role: AnnouncerRole | 'one' | 'each'): readonly Advertisement[] {
-    const { addresses, addressLists, routeLists } = this.#state
     const { speakers, advertises } = roleOf(typeof role === 'string' ? { speakers: role } : role)
     if (advertises === 'layer2')
-      return speakers === 'one'
-        ? addressLists.of(node, () =>
-            [...addresses.values()].flatMap(addressPlan =>
-              addressPlan.node === node ? (addressPlan.advertisement ?? []) : [],
-            ),
-          )
-        : this.#eligibleAddresses(node)
-    const prefixes = routeLists.of(node, before => this.#prefixes(node, before))
+      return speakers === 'one' ? this.#ownedAddresses(node) : this.#eligibleAddresses(node)
+    const prefixes = this.#prefixes(node)
     return speakers === 'each' ? prefixes : prefixes.filter(({ address }) => this.#ownerOf(address) === node)
   }
 
+  #ownedAddresses(node: string): readonly Layer2Advertisement[] {
+    const { addresses, addressLists } = this.#state
+    const list =
+      this.#addressesByNode.get(node) ??
+      addressLists.of(node, addresses, undefined, planned =>
+        planned.node === node ? planned.advertisement : undefined,
+      )
+    this.#addressesByNode.set(node, list)
+    return list
+  }
+
   /** The prefixes that the node announces. Equal advertisements keep their identity. */
-  #prefixes(node: string, before: readonly BgpAdvertisement[]): readonly BgpAdvertisement[] {
-    const { routes, cluster } = this.#state
+  #prefixes(node: string): readonly BgpAdvertisement[] {
+    const { routes, routeLists, cluster } = this.#state
     const facts = cluster.get(node)
-    if (!facts) return []
-    const known = new Map(before.map(advertisement => [advertisement.address, advertisement]))
-    return [...routes.values()].flatMap(route => route.on(facts, known.get(route.prefix)) ?? [])
+    const list =
+      this.#prefixesByNode.get(node) ??
+      routeLists.of(node, routes, facts, (route, before) => facts && route.on(facts, before))
+    this.#prefixesByNode.set(node, list)
+    return list
   }
 
   /** The addresses that the node is eligible for. */
@@ -420,7 +456,8 @@ export class Plan {
         const intents = eligible.map(({ claim: intent }) => intent)
         const keys = eligible.map(({ key }) => key)
         const interfaces = layer2Interfaces(intents, facts)
-        return [{ address, services: keys, options: { interfaces, elected: owner === node } }]
+        const options = { interfaces, elected: owner === node }
+        return [advertisementOf(address, keys, options, records.get(keys[0] ?? '')?.entry)]
       })
       .sort((a, b) => (a.address < b.address ? -1 : 1))
   }

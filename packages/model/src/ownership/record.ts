@@ -2,13 +2,16 @@ import { sameList } from '@carillon/runtime/unstable'
 import type { Assignment } from '../allocation/index.ts'
 import type { Service } from '../resources/index.ts'
 import type { BgpIntent } from './bgp/intent.ts'
-import type { Election } from './layer2/elections.ts'
+import type { Election } from './layer2/elect-owner.ts'
 import type { Layer2Intent } from './layer2/intent.ts'
+import type { VipEntry } from './vip-spec.ts'
 
-/** The planner's record of a Service. Immutable. */
+/** The engine's record of a `VipSpec`. Immutable. */
 export interface ServiceRecord {
   readonly key: string
-  readonly service: Service
+  /** See `VipSpec`. */
+  readonly service: Service | undefined
+  readonly entry?: VipEntry | undefined
   readonly assignment: Assignment
   /** Whether the pool of the assignment exists. */
   readonly pooled: boolean
@@ -34,7 +37,7 @@ export const isSynced = ({ elections }: Pick<ServiceRecord, 'elections'>): boole
 const nothing: readonly never[] = []
 
 /** The assigned addresses of a Service. */
-export function heldBy(record: ServiceRecord | undefined): readonly string[] {
+export function heldBy(record: Pick<ServiceRecord, 'assignment'> | undefined): readonly string[] {
   return record?.assignment.state === 'assigned' ? record.assignment.addresses : nothing
 }
 
@@ -43,6 +46,7 @@ export function sameRecord(a: ServiceRecord | undefined, b: ServiceRecord | unde
   if (!a || !b) return a === b
   return (
     a.service === b.service &&
+    a.entry === b.entry &&
     a.assignment === b.assignment &&
     a.pooled === b.pooled &&
     a.layer2 === b.layer2 &&

@@ -1,9 +1,6 @@
-import { familyOf } from '@carillon/runtime'
-import { isGeneratedPool } from '../config/pools/generated-pool.ts'
-import type { Cluster } from './cluster.ts'
-import { dutyOf } from './node-metadata.ts'
 import type { Plan, ServicePlan } from './plan.ts'
 import type { Protocol } from './protocol.ts'
+import { type UnannouncedCause, unannouncedCause } from './unannounced-cause.ts'
 import { type ReasonText, reasonText, type SilenceReason } from './verdict.ts'
 
 /** Why no node announces an address. */
@@ -12,26 +9,6 @@ export interface Unannounced {
   readonly because: SilenceReason | undefined
   readonly message: string
   readonly advice: string
-}
-
-/** The maximum number of nodes to examine. More nodes would rarely give a different reason. */
-const maxNodes = 20
-
-const samples = new WeakMap<Cluster, readonly string[]>()
-
-/** The first alive nodes by name, or the first of all nodes if none is alive. */
-function sampleOf(cluster: Cluster): readonly string[] {
-  let names = samples.get(cluster)
-  if (!names) {
-    const all = [...cluster.values()]
-    const aliveNodes = all.filter(({ alive }) => alive)
-    names = (aliveNodes.length > 0 ? aliveNodes : all)
-      .map(({ name }) => name)
-      .sort()
-      .slice(0, maxNodes)
-    samples.set(cluster, names)
-  }
-  return names
 }
 
 /** Cluster-wide wording for the entries of `reasons` that describe a single node. */
@@ -79,36 +56,62 @@ const textOf = (because: SilenceReason, protocol: Protocol): ReasonText =>
       }
     : (everywhere[because] ?? reasonText(because, protocol))
 
-/** The text for `noLocalEndpoints`, which names a node that has a Pod but no speaker. */
-function localEndpointsText(plan: Plan, service: ServicePlan): ReasonText {
-  const node = service.endpointNodes.find(name => plan.nodes.get(name)?.alive === false)
-  if (node === undefined) return textOf('noLocalEndpoints', 'layer2')
-  const sentence = `externalTrafficPolicy is Local, and node "${node}" has a Pod of the Service, but no running speaker`
-  const { taints } = plan.nodes.get(node) ?? {}
-  if (taints === undefined) return { sentence, advice: reasonText('notAlive', 'layer2').advice }
-  return {
-    sentence: `${sentence}; the node has the taint ${taints}`,
-    advice: 'add a toleration to the speakers, with speaker.tolerations in the chart',
+/** Words a cause in the terms of Kubernetes and of the command line. */
+export function causeText(cause: UnannouncedCause): ReasonText {
+  switch (cause.code) {
+    case 'noEligibleNode':
+      return textOf(cause.because, cause.protocol)
+    case 'notAdvertised':
+      return {
+        sentence: `no L2Advertisement and no BGPAdvertisement selects pool "${cause.pool}"`,
+        advice: 'create one, or add the pool to one',
+      }
+    case 'noSpeaker': {
+      const sentence = `externalTrafficPolicy is Local, and node "${cause.node}" has a Pod of the Service, but no running speaker`
+      if (cause.taints === undefined) return { sentence, advice: reasonText('notAlive', 'layer2').advice }
+      return {
+        sentence: `${sentence}; the node has the taint ${cause.taints}`,
+        advice: 'add a toleration to the speakers, with speaker.tolerations in the chart',
+      }
+    }
+    case 'familyNotRouted':
+      return {
+        sentence: `no BGP session carries IPv${cause.family}`,
+        advice: 'use a peerAddress of that family, or dualStackAddressFamily',
+      }
+    case 'cannotAnnounce': {
+      const setting = cause.isGenerated ? 'the interface name' : 'the interfaces of the L2Advertisement'
+      return {
+        sentence: `node "${cause.node}" ${cause.limitation}`,
+        advice: `correct ${setting}, or check "carillon members"`,
+      }
+    }
   }
 }
 
-/** The reason of the node that passes the most eligibility checks. */
-function closestFailure(
+const reasonsByCode = {
+  notAdvertised: undefined,
+  noSpeaker: 'noLocalEndpoints',
+  familyNotRouted: 'noPeer',
+  cannotAnnounce: 'cannotAnnounce',
+} as const
+
+/** `whyUnannounced`, with the words of any front end. */
+export function describeUnannounced(
+  plan: Plan,
   service: ServicePlan,
-  nodes: readonly string[],
-): { readonly node: string; readonly protocol: Protocol; readonly because: SilenceReason } | undefined {
-  let furthest = -1
-  let found: ReturnType<typeof closestFailure>
-  for (const protocol of service.protocols.toReversed())
-    for (const node of nodes) {
-      const verdict = service.verdict(node, protocol)
-      if (verdict.speak) continue
-      const passed = service.gates(node, protocol).length
-      if (passed <= furthest) continue
-      furthest = passed
-      found = { node, protocol, because: verdict.because }
-    }
-  return found
+  address: string,
+  word: (cause: UnannouncedCause) => ReasonText,
+): Unannounced | undefined {
+  const cause = unannouncedCause(plan, service, address)
+  if (!cause) return undefined
+  const { sentence, advice } = word(cause)
+  const subject =
+    cause.code === 'cannotAnnounce'
+      ? `no node can announce ${address} by layer2`
+      : `no node announces ${address}`
+  const because = cause.code === 'noEligibleNode' ? cause.because : reasonsByCode[cause.code]
+  return { because, message: `${subject}: ${sentence}`, advice }
 }
 
 /**
@@ -116,60 +119,5 @@ function closestFailure(
  * plan does not know may be announcing it.
  */
 export function whyUnannounced(plan: Plan, service: ServicePlan, address: string): Unannounced | undefined {
-  const { protocols, pool = '' } = service
-  const nodes = sampleOf(plan.nodes)
-  const silent = (because: SilenceReason | undefined, text: ReasonText): Unannounced => ({
-    because,
-    message: `no node announces ${address}: ${text.sentence}`,
-    advice: text.advice,
-  })
-  const [first = ''] = nodes
-  const verdict = service.verdict(first)
-  if (!verdict.speak && verdict.because === 'ipNotAllowed')
-    return silent('ipNotAllowed', reasonText('ipNotAllowed', 'layer2'))
-  if (protocols.length === 0)
-    return silent(undefined, {
-      sentence: `no L2Advertisement and no BGPAdvertisement selects pool "${pool}"`,
-      advice: 'create one, or add the pool to one',
-    })
-  const failure = closestFailure(service, nodes)
-  const family = familyOf(address)
-  const isElected = failure && ['cannotAnnounce', 'notOwner', 'otherSubnet'].includes(failure.because)
-  if (failure?.because === 'noLocalEndpoints')
-    return silent(failure.because, localEndpointsText(plan, service))
-  if (failure && !isElected) return silent(failure.because, textOf(failure.because, failure.protocol))
-  if (!protocols.includes('layer2')) {
-    if (failure?.because === 'notOwner') return silent('notOwner', textOf('notOwner', 'bgp'))
-    return silent('noPeer', {
-      sentence: `no BGP session carries IPv${family}`,
-      advice: 'use a peerAddress of that family, or dualStackAddressFamily',
-    })
-  }
-  // The Service may pass all checks because the other address of its pair has an owner, so check this family.
-  const unable = nodes.find(name => layer2Limitation(plan, service, name, address) !== undefined)
-  if (unable === undefined) return undefined
-  const setting = isGeneratedPool(pool) ? 'the interface name' : 'the interfaces of the L2Advertisement'
-  return {
-    because: 'cannotAnnounce',
-    message: `no node can announce ${address} by layer2: node "${unable}" ${layer2Limitation(plan, service, unable, address)}`,
-    advice: `correct ${setting}, or check "carillon members"`,
-  }
-}
-
-/** Why a node cannot announce an address on layer 2, worded to follow the node's name. */
-function layer2Limitation(
-  plan: Plan,
-  service: ServicePlan,
-  node: string,
-  address: string,
-): string | undefined {
-  const { unable = {}, without = {} } = plan.nodes.get(node)?.inability ?? {}
-  const role = dutyOf(familyOf(address))
-  const why = unable[role]
-  if (why !== undefined) return `says: ${why}`
-  const interfaces = service.interfaces(node)
-  if (interfaces === 'all' || interfaces.length === 0) return undefined
-  return interfaces.every(name => without[role]?.has(name))
-    ? `cannot use ${interfaces.join(' or ')}`
-    : undefined
+  return describeUnannounced(plan, service, address, causeText)
 }

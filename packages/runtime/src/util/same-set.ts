@@ -8,8 +8,16 @@ export function sameSet(a: ReadonlySet<string> | undefined, b: ReadonlySet<strin
 }
 
 /** Whether two maps have the same entries. Undefined equals only undefined. */
-export const sameMap = <Value>(
+export function sameMap<Value>(
   a: ReadonlyMap<string, Value> | undefined,
   b: ReadonlyMap<string, Value> | undefined,
-): boolean =>
-  a === b || (a !== undefined && a.size === b?.size && [...a].every(([name, value]) => b.get(name) === value))
+): boolean {
+  if (a === b) return true
+  if (!a || a.size !== b?.size) return false
+  for (const [key, value] of a) if (b.get(key) !== value) return false
+  return true
+}
+
+/** The elements that are in exactly one of two sets. */
+export const differingElements = (a: ReadonlySet<string>, b: ReadonlySet<string>): readonly string[] =>
+  a === b ? [] : [...[...a].filter(element => !b.has(element)), ...[...b].filter(element => !a.has(element))]

@@ -1,5 +1,6 @@
 import { createHash } from 'node:crypto'
-import { entryLabel } from '@carillon/core/unstable'
+import type { LabelMap } from '@carillon/model'
+import { entryLabel } from '@carillon/model/unstable'
 import { formatAddress, maskAddress, parseAddress } from '@carillon/runtime'
 import type { BgpAnnouncing, Layer2Announcing, NodeSelector } from '../virtual-address.ts'
 
@@ -24,7 +25,14 @@ export interface NamedAddress {
   readonly entryHash?: string | undefined
 }
 
-const poolName = 'host-addresses'
+const poolPrefix = 'host-addresses'
+
+/** An address with preferred nodes has a pool of its own. */
+export const ownPoolName = (name: string): string => `${poolPrefix}-${name}`
+
+/** @param isUniform all addresses without preferred nodes have the same policy */
+export const sharedPoolName = (policyDigest: string, isUniform: boolean): string =>
+  isUniform ? poolPrefix : `${poolPrefix}-${policyDigest}`
 
 /** The name of the Service that stands for an address. */
 export const serviceNameOf = (name: string): string => `address-${name}`
@@ -34,19 +42,23 @@ export const serviceNameOf = (name: string): string => `address-${name}`
  * fd00:5::1) or end with "-".
  */
 export function addressNames(addresses: readonly string[]): readonly string[] {
-  const names = addresses.map(address => address.replace(/[.:]+/g, '-'))
+  const names = addresses.map(shortNameOf)
   const counts = new Map<string, number>()
   for (const name of names) counts.set(name, (counts.get(name) ?? 0) + 1)
-  return names.map((name, i) =>
-    !name.endsWith('-') && counts.get(name) === 1
-      ? name
-      : Buffer.from(parseAddress(addresses[i] ?? '')).toString('hex'),
-  )
+  return addresses.map((address, i) => nameOf(address, counts.get(names[i] as string) !== 1))
+}
+
+export const shortNameOf = (address: string): string => address.replace(/[.:]+/g, '-')
+
+/** See `addressNames`. */
+export function nameOf(address: string, isAmbiguous: boolean): string {
+  const name = shortNameOf(address)
+  return isAmbiguous || name.endsWith('-') ? Buffer.from(parseAddress(address)).toString('hex') : name
 }
 
 /**
- * Expresses plain addresses as MetalLB resources, which are the speaker's input: a Service for each address, and a pool
- * with advertisements for each policy.
+ * Expresses plain addresses as MetalLB resources, for `--address`: a Service for each address, and a pool with advertisements for
+ * each policy. `ListItems` writes the same objects for the peers of a speaker with an address list.
  *
  * Speakers compare a hash of these objects, so their names and layer 2 fields must stay the same across versions.
  */
@@ -61,6 +73,14 @@ export function addressResources(addresses: readonly NamedAddress[]): readonly o
     ),
     ...addresses.map(serviceResource),
   ]
+}
+
+/** The Service that stands for an address, as a manifest has it. */
+interface GeneratedService {
+  readonly apiVersion: 'v1'
+  readonly kind: 'Service'
+  readonly metadata: { readonly name: string; readonly labels?: LabelMap; readonly annotations: LabelMap }
+  readonly spec: { readonly type: 'LoadBalancer' }
 }
 
 /** The addresses that share a pool. */
@@ -80,15 +100,21 @@ export function poolsOf<Member extends NamedAddress>(
   const isUniform = new Set(digests.values()).size < 2
   for (const member of ordered) {
     const { name, policy } = member
-    const suffix = hasPreference(policy) ? `-${name}` : isUniform ? '' : `-${digests.get(policy)}`
-    const pool = pools.get(poolName + suffix)
+    const digest = digests.get(policy)
+    const poolName = digest === undefined ? ownPoolName(name) : sharedPoolName(digest, isUniform)
+    const pool = pools.get(poolName)
     if (pool) pool.push(member)
-    else pools.set(poolName + suffix, [member])
+    else pools.set(poolName, [member])
   }
   return pools
 }
 
-export const serviceResource = ({ address, name, syncGroup, entryHash }: NamedAddress): object => ({
+export const serviceResource = ({
+  address,
+  name,
+  syncGroup,
+  entryHash,
+}: Omit<NamedAddress, 'policy'>): GeneratedService => ({
   apiVersion: 'v1',
   kind: 'Service',
   metadata: {
@@ -102,7 +128,7 @@ export const serviceResource = ({ address, name, syncGroup, entryHash }: NamedAd
   spec: { type: 'LoadBalancer' },
 })
 
-const hasPreference = ({ preferredNodes = [] }: AddressPolicy): boolean => preferredNodes.length > 0
+export const hasPreference = ({ preferredNodes = [] }: AddressPolicy): boolean => preferredNodes.length > 0
 
 /** JSON with sorted keys, so that the order in which a program writes fields does not matter. */
 const textOf = (object: object): string =>

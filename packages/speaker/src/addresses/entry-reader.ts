@@ -13,13 +13,19 @@ import type {
 } from '../virtual-address.ts'
 import { type AddressPolicy, poolResources } from './address-resources.ts'
 
+/** The policy for each family. Entries with equal options share the object. */
+export interface Policies extends Readonly<Record<Family, AddressPolicy>> {
+  /** A copy of the options from which the policies were read. */
+  readonly written?: RawEntry
+}
+
 /** A validated entry. It keeps its identity until it changes. */
 export interface Entry {
   readonly key: string
   /** In canonical text. */
   readonly addresses: readonly string[]
   readonly isGroup: boolean
-  readonly policies: Readonly<Record<Family, AddressPolicy>>
+  readonly policies: Policies
   readonly data: unknown
   /** Updated in place, because programs create a new closure for each list. */
   healthCheck: HealthCheck | undefined
@@ -46,6 +52,7 @@ const fields = [
   'layer2',
   'bgp',
 ]
+const knownFields: ReadonlySet<string> = new Set(fields)
 const aliases = {
   ip: 'address',
   name: 'key',
@@ -70,23 +77,26 @@ const expected = (field: string, what: string, value: unknown): FieldError => ({
   message: `must be ${what}, not ${redactUrlsIn(inspect(value))}`,
 })
 
+const minPoliciesToSweep = 64
+
 /** Validates each entry by itself. Most entries share a policy, which is validated once. */
 export class EntryReader {
   readonly #protocols: Protocols
-  /** By JSON text: the policies of the current list, and of the previous list. */
-  #policies = new Map<string, PolicyResult>()
-  #previous = new Map<string, PolicyResult>()
+  /** By JSON text. */
+  readonly #policies = new Map<string, PolicyResult>()
 
   constructor(protocols: Protocols) {
     this.#protocols = protocols
   }
 
-  beginList(): void {
-    this.#previous = this.#policies
-    this.#policies = new Map()
+  /** Forgets the policies that none of these entries has, once there may be many. */
+  retain(entries: ReadonlyMap<string, Entry>): void {
+    if (this.#policies.size <= 2 * entries.size + minPoliciesToSweep) return
+    const used = new Set<PolicyResult>(Array.from(entries.values(), ({ policies }) => policies))
+    for (const [text, policies] of this.#policies) if (!used.has(policies)) this.#policies.delete(text)
   }
 
-  /** Returns `known` if the entry is unchanged. */
+  /** Returns `known` if the entry is unchanged, apart from its health check. */
   read(key: string, raw: RawEntry, known?: Entry): Entry | FieldError {
     const policies = shapeError(raw) ?? this.#policiesOf(raw)
     if ('field' in policies) return policies
@@ -101,7 +111,6 @@ export class EntryReader {
     if ('field' in addresses) return addresses
     if (!isSimilar || !sameList(addresses, known.addresses) || !isDeepStrictEqual(data, known.data))
       return { key, addresses, isGroup, policies, data, healthCheck }
-    known.healthCheck = healthCheck
     return known
   }
 
@@ -113,7 +122,7 @@ export class EntryReader {
     } catch (error) {
       return { field: '', message: `is not plain data: ${(error as Error).message}` }
     }
-    const result = this.#policies.get(text) ?? this.#previous.get(text) ?? this.#readPolicies(text)
+    const result = this.#policies.get(text) ?? this.#readPolicies(text)
     this.#policies.set(text, result)
     return result
   }
@@ -121,9 +130,59 @@ export class EntryReader {
   /** Parsing makes a deep copy: the program may change its objects later. */
   #readPolicies(text: string): PolicyResult {
     const raw: RawEntry = JSON.parse(text)
-    const policies = { 4: policyOf(raw, this.#protocols, 4), 6: policyOf(raw, this.#protocols, 6) }
+    const policies = {
+      4: policyOf(raw, this.#protocols, 4),
+      6: policyOf(raw, this.#protocols, 6),
+      written: raw,
+    }
     return policyError({ ...policies[4], ...policies[6] }) ?? policies
   }
+}
+
+/**
+ * Whether `read` would return `known`. It may err towards false. Programs pass their whole list for each change, so this is the only
+ * work that an unchanged entry causes.
+ */
+export function isUnchanged(
+  raw: RawEntry,
+  { addresses, isGroup, policies: { written }, data, healthCheck }: Entry,
+): boolean {
+  if (!written || !isRecord(raw)) return false
+  for (const name in raw) if (!knownFields.has(name)) return false
+  const hasSameAddresses = isGroup
+    ? typeof raw.key === 'string' && raw.address === undefined && isSamePlain(raw.addresses, addresses)
+    : (typeof raw.key === 'string' || raw.key === undefined) &&
+      raw.address === addresses[0] &&
+      raw.addresses === undefined
+  return (
+    hasSameAddresses &&
+    (raw.healthCheck === healthCheck || typeof raw.healthCheck === 'function') &&
+    isSamePlain(raw.nodeSelector, written.nodeSelector) &&
+    isSamePlain(raw.preferredNodes, written.preferredNodes) &&
+    isSamePlain(raw.layer2, written.layer2) &&
+    isSamePlain(raw.bgp, written.bgp) &&
+    (raw.data === data || isDeepStrictEqual(raw.data, data))
+  )
+}
+
+/** Whether a value equals a copy that was parsed from JSON. The order of keys counts, because it is part of the hash that peers compare. */
+function isSamePlain(value: unknown, copy: unknown): boolean {
+  if (value === copy) return true
+  if (Array.isArray(copy))
+    return (
+      Array.isArray(value) &&
+      value.length === copy.length &&
+      copy.every((item, i) => isSamePlain(value[i], item))
+    )
+  if (!isRecord(copy) || !isRecord(value)) return false
+  const names = Object.keys(copy)
+  let i = 0
+  for (const name in value) {
+    if (value[name] === undefined) continue
+    if (name !== names[i] || !isSamePlain(value[name], copy[name])) return false
+    i++
+  }
+  return i === names.length
 }
 
 function readAddresses(

@@ -1,6 +1,6 @@
 import type { Speaker } from '@carillon/core'
 import { isRevision } from '@carillon/model/unstable'
-import { checkKnownOptions } from '@carillon/runtime/unstable'
+import { changedKeys, checkKnownOptions } from '@carillon/runtime/unstable'
 import type { AddressHealth } from '../address-health.ts'
 import { expectOption } from '../environment.ts'
 import type { AddressEntry, InvalidAddress, ListOptions } from '../virtual-address.ts'
@@ -25,11 +25,14 @@ export class ListInput {
   readonly #context: ListInputContext
   #revision: string | undefined
   #reported: ReadonlySet<string> = new Set()
-  #isWaiting = false
+  #entries: ReadonlyMap<string, Entry> | undefined
+  #waiting: ReadonlySet<string> = new Set()
 
   constructor(context: ListInputContext) {
     this.#context = context
-    context.health.events.on('health:changed', () => this.#isWaiting && this.#apply())
+    context.health.events.on('health:changed', () => {
+      if (this.#waiting.size > 0) this.#apply()
+    })
   }
 
   set(entries: Iterable<AddressEntry>, options: ListOptions): void {
@@ -42,37 +45,57 @@ export class ListInput {
       'an integer of up to 20 digits',
       options.revision,
     )
-    const before = { snapshot: source.current(), revision: this.#revision }
-    list.set(entries)
+    const hasNewRevision = revision !== this.#revision
+    const rechecked = list.set(entries)
     this.#revision = revision
-    this.#apply()
+    const hasChanged = this.#apply(rechecked)
     const { plan } = speaker
-    if (!plan || source.current() !== before.snapshot || revision === before.revision) return
+    if (!plan || hasChanged || !hasNewRevision) return
     // A revision alone matters only while lists differ.
-    if (
-      plan.services.size < before.snapshot.services.length ||
-      [...plan.nodes.values()].some(({ apart }) => apart)
-    )
+    if (plan.services.size < source.size || [...plan.nodes.values()].some(({ apart }) => apart))
       speaker.replan()
   }
 
   /** See `AddressList.adopt`. */
   adopt(userOf: (address: string) => string | undefined): void {
-    if (this.#context.list.adopt(userOf)) this.#apply()
+    const hasChanged = this.#context.list.adopt(userOf)
+    if (hasChanged) this.#apply()
   }
 
-  #apply(): void {
+  /**
+   * Returns whether the source has changed.
+   *
+   * @param rechecked see `AddressList.set`
+   */
+  #apply(rechecked: readonly Entry[] = []): boolean {
     const { list, source, health, changed, complete } = this.#context
-    const all = [...list.entries.values()]
-    health.set(all)
-    // A new address waits for the first result of its health check, or an unhealthy node would acquire it.
-    const isActive = ({ addresses }: Entry): boolean => addresses.some(address => source.serviceOf(address))
-    const checked = all.filter(entry => !health.isPending(entry) || isActive(entry))
-    this.#isWaiting = checked.length < all.length
-    source.setEntries(checked, this.#revision, new Set([...list.errors.keys(), ...list.contested.values()]))
+    const { entries, errors, contested } = list
+    const before = this.#entries
+    const keys = [...changedKeys(before, entries)]
+    this.#entries = entries
+    const edited = new Set(keys)
+    const kept = rechecked.filter(({ key }) => !edited.has(key))
+    const entriesIn = (version: typeof before): Entry[] => keys.flatMap(key => version?.get(key) ?? [])
+    const replaced = entriesIn(before)
+    health.replace(replaced.concat(kept), entriesIn(entries).concat(kept))
+    health.forget(
+      replaced.flatMap(({ addresses }) => addresses).filter(address => list.keyOf(address) === undefined),
+    )
+    this.#waiting = new Set([...this.#waiting, ...keys].filter(key => this.#mustWait(entries.get(key))))
+    const pinned = new Set([...errors.keys(), ...contested.values()])
+    const hasChanged = source.setList({ entries, revision: this.#revision, pinned, waiting: this.#waiting })
     this.#reportInvalid()
     changed()
-    if (!this.#isWaiting) complete()
+    if (this.#waiting.size === 0) complete()
+    return hasChanged
+  }
+
+  /** A new address waits for the first result of its health check, or an unhealthy node would acquire it. */
+  #mustWait(entry: Entry | undefined): boolean {
+    const { source, health } = this.#context
+    return (
+      entry !== undefined && health.isPending(entry) && !entry.addresses.some(address => source.idOf(address))
+    )
   }
 
   #reportInvalid(): void {

@@ -18,7 +18,15 @@ export function limitHoldTime(create: AnnouncerFactory, stallTimeoutMs: number):
         const holdTimeMs = Math.min(peer.holdTimeMs || defaultHoldTimeMs, maxMs)
         return { ...peer, holdTimeMs, keepaliveTimeMs }
       })
-      configure({ config: { ...config, peers }, labels })
+      const limited = {
+        // The pools of an address list are computed when they are read.
+        get pools() {
+          return config.pools
+        },
+        peers,
+        bfdProfiles: config.bfdProfiles,
+      }
+      configure({ config: limited, labels })
     }
     return announcer
   }

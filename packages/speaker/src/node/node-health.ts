@@ -13,7 +13,7 @@ export function nodeHealth(
   reportRefusals: ReportRefusals,
 ): Required<HealthChecks> {
   const drain = new HostHealth({ clock, checks: [], ...(isDrained && { isDrained }) })
-  const changed = (): void => void drain.events.emit('health:changed')
+  const changed = (addresses?: Iterable<string>): void => void drain.events.emit('health:changed', addresses)
   health?.events.on('health:changed', changed)
   const refused = delivery && new DeliveryHealth(delivery, reportRefusals, changed)
   return {

@@ -1,5 +1,7 @@
 import type { AddressFault } from '@carillon/core'
-import { type Plan, whyUnannounced } from '@carillon/model'
+import type { Messages } from '@carillon/core/unstable'
+import type { Plan } from '@carillon/model'
+import { describeUnannounced } from '@carillon/model/unstable'
 import { type Outcomes, severity } from './outcome.ts'
 
 /** The state of a key, which is the same on all connected nodes. A Kubernetes condition takes `reason` and `message` as they are. */
@@ -36,6 +38,7 @@ export type Condition = Pick<AddressState, 'state' | 'reason' | 'message'>
 /** What a node knows about the cluster. */
 export interface Observations {
   readonly plan: Plan
+  readonly messages: Messages
   readonly outcomesOf: (node: string) => Outcomes | undefined
   /** The faults that probes have found, by address. */
   readonly faults: ReadonlyMap<string, AddressFault>
@@ -68,7 +71,7 @@ export function conditionOf(address: string, serviceKey: string, observations: O
   const routed = routedCondition(address, observations)
   if (routed) return routed
   if (service.unannounced.includes(address)) {
-    const why = whyUnannounced(plan, service, address)
+    const why = describeUnannounced(plan, service, address, observations.messages.unannounced)
     return failed('NoEligibleNode', why ? `${why.message}; ${why.advice}` : `no node announces ${address}`)
   }
   return {

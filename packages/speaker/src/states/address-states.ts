@@ -1,5 +1,6 @@
-import type { Speaker } from '@carillon/core'
-import { sameList } from '@carillon/runtime/unstable'
+import type { AddressFault, Speaker } from '@carillon/core'
+import type { Plan } from '@carillon/model'
+import { changedKeys, sameList } from '@carillon/runtime/unstable'
 import type { AddressList } from '../addresses/address-list.ts'
 import type { AddressSource } from '../addresses/address-source.ts'
 import {
@@ -12,58 +13,100 @@ import {
 } from './address-state.ts'
 import { severity } from './outcome.ts'
 
-interface AddressStatesContext extends Pick<Observations, 'outcomesOf'> {
+interface AddressStatesContext extends Pick<Observations, 'outcomesOf' | 'messages'> {
   readonly speaker: Speaker
   /** Absent if the keys are the Services of the program's `source`. */
   readonly plain: { readonly list: AddressList; readonly source: AddressSource } | undefined
-  readonly reword: (text: string) => string
   readonly changed: (state: AddressState) => void
 }
 
-const probedFaults: readonly string[] = ['conflict', 'silent', 'misdirected']
+/** What the states were derived from, besides the outcomes. */
+interface Inputs {
+  readonly plan: Plan | undefined
+  readonly entries: AddressList['entries'] | undefined
+  readonly errors: AddressList['errors'] | undefined
+  readonly faults: Observations['faults']
+}
 
-/** The state of each key. A state keeps its identity until it changes. */
+const probedFaults: readonly AddressFault['code'][] = ['conflict', 'silent', 'misdirected']
+
+/** The state of each key. A state keeps its identity until it changes, and is derived again only if one of its inputs has changed. */
 export class AddressStates {
   readonly byKey: Map<string, AddressState> = new Map()
   readonly #context: AddressStatesContext
+  #inputs: Inputs | undefined
+  /** The addresses for which the outcome of some node has changed. */
+  readonly #reported = new Set<string>()
 
   constructor(context: AddressStatesContext) {
     this.#context = context
   }
 
+  /** Call when the outcomes of these addresses have changed, on any node. */
+  invalidate(addresses: Iterable<string>): void {
+    for (const address of addresses) this.#reported.add(address)
+  }
+
   update(): void {
-    const { speaker, plain, outcomesOf } = this.#context
+    const { speaker, plain, outcomesOf, messages } = this.#context
     const { plan } = speaker
     const probed = speaker.faults.all().filter(({ code }) => probedFaults.includes(code))
-    const observations = plan && {
-      plan,
-      outcomesOf,
-      faults: new Map(probed.map(fault => [fault.address, fault])),
-    }
-    const keys: ReadonlyMap<string, Pick<AddressState, 'key' | 'addresses'>> = plain?.list.entries ??
-    new Map([...(plan?.services ?? [])].filter(([, { state }]) => state !== 'ignored'))
-    const errors = plain?.list.errors
-    for (const { key, addresses } of keys.values())
-      if (!errors?.has(key))
-        this.#set(key, addresses, observations ? this.#worstOf(key, addresses, observations) : electing)
-    for (const [key, { field, message }] of errors ?? [])
+    const faults = new Map(probed.map(fault => [fault.address, fault]))
+    const inputs = { plan, faults, entries: plain?.list.entries, errors: plain?.list.errors }
+    const keys = this.#staleKeys(this.#inputs, inputs)
+    this.#inputs = inputs
+    this.#reported.clear()
+    const observations = plan && { plan, outcomesOf, faults, messages }
+    for (const key of keys) this.#update(key, observations)
+  }
+
+  #staleKeys(before: Inputs | undefined, { plan, entries, errors, faults }: Inputs): ReadonlySet<string> {
+    const keys = new Set(entries && changedKeys(before?.entries, entries))
+    for (const key of errors ? changedKeys(before?.errors, errors) : []) keys.add(key)
+    if (!plan) return keys
+    for (const id of changedKeys(before?.plan?.services, plan.services))
+      keys.add((plan.services.get(id) ?? before?.plan?.services.get(id))?.entryKey ?? id)
+    // The owner of a shared address may change with another Service.
+    const replanned = entries ? [] : changedKeys(before?.plan?.addresses, plan.addresses)
+    for (const addresses of [this.#reported, changedKeys(before?.faults, faults), replanned])
+      for (const address of addresses) for (const key of this.#keysOf(address, plan)) keys.add(key)
+    // The reason for a missing owner depends on all nodes.
+    if (before?.plan?.nodes !== plan.nodes)
+      for (const { key, owner, state } of this.byKey.values())
+        if (owner === undefined || state === 'failed') keys.add(key)
+    return keys
+  }
+
+  #keysOf(address: string, plan: Plan): readonly string[] {
+    const { plain } = this.#context
+    if (!plain) return plan.addresses.get(address)?.services ?? []
+    const key = plain.list.keyOf(address)
+    return key === undefined ? [] : [key]
+  }
+
+  #update(key: string, observations: Observations | undefined): void {
+    const { plain } = this.#context
+    const service = plain ? undefined : observations?.plan.services.get(key)
+    const { addresses } =
+      plain?.list.entries.get(key) ?? (service?.state === 'ignored' ? undefined : service) ?? {}
+    const error = plain?.list.errors.get(key)
+    if (error)
       this.#set(
         key,
-        keys.get(key)?.addresses ?? [],
-        failed('Invalid', field ? `${field}: ${message}` : message),
+        addresses ?? [],
+        failed('Invalid', error.field ? `${error.field}: ${error.message}` : error.message),
       )
-    if (this.byKey.size > keys.size)
-      for (const key of this.byKey.keys()) if (!keys.has(key) && !errors?.has(key)) this.byKey.delete(key)
+    else if (addresses)
+      this.#set(key, addresses, observations ? this.#worstOf(key, addresses, observations) : electing)
+    else this.byKey.delete(key)
   }
 
   #worstOf(key: string, addresses: readonly string[], observations: Observations): Condition {
-    const { plain, reword } = this.#context
     let worst: Condition | undefined
     for (const address of addresses) {
-      const condition = conditionOf(address, plain?.source.serviceOf(address) ?? key, observations)
+      const condition = conditionOf(address, this.#context.plain?.source.idOf(address) ?? key, observations)
       if (!worst || severity[condition.state] > severity[worst.state]) worst = condition
     }
-    if (worst?.state === 'failed') return { ...worst, message: reword(worst.message) }
     return (
       worst ?? {
         ...electing,

@@ -1,5 +1,5 @@
 import type { Clock } from '@carillon/runtime'
-import { Debounce } from '@carillon/runtime/unstable'
+import { changedKeys, Debounce } from '@carillon/runtime/unstable'
 import type { Outcomes } from './outcome.ts'
 
 /** Only an owner announces, so a node can test its recovery only by becoming eligible again. Each failed test costs clients. */
@@ -13,6 +13,8 @@ export class FailedAnnouncements implements Disposable {
   readonly #timer: Debounce
   readonly #failures = new Map<string, { readonly dueAt: number; readonly message: string }>()
   #outcomes: Outcomes = new Map()
+  /** The addresses whose outcome is `failed`, each with the message. */
+  readonly #failing = new Map<string, string>()
 
   constructor(clock: Clock, limitMs: number, changed: (causes: ReadonlyMap<string, string>) => void) {
     this.#clock = clock
@@ -23,15 +25,19 @@ export class FailedAnnouncements implements Disposable {
 
   update(outcomes: Outcomes): void {
     const now = this.#clock.now()
+    for (const address of changedKeys(this.#outcomes, outcomes)) {
+      const outcome = outcomes.get(address)
+      if (outcome?.state === 'failed') this.#failing.set(address, outcome.message)
+      else this.#failing.delete(address)
+    }
     this.#outcomes = outcomes
     for (const [address, { dueAt }] of this.#failures) {
       const state = outcomes.get(address)?.state
       if (state === 'announced' || now >= dueAt + retryMs || (now < dueAt && state === undefined))
         this.#failures.delete(address)
     }
-    for (const [address, { state, message }] of outcomes)
-      if (state === 'failed' && !this.#failures.has(address))
-        this.#failures.set(address, { dueAt: now + this.#limitMs, message })
+    for (const [address, message] of this.#failing)
+      if (!this.#failures.has(address)) this.#failures.set(address, { dueAt: now + this.#limitMs, message })
     const causes = new Map<string, string>()
     for (const [address, { dueAt, message }] of this.#failures) {
       if (now >= dueAt) causes.set(address, message)

@@ -1,5 +1,7 @@
+import type { Messages } from '@carillon/core/unstable'
+import type { Plan } from '@carillon/model'
 import type { Clock } from '@carillon/runtime'
-import { cooldownFactor, Debounce } from '@carillon/runtime/unstable'
+import { changedKeys, cooldownFactor, Debounce, VersionedMap } from '@carillon/runtime/unstable'
 import type { AddressHealth } from '../address-health.ts'
 import type { AddressList } from '../addresses/address-list.ts'
 import type { AddressSource } from '../addresses/address-source.ts'
@@ -9,7 +11,7 @@ import type { VipSpeakerEvents } from '../vip-speaker.ts'
 import type { AddressState } from './address-state.ts'
 import { AddressStates } from './address-states.ts'
 import { FailedAnnouncements } from './failed-announcements.ts'
-import { localOutcomes, type Outcomes } from './outcome.ts'
+import { localOutcomeReader, type Outcome, sameOutcome } from './outcome.ts'
 import { OutcomeExchange } from './outcome-exchange.ts'
 
 export interface ObserverParts {
@@ -21,7 +23,7 @@ export interface ObserverParts {
   /** The names of the program's announcers. */
   readonly announcers: ReadonlySet<string>
   readonly failOverAfterMs: number | undefined
-  readonly reword: (text: string) => string
+  readonly messages: Messages
 }
 
 interface ObserverCallbacks {
@@ -42,20 +44,28 @@ export class Observer {
   readonly #exchange: OutcomeExchange | undefined
   readonly #failures: FailedAnnouncements | undefined
   readonly #updates: Debounce
-  /** Undefined after a change of an announcer. */
-  #outcomes: Outcomes | undefined
+  #plan: Plan | undefined
+  /** The outcomes of this node. */
+  #outcomes = VersionedMap.empty<Outcome>()
+  /** The addresses for which the announcers must be read again. */
+  readonly #unread = new Set<string>()
   #delayMs = collectMs
   #isStale = false
   #isStopped = false
 
   constructor(parts: ObserverParts, { emit, adopt }: ObserverCallbacks) {
-    const { clock, plain, health, failOverAfterMs, reword } = parts
+    const { clock, plain, health, failOverAfterMs, messages } = parts
     const { speaker, cluster } = parts.node
     this.#parts = parts
     this.#adopt = adopt
     this.#updates = new Debounce(clock, () => this.#update())
     this.#ownership = new Ownership(emit)
-    this.#exchange = cluster && new OutcomeExchange(speaker.node, cluster, clock, this.invalidate)
+    this.#exchange =
+      cluster &&
+      new OutcomeExchange(speaker.node, cluster, clock, addresses => {
+        this.#states.invalidate(addresses)
+        this.invalidate()
+      })
     this.#failures =
       failOverAfterMs === undefined
         ? undefined
@@ -63,18 +73,16 @@ export class Observer {
     this.#states = new AddressStates({
       speaker,
       plain,
-      reword,
+      messages,
       outcomesOf: node => this.#exchange?.outcomesOf(node),
       changed: state => emit('stateChanged', state),
     })
     speaker.events.on('plan:changed', plan => {
-      const entries = plain?.source.addressList.entries
-      this.#ownership.setPlan(plan, service => entries?.get(service)?.key ?? service)
-      this.#outcomes = this.#readAnnouncers()
+      this.#setPlan(plan)
       this.invalidate()
     })
-    speaker.events.on('announcements:changed', () => {
-      this.#outcomes = undefined
+    speaker.events.on('announcements:changed', addresses => {
+      for (const address of addresses ?? this.#plan?.addresses.keys() ?? []) this.#unread.add(address)
       this.invalidate()
     })
     speaker.events.on('faults:changed', this.invalidate)
@@ -97,11 +105,33 @@ export class Observer {
     this.#updates.within(this.#delayMs)
   }
 
-  #readAnnouncers(): Outcomes {
-    const { outcomes, held } = localOutcomes(this.#parts.node.speaker, this.#parts.announcers)
-    this.#ownership.setHeld(held)
-    if (!this.#isStopped) this.#failures?.update(outcomes)
-    return outcomes
+  #setPlan(plan: Plan): void {
+    const before = this.#plan
+    this.#plan = plan
+    this.#ownership.setPlan(plan)
+    // Which routes count for an address, and under which key, follows from the plan.
+    const mayBeAnnounced = (address: string): boolean =>
+      this.#outcomes.has(address) || plan.addresses.get(address)?.node === undefined
+    for (const address of changedKeys(before?.addresses, plan.addresses))
+      if (mayBeAnnounced(address)) this.#unread.add(address)
+    this.#readAnnouncers()
+  }
+
+  #readAnnouncers(): void {
+    if (this.#unread.size === 0) return
+    const read = localOutcomeReader(this.#parts.node.speaker, this.#parts.announcers)
+    const held = new Map<string, readonly string[]>()
+    const changes = new Map<string, Outcome | undefined>()
+    for (const address of this.#unread) {
+      const { outcome, keys } = read(address)
+      held.set(address, keys)
+      if (!sameOutcome(outcome, this.#outcomes.get(address))) changes.set(address, outcome)
+    }
+    this.#unread.clear()
+    this.#outcomes = this.#outcomes.with(changes)
+    this.#states.invalidate(changes.keys())
+    this.#ownership.updateHeld(held)
+    if (!this.#isStopped) this.#failures?.update(this.#outcomes)
   }
 
   #update(): void {
@@ -109,7 +139,7 @@ export class Observer {
     const startedAt = clock.now()
     if (this.#exchange) this.#adopt(this.#exchange.userOf)
     this.#isStale = false
-    this.#outcomes ??= this.#readAnnouncers()
+    this.#readAnnouncers()
     this.#exchange?.publish(this.#outcomes, plain?.list.contested)
     this.#states.update()
     this.#delayMs = Math.max(collectMs, cooldownFactor * (clock.now() - startedAt))
@@ -127,6 +157,6 @@ export class Observer {
 
   /** Reports every address as released, after the speaker has closed. */
   releaseAll(): void {
-    this.#ownership.setHeld(new Map())
+    this.#ownership.releaseAll()
   }
 }

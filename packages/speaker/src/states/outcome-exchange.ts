@@ -1,44 +1,62 @@
 import { SpeakerMessages } from '@carillon/core/internal'
+import { type Outgoing, PeerDelivery } from '@carillon/core/unstable'
 import type { Clock, Membership } from '@carillon/runtime'
-import { compareText, Debounce } from '@carillon/runtime/unstable'
-import type { Outcomes } from './outcome.ts'
+import { changedKeys, compareText, Debounce } from '@carillon/runtime/unstable'
+import { type Outcome, type Outcomes, sameOutcome } from './outcome.ts'
 import { encodeOutcomes, type OutcomeMessage, readOutcomes } from './outcome-message.ts'
 
 /** Each change costs a connection to every peer, so a larger cluster collects changes for longer. */
 const delayPerMemberMs = 20
-const retryMs = 1000
 
-function sameOutcomes(a: Outcomes, b: Outcomes): boolean {
-  if (a.size !== b.size) return false
-  for (const [address, { state, message }] of a) {
-    const other = b.get(address)
-    if (other?.state !== state || other.message !== message) return false
-  }
-  return true
+/** All outcomes of a node at one moment. */
+type Report = Pick<OutcomeMessage, 'from' | 'startedAt' | 'sequence' | 'outcomes' | 'contested'>
+
+interface PeerReport extends Report, Pick<OutcomeMessage, 'readsChanges'> {
+  readonly outcomes: Map<string, Outcome>
+  /** A change has been lost, so the peer must send a complete message. */
+  hasGap: boolean
 }
 
-/** Sends the outcomes of this node to all peers, and keeps theirs. No election depends on outcomes. */
+/** Sends the outcomes of this node to all peers, first complete and then their changes, and keeps theirs. No election depends on outcomes. */
 export class OutcomeExchange implements Disposable {
   readonly #membership: Membership
-  readonly #changed: () => void
+  readonly #changed: (addresses: Iterable<string>) => void
+  readonly #delivery: PeerDelivery<Report>
   readonly #sending: Debounce
-  readonly #received = new Map<string, OutcomeMessage>()
-  /** The peers that have `#own`, or are receiving it. */
-  readonly #informed = new Set<string>()
-  #own: OutcomeMessage
+  readonly #received = new Map<string, PeerReport>()
+  /** The messages for `#own`, which most peers share. */
+  readonly #encoded = new Map<string, Uint8Array>()
+  #own: Report
   #isClosed = false
 
-  constructor(from: string, membership: Membership, clock: Clock, changed: () => void) {
-    const startedAt = clock.date().getTime()
-    this.#own = { from, startedAt, sequence: 0, wantsReply: false, outcomes: new Map(), contested: new Map() }
+  /** @param changed called with the addresses for which a peer's outcome has changed */
+  constructor(
+    from: string,
+    membership: Membership,
+    clock: Clock,
+    changed: (addresses: Iterable<string>) => void,
+  ) {
+    this.#own = {
+      from,
+      startedAt: clock.date().getTime(),
+      sequence: 0,
+      outcomes: new Map(),
+      contested: new Map(),
+    }
     this.#membership = membership
     this.#changed = changed
-    this.#sending = new Debounce(clock, () => this.#send())
+    this.#delivery = new PeerDelivery({
+      clock,
+      send: (name, message) => membership.send?.(name, message),
+      next: (name, { state }) => this.#messageFor(name, state),
+    })
+    this.#sending = new Debounce(clock, () => {
+      this.#updatePeers()
+      this.#delivery.flush()
+    })
     SpeakerMessages.of(membership).on('outcomes', message => this.#receive(readOutcomes(message)))
     membership.events.on('membership:changed', () => {
-      const alive = membership.alive()
-      for (const known of [this.#received, this.#informed])
-        for (const name of known.keys()) if (!alive?.has(name)) known.delete(name)
+      this.#updatePeers()
       this.#schedule()
     })
   }
@@ -50,50 +68,104 @@ export class OutcomeExchange implements Disposable {
   /** The key of a contested address on the node that has run longest. */
   readonly userOf = (address: string): string | undefined =>
     [this.#own, ...this.#received.values()]
-      .filter(message => message === this.#own || message.contested.has(address))
+      .filter(report => report === this.#own || report.contested.has(address))
       .sort((a, b) => a.startedAt - b.startedAt || compareText(a.from, b.from))
-      .map(message => (message === this.#own ? undefined : message.contested.get(address)))[0]
+      .map(report => (report === this.#own ? undefined : report.contested.get(address)))[0]
 
-  publish(outcomes: Outcomes, contested: OutcomeMessage['contested'] = this.#own.contested): void {
+  /** @param outcomes immutable, and compared by identity */
+  publish(outcomes: Outcomes, contested: Report['contested'] = this.#own.contested): void {
     const own = this.#own
-    if (contested === own.contested && (outcomes === own.outcomes || sameOutcomes(outcomes, own.outcomes)))
-      return
+    if (contested === own.contested && outcomes === own.outcomes) return
     this.#own = { ...own, outcomes, contested, sequence: own.sequence + 1 }
-    this.#informed.clear()
+    this.#encoded.clear()
     this.#schedule()
+  }
+
+  #updatePeers(): void {
+    const peers = new Set(this.#membership.alive())
+    peers.delete(this.#own.from)
+    this.#delivery.setPeers(peers)
+    for (const [name, { outcomes }] of this.#received) {
+      if (peers.has(name)) continue
+      this.#received.delete(name)
+      this.#changed(outcomes.keys())
+    }
+  }
+
+  #schedule(): void {
+    if (!this.#isClosed) this.#sending.within(delayPerMemberMs * (this.#membership.alive()?.size ?? 1))
+  }
+
+  #messageFor(name: string, delivered: Report | undefined): Outgoing<Report> | undefined {
+    const own = this.#own
+    if (delivered === own) return undefined
+    const peer = this.#received.get(name)
+    const wantsReply = !peer || peer.hasGap
+    const base = peer?.readsChanges ? delivered : undefined
+    const variant = `${wantsReply} ${base?.sequence}`
+    const message =
+      this.#encoded.get(variant) ??
+      encodeOutcomes({ ...own, wantsReply, readsChanges: true, ...(base && changesBetween(base, own)) })
+    this.#encoded.set(variant, message)
+    return { message, state: own }
   }
 
   #receive(message: OutcomeMessage | undefined): void {
     // A peer that this node considers dead is asked again when it joins.
     if (!message || this.#isClosed || !this.#membership.alive()?.has(message.from)) return
-    const { from, startedAt, sequence, wantsReply } = message
+    const { from, startedAt, sequence, base, wantsReply } = message
     const known = this.#received.get(from)
-    if (wantsReply && this.#informed.delete(from)) this.#schedule()
-    if (known?.startedAt === startedAt && known.sequence >= sequence) return
-    this.#received.set(from, message)
-    this.#changed()
-  }
-
-  #schedule(ms = delayPerMemberMs * (this.#membership.alive()?.size ?? 1)): void {
-    if (!this.#isClosed) this.#sending.within(ms)
-  }
-
-  #send(): void {
-    const encoded = new Map<boolean, Uint8Array>()
-    for (const name of this.#membership.alive() ?? []) {
-      if (name === this.#own.from || this.#informed.has(name)) continue
-      const wantsReply = !this.#received.has(name)
-      const bytes = encoded.get(wantsReply) ?? encodeOutcomes({ ...this.#own, wantsReply })
-      encoded.set(wantsReply, bytes)
-      this.#informed.add(name)
-      void this.#membership.send?.(name, bytes).then(isSent => {
-        if (!isSent && this.#informed.delete(name)) this.#schedule(retryMs)
-      })
+    const isSameProcess = known?.startedAt === startedAt
+    if (wantsReply) this.#sendComplete(from)
+    if (isSameProcess && known.sequence >= sequence) return
+    if (base === undefined) this.#replace(known, message)
+    else if (isSameProcess && known.sequence === base) this.#patch(known, message)
+    else {
+      if (known) known.hasGap = true
+      // That message asks for the peer's complete outcomes.
+      this.#sendComplete(from)
     }
+  }
+
+  #sendComplete(name: string): void {
+    this.#delivery.restart(name)
+    this.#schedule()
+  }
+
+  #replace(known: PeerReport | undefined, message: OutcomeMessage): void {
+    const outcomes = new Map(message.outcomes)
+    const addresses = new Set([...(known?.outcomes.keys() ?? []), ...outcomes.keys()])
+    this.#received.set(message.from, { ...message, outcomes, hasGap: false })
+    this.#changed(
+      [...addresses].filter(address => !sameOutcome(known?.outcomes.get(address), outcomes.get(address))),
+    )
+  }
+
+  #patch({ outcomes }: PeerReport, message: OutcomeMessage): void {
+    const { removed = [] } = message
+    for (const address of removed) outcomes.delete(address)
+    for (const [address, outcome] of message.outcomes) outcomes.set(address, outcome)
+    this.#received.set(message.from, { ...message, outcomes, hasGap: false })
+    this.#changed([...removed, ...message.outcomes.keys()])
   }
 
   [Symbol.dispose](): void {
     this.#isClosed = true
     this.#sending.cancel()
+    this.#delivery[Symbol.dispose]()
   }
+}
+
+function changesBetween(
+  before: Report,
+  after: Report,
+): Pick<OutcomeMessage, 'base' | 'outcomes' | 'removed'> {
+  const outcomes = new Map<string, Outcome>()
+  const removed: string[] = []
+  for (const address of changedKeys(before.outcomes, after.outcomes)) {
+    const outcome = after.outcomes.get(address)
+    if (outcome) outcomes.set(address, outcome)
+    else removed.push(address)
+  }
+  return { base: before.sequence, outcomes, removed }
 }

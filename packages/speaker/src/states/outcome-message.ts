@@ -2,15 +2,21 @@ import { encodeMessage } from '@carillon/core/internal'
 import { isCount, truncate, type UnknownRecord } from '@carillon/runtime/unstable'
 import { announced, type Outcome, type Outcomes } from './outcome.ts'
 
-/** All outcomes of a node. A message replaces those with a lower `sequence`, and those of an earlier process. */
+/** The outcomes of a node. A complete message replaces those with a lower `sequence`, and those of an earlier process. */
 export interface OutcomeMessage {
   readonly from: string
   /** Wall-clock time in milliseconds. */
   readonly startedAt: number
   readonly sequence: number
-  /** The sender has no message of the receiver. */
+  /** The sender needs a complete message of the receiver. */
   readonly wantsReply: boolean
+  /** The sender understands `base`. Version 0.2.0 would take such a message for a complete one. */
+  readonly readsChanges: boolean
+  /** If set, the message has only the changes since the message with this `sequence`. */
+  readonly base?: number
   readonly outcomes: Outcomes
+  /** With `base`: the addresses that no longer have an outcome. */
+  readonly removed?: readonly string[]
   /** See `AddressList.contested`. */
   readonly contested: ReadonlyMap<string, string>
 }
@@ -24,8 +30,11 @@ export function encodeOutcomes({ outcomes, contested, ...header }: OutcomeMessag
   return encodeMessage({ says: 'outcomes', ...header, outcomes: rows, contested: [...contested] })
 }
 
+const areTexts = (texts: unknown): texts is readonly string[] =>
+  Array.isArray(texts) && texts.every(text => typeof text === 'string')
+
 const areRows = (rows: unknown): rows is readonly (readonly string[])[] =>
-  Array.isArray(rows) && rows.every(row => Array.isArray(row) && row.every(cell => typeof cell === 'string'))
+  Array.isArray(rows) && rows.every(areTexts)
 
 const outcomeOf = ([, state, message = '']: readonly string[]): Outcome =>
   state === undefined ? announced : { state: state === 'failed' ? state : 'pending', message }
@@ -36,16 +45,22 @@ export function readOutcomes({
   startedAt,
   sequence,
   wantsReply,
+  readsChanges,
+  base,
   outcomes,
+  removed = [],
   contested,
 }: UnknownRecord): OutcomeMessage | undefined {
   if (typeof from !== 'string' || typeof startedAt !== 'number' || !isCount(sequence)) return undefined
-  if (!areRows(outcomes) || !areRows(contested)) return undefined
+  if (!areRows(outcomes) || !areRows(contested) || !areTexts(removed)) return undefined
+  if (base !== undefined && !isCount(base)) return undefined
   return {
     from,
     startedAt,
     sequence,
     wantsReply: wantsReply === true,
+    readsChanges: readsChanges === true,
+    ...(base !== undefined && { base, removed }),
     outcomes: new Map(outcomes.map(row => [row[0] ?? '', outcomeOf(row)])),
     contested: new Map(contested.map(([address = '', key = '']) => [address, key])),
   }

@@ -11,9 +11,9 @@ import type {
   SessionStatus,
   StandbyAddress,
 } from '@carillon/model'
-import { answersLocally } from '@carillon/model/unstable'
+import { answersLocally, type StatusLookup } from '@carillon/model/unstable'
 import { type CarillonError, type Clock, familyOf, type Logger } from '@carillon/runtime'
-import { backOffMs, retryBackOff } from '@carillon/runtime/unstable'
+import { backOffMs, retryBackOff, sortedIndexOf } from '@carillon/runtime/unstable'
 import type { SpeakerEvent } from '../reports/history.ts'
 
 interface RunnerContext {
@@ -25,6 +25,8 @@ interface RunnerContext {
 }
 
 const unrestricted: AnnouncerCapability = {}
+
+const addressOf = ({ address }: Advertisement): string => address
 
 /** Compares by identity. Lists for VRRP standby are rebuilt for each plan, so they are compared by content. */
 function sameAdvertisements(a: readonly Advertisement[], b: readonly Advertisement[] | undefined): boolean {
@@ -83,6 +85,12 @@ export class AnnouncerRunner implements AsyncDisposable {
   /** The advertisements last passed to the announcer. */
   get desired(): readonly Advertisement[] {
     return this.#desired
+  }
+
+  /** The index of an address or prefix in `desired`, which is sorted, or -1. */
+  indexOf(address: string): number {
+    const index = sortedIndexOf(this.#desired, addressOf, address)
+    return this.#desired[index]?.address === address ? index : -1
   }
 
   async start(): Promise<void> {
@@ -181,6 +189,17 @@ export class AnnouncerRunner implements AsyncDisposable {
 
   status(): readonly AnnouncementStatus[] {
     return this.#attempt('report its status', () => this.announcer.status()) ?? []
+  }
+
+  /** Returns a function that finds the status of an address or prefix. Use it before the announcer changes again. */
+  statusFinder(): (address: string) => AnnouncementStatus | undefined {
+    const announcer: Announcer & Partial<StatusLookup> = this.announcer
+    if (announcer.statusOf) return address => announcer.statusOf?.(address)
+    let byAddress: ReadonlyMap<string, AnnouncementStatus> | undefined
+    return address => {
+      byAddress ??= new Map(this.status().map(status => [status.address, status]))
+      return byAddress.get(address)
+    }
   }
 
   sessions(): readonly SessionStatus[] {

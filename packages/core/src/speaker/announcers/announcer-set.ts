@@ -9,14 +9,14 @@ import type {
   Shutdown,
 } from '@carillon/model'
 import { answersLocally, isForThisNode, isStandingBy, roleOf } from '@carillon/model/unstable'
-import { within } from '@carillon/runtime/unstable'
+import { diffLists, within } from '@carillon/runtime/unstable'
 import type { AnnouncePolicy } from '../inputs/rejoin/policy.ts'
 import type { SpeakerOptions } from '../options.ts'
 import type { FailoverLog } from '../reports/failover-log.ts'
 import type { SpeakerEvent } from '../reports/history.ts'
+import { addressesBehind, withoutHostPrefix } from './announcement.ts'
 import { AnnouncerRunner } from './announcer-runner.ts'
 import { HeldVips } from './held-vips.ts'
-import { KeyedAdvertisements } from './keyed-advertisements.ts'
 import { hasRoutes, RouteDrain } from './route-drain.ts'
 import { RouteGate } from './route-gate.ts'
 
@@ -24,8 +24,8 @@ import { RouteGate } from './route-gate.ts'
 interface AnnouncerSetContext {
   readonly failoverLog: FailoverLog
   readonly report: (event: Omit<SpeakerEvent, 'at'>) => void
-  /** Called when an announcer's desired advertisements or their states have changed. */
-  readonly changed: () => void
+  /** Called with the VIPs whose desired advertisements or states have changed. */
+  readonly changed: (addresses: readonly string[]) => void
   /** Applies a new plan now. */
   readonly replan: () => void
   /** Schedules a new plan. */
@@ -83,7 +83,7 @@ export class AnnouncerSet implements AsyncDisposable {
   readonly #routers: readonly AnnouncerRunner[]
   readonly #gate: RouteGate | undefined
   readonly #drain: RouteDrain
-  readonly #keyed: KeyedAdvertisements
+  #plan: Plan | undefined
   #prepared: Promise<void> | undefined
 
   constructor(options: SpeakerOptions, context: AnnouncerSetContext) {
@@ -91,16 +91,18 @@ export class AnnouncerSet implements AsyncDisposable {
     const { failoverLog, report, changed } = context
     this.#options = options
     this.#context = context
-    this.#keyed = new KeyedAdvertisements(options.source.addressList)
     this.runners = createAll(options.announcers, { node, clock, network, log, metrics, random }).map(
       announcer => {
-        announcer.events.on('announcement:changed', changed)
-        return new AnnouncerRunner(announcer, {
+        announcer.events.on('announcement:changed', ({ address }) =>
+          changed(this.#addressesIn(address, runner)),
+        )
+        const runner: AnnouncerRunner = new AnnouncerRunner(announcer, {
           clock,
           log: log.child({ announcer: announcer.name }),
           report,
           announced: (address, succeeded) => failoverLog.announced(announcer.name, address, succeeded),
         })
+        return runner
       },
     )
     const delivering = options.announcers.flatMap((factory, i) =>
@@ -147,10 +149,11 @@ export class AnnouncerSet implements AsyncDisposable {
     const { failoverLog, changed } = this.#context
     const stopsProbing = this.#probesFirst && !probesFirst
     this.#probesFirst = probesFirst
-    let isChanged = this.vips.update(this.#keyed.of(plan.advertisementsFor(this.#options.node, 'one')), {
-      isPaused,
-      probesFirst,
-    })
+    this.#plan = plan
+    const affected = new Set(
+      this.vips.update(plan.advertisementsFor(this.#options.node, 'one'), { isPaused, probesFirst }),
+    )
+    let isChanged = affected.size > 0
     // Order matters: enable conflict detection before adding addresses, and disable it only after withdrawing
     // the addresses that peers own.
     if (probesFirst) for (const runner of this.runners) runner.setProbesFirst(true)
@@ -175,17 +178,25 @@ export class AnnouncerSet implements AsyncDisposable {
       runner.apply(advertisements, settings)
       if (runner.desired === before) continue
       isChanged = true
-      const now = runner.desired.filter(isForThisNode)
-      failoverLog.applied(runner.announcer.name, before.filter(isForThisNode), now)
+      const { removed, added } = diffLists(before, runner.desired)
+      failoverLog.applied(runner.announcer.name, removed.filter(isForThisNode), added.filter(isForThisNode))
+      for (const advertisement of [...removed, ...added])
+        for (const address of addressesBehind(advertisement, plan)) affected.add(address)
     }
     if (!probesFirst) for (const runner of this.runners) runner.setProbesFirst(false)
-    if (isChanged) changed()
+    if (isChanged) changed([...affected])
+  }
+
+  /** The VIPs behind an address or prefix that an announcer reports on. */
+  #addressesIn(address: string, runner: AnnouncerRunner): readonly string[] {
+    const route = address.includes('/') ? runner.desired[runner.indexOf(address)] : undefined
+    return route ? addressesBehind(route, this.#plan) : [withoutHostPrefix(address)]
   }
 
   #plannedFor(runner: AnnouncerRunner, plan: Plan): readonly Advertisement[] {
     const { vips } = this
     if (!answersLocally(runner.announcer) || vips.probers.includes(runner))
-      return this.#keyed.of(plan.advertisementsFor(this.#options.node, roleOf(runner.announcer)))
+      return plan.advertisementsFor(this.#options.node, roleOf(runner.announcer))
     return this.#delivering.includes(runner) ? vips.accepted : vips.held
   }
 
@@ -193,7 +204,7 @@ export class AnnouncerSet implements AsyncDisposable {
   #routesOf(plan: Plan): readonly Advertisement[] {
     if (this.#routers.length === 0) return noAdvertisements
     const { node } = this.#options
-    const planned = this.#keyed.of(plan.advertisementsFor(node, 'each'))
+    const planned = plan.advertisementsFor(node, 'each')
     return this.#drain.routes(this.#gate?.filter(planned) ?? planned, isExcluded(plan.nodes.get(node)))
   }
 

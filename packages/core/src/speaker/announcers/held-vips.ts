@@ -1,9 +1,11 @@
 import type { Advertisement, VipStatus } from '@carillon/model'
 import { answersLocally } from '@carillon/model/unstable'
 import { familyOf } from '@carillon/runtime'
-import { holdsVip, sameSet } from '@carillon/runtime/unstable'
+import { differingElements, holdsVip, sameSet, sortedIndexOf } from '@carillon/runtime/unstable'
 import type { AnnouncePolicy } from '../inputs/rejoin/policy.ts'
 import type { AnnouncerRunner } from './announcer-runner.ts'
+
+type Policy = Pick<AnnouncePolicy, 'isPaused' | 'probesFirst'>
 
 /**
  * Decides for which of its elected VIPs this node does the owner's work. While the node probes first, that follows the VIP state
@@ -16,10 +18,17 @@ export class HeldVips {
   held: readonly Advertisement[] = []
   /** `held`, and the VIPs in their first probes: the host must accept a VIP before its first announcement. */
   accepted: readonly Advertisement[] = []
+  #elected: readonly Advertisement[] = []
   #withheld: ReadonlySet<string> = new Set()
+  #refused: ReadonlySet<string> = new Set()
 
   constructor(runners: readonly AnnouncerRunner[]) {
     this.probers = runners.filter(({ announcer }) => announcer.askFirst && answersLocally(announcer))
+  }
+
+  /** The VIPs for which `withholds` is true. A new set after each change. */
+  get withheld(): ReadonlySet<string> {
+    return this.#withheld
   }
 
   /** Whether this node is elected for the VIP, but is paused, probing or deferring. */
@@ -29,13 +38,25 @@ export class HeldVips {
 
   /** Whether this node serves a VIP on a working link, although it is isolated. */
   get isAnyVerified(): boolean {
-    return this.states().some(([, { cause }]) => cause === 'verified')
+    return this.#hasState(({ cause }) => cause === 'verified')
   }
 
   /** Whether this isolated node is elected for VIPs, but has no sign that it serves any of them. */
   get areAllInDoubt(): boolean {
-    const states = this.states()
-    return states.length > 0 && states.every(([, { name, isContested }]) => name !== 'active' || isContested)
+    return (
+      this.#hasState(() => true) &&
+      !this.#hasState(({ name, isContested }) => name === 'active' && !isContested)
+    )
+  }
+
+  #hasState(matches: (state: VipStatus) => boolean): boolean {
+    return this.probers.some(runner => {
+      const statusOf = runner.statusFinder()
+      return runner.desired.some(({ address }) => {
+        const state = statusOf(address)?.vip
+        return state !== undefined && matches(state)
+      })
+    })
   }
 
   /** The state of each VIP, while this node probes first. */
@@ -45,29 +66,45 @@ export class HeldVips {
     )
   }
 
-  /** Returns whether the set of withheld VIPs has changed. */
-  update(
-    elected: readonly Advertisement[],
-    { isPaused, probesFirst }: Pick<AnnouncePolicy, 'isPaused' | 'probesFirst'>,
-  ): boolean {
-    const withheld = new Set(isPaused ? elected.map(({ address }) => address) : [])
-    const refused = new Set(withheld)
-    const wasHeld = new Set(probesFirst ? this.held.map(({ address }) => address) : [])
-    for (const runner of probesFirst ? this.probers : []) {
-      const statuses = new Map(runner.status().map(status => [status.address, status]))
-      for (const { address } of elected) {
-        if (!runner.announcer.families.includes(familyOf(address))) continue
-        const { vip, state } = statuses.get(address) ?? {}
-        if (!(vip ? holdsVip(vip) : state === 'announced' || wasHeld.has(address))) withheld.add(address)
-        if (vip?.name === 'deferring') refused.add(address)
-      }
-    }
+  /** Returns the VIPs for which `withholds` has changed. */
+  update(elected: readonly Advertisement[], policy: Policy): readonly string[] {
+    const { withheld, refused } = this.#restrictions(elected, policy)
+    const changed = differingElements(this.#withheld, withheld)
+    const hasSameVips = elected === this.#elected
     const without = (addresses: ReadonlySet<string>): readonly Advertisement[] =>
       addresses.size === 0 ? elected : elected.filter(({ address }) => !addresses.has(address))
-    const before = this.#withheld
-    this.#withheld = withheld
-    this.held = without(withheld)
-    this.accepted = without(refused)
-    return !sameSet(before, withheld)
+    if (changed.length > 0) this.#withheld = withheld
+    if (!hasSameVips || changed.length > 0) this.held = without(withheld)
+    if (!hasSameVips || !sameSet(refused, this.#refused)) this.accepted = without(refused)
+    this.#refused = refused
+    this.#elected = elected
+    return changed
+  }
+
+  /** The elected VIPs that this node does not hold, and those of them that it does not accept either. */
+  #restrictions(
+    elected: readonly Advertisement[],
+    { isPaused, probesFirst }: Policy,
+  ): Record<'withheld' | 'refused', ReadonlySet<string>> {
+    const withheld = new Set(isPaused ? elected.map(({ address }) => address) : [])
+    const refused = new Set(withheld)
+    for (const runner of probesFirst ? this.probers : []) {
+      const statusOf = runner.statusFinder()
+      for (const { address } of elected) {
+        if (!runner.announcer.families.includes(familyOf(address))) continue
+        const status = statusOf(address)
+        // The prober has no state for a VIP until it has learned that it must probe.
+        const holds = status?.vip
+          ? holdsVip(status.vip)
+          : status?.state === 'announced' || this.#holds(address)
+        if (!holds) withheld.add(address)
+        if (status?.vip?.name === 'deferring') refused.add(address)
+      }
+    }
+    return { withheld, refused }
+  }
+
+  #holds(address: string): boolean {
+    return this.held[sortedIndexOf(this.held, each => each.address, address)]?.address === address
   }
 }

@@ -1,6 +1,6 @@
 import type { Advertisement, Plan } from '@carillon/model'
 import type { Clock, Membership } from '@carillon/runtime'
-import { Timers } from '@carillon/runtime/unstable'
+import { diffLists, Timers } from '@carillon/runtime/unstable'
 import { encodeMessage, SpeakerMessages } from '../../speaker-messages.ts'
 import type { Peers } from '../inputs/peers.ts'
 import { handoverMs } from '../timeouts.ts'
@@ -32,7 +32,9 @@ export class Overlaps implements Disposable {
   #isClosed = false
   #plan: Plan | undefined
   #held: readonly Advertisement[] = []
-  #heldSince: ReadonlyMap<string, number> = new Map()
+  readonly #heldSince = new Map<string, number>()
+  /** The addresses in `#heldSince` that this node no longer holds. */
+  readonly #unheld = new Set<string>()
 
   constructor(context: OverlapsContext) {
     const { clock, membership, ended } = context
@@ -52,16 +54,24 @@ export class Overlaps implements Disposable {
   update(plan: Plan, held: readonly Advertisement[]): void {
     const { node, clock, membership } = this.#context
     this.#plan = plan
-    if (!membership?.send || (held === this.#held && held.length === this.#heldSince.size)) return
-    const [before, now] = [this.#heldSince, clock.now()]
-    const ownerOf = (address: string): string | undefined => plan.addresses.get(address)?.node
-    const since = new Map(held.map(({ address }) => [address, before.get(address) ?? now]))
-    // A node that is paused, defers or is silent does not know the next owner yet.
-    for (const [address, at] of before)
-      if (plan.addresses.has(address) && (ownerOf(address) ?? node) === node) since.set(address, at)
+    if (!membership?.send || (held === this.#held && this.#unheld.size === 0)) return
+    const now = clock.now()
+    const { removed, added } = diffLists(this.#held, held)
     this.#held = held
-    this.#heldSince = since
-    const gone = [...before].filter(([address]) => !since.has(address))
+    for (const { address } of removed) this.#unheld.add(address)
+    for (const { address } of added) {
+      this.#unheld.delete(address)
+      if (!this.#heldSince.has(address)) this.#heldSince.set(address, now)
+    }
+    const gone: (readonly [address: string, since: number])[] = []
+    for (const address of this.#unheld) {
+      const planned = plan.addresses.get(address)
+      // A node that is paused, defers or is silent does not know the next owner yet.
+      if (planned && (planned.node ?? node) === node) continue
+      gone.push([address, this.#heldSince.get(address) ?? now])
+      this.#unheld.delete(address)
+      this.#heldSince.delete(address)
+    }
     const isBrief = gone.some(([, at]) => now - Math.max(at, this.reclaimedAt) <= handoverMs)
     this.#notify(
       gone.map(([address]) => address),

@@ -1,4 +1,5 @@
 import type { Advertisement } from '@carillon/model'
+import { diffLists } from '@carillon/runtime/unstable'
 import type { Delivery } from './delivery.ts'
 
 /**
@@ -22,15 +23,19 @@ export class RouteGate {
   /** The planned routes that may be announced. An unchanged result keeps its identity. */
   filter(planned: readonly Advertisement[]): readonly Advertisement[] {
     if (planned === this.#planned && !this.#canPassMore()) return this.#passed
-    const before = new Set(this.#passed.map(({ address }) => address))
-    const passed: Advertisement[] = []
-    const waiting: Advertisement[] = []
-    for (const route of planned)
-      (before.has(route.address) || this.#delivery.accepts(route) ? passed : waiting).push(route)
+    const { removed, added } = diffLists(this.#planned, planned)
+    const gone = new Set(removed)
+    const waited = new Set(this.#waiting)
+    // The new version of a route that has passed does not wait again.
+    const updated = new Set(removed.filter(route => !waited.has(route)).map(({ address }) => address))
+    const unchecked = [...this.#waiting.filter(route => !gone.has(route)), ...added]
+    const waiting = new Set(
+      unchecked.filter(route => !updated.has(route.address) && !this.#delivery.accepts(route)),
+    )
     this.#planned = planned
-    this.#passed = passed
-    this.#waiting = waiting
-    return passed
+    this.#passed = waiting.size === 0 ? planned : planned.filter(route => !waiting.has(route))
+    this.#waiting = [...waiting]
+    return this.#passed
   }
 
   #canPassMore(): boolean {

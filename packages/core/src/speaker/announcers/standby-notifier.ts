@@ -4,7 +4,7 @@ import type { Clock } from '@carillon/runtime'
 import { Debounce } from '@carillon/runtime/unstable'
 import type { AnnouncerRunner } from './announcer-runner.ts'
 
-/** Minimum interval between updates, because each update scans all addresses. */
+/** Minimum interval between updates, because the announcers compare whole lists. */
 const intervalMs = 250
 
 interface StandbyNotifierContext {

@@ -1,4 +1,3 @@
-import { createHash } from 'node:crypto'
 import type { Allocation, Assignment, Config, L2Ad, Pool, Selector, Snapshot } from '@carillon/model'
 import {
   annotationPrefix,
@@ -15,7 +14,8 @@ import {
   type Requirement,
   readResource,
 } from '@carillon/model/unstable'
-import { assertNoFieldsLeft, sameList } from '@carillon/runtime/unstable'
+import { assertNoFieldsLeft } from '@carillon/runtime/unstable'
+import { digestOfItems } from './item-sum.ts'
 
 /**
  * The serialized election inputs that can differ between speakers: pools with their L2Advertisements and, in
@@ -25,7 +25,7 @@ import { assertNoFieldsLeft, sameList } from '@carillon/runtime/unstable'
 export interface ElectionConfig {
   /** Hash of the items as 16 hexadecimal digits, independent of their order. */
   readonly digest: string
-  /** A JSON document for each object, in no particular order. */
+  /** A JSON document for each object, in no particular order. It may be computed each time that it is read. */
   readonly items: readonly string[]
 }
 
@@ -33,22 +33,11 @@ export interface ElectionConfig {
 export interface ElectionConfigInputs {
   readonly config: Pick<Config, 'pools'>
   readonly ignoreExcludeLb: boolean
-  /** Standalone mode only. With Kubernetes, all speakers read these objects from the API server. */
-  readonly hosts?: {
+  /** Empty unless standalone. With Kubernetes, all speakers read these objects from the API server. */
+  readonly hosts: {
     readonly allocation: Pick<Allocation, 'services'>
     readonly snapshot: Pick<Snapshot, 'services' | 'endpointSlices' | 'nodes'>
   }
-}
-
-interface Item {
-  readonly text: string
-  /** Two halves of 32 bits. */
-  readonly digest: readonly [number, number]
-}
-
-const itemOf = (text: string): Item => {
-  const digest = createHash('sha256').update(text).digest()
-  return { text, digest: [digest.readUInt32BE(0), digest.readUInt32BE(4)] }
 }
 
 /** `[key, operator, ...values]` for each condition. */
@@ -133,8 +122,14 @@ const electionAnnotations = new Set(
   ]),
 )
 
+/** The fields of a Service that an item has. */
+export interface ServiceFields extends Pick<Service, 'apiVersion' | 'kind'> {
+  readonly metadata: Pick<Service['metadata'], 'name' | 'namespace' | 'labels' | 'annotations'>
+  readonly spec: Pick<Service['spec'], 'type' | 'externalTrafficPolicy'>
+}
+
 /** Keeps only the fields that the election reads. Other fields may be secret, or would change the hash needlessly. */
-const writeService = (service: Service, { addresses, pool, poolAddresses }: Assignment) => ({
+const writeService = (service: ServiceFields, { addresses, pool, poolAddresses }: Assignment) => ({
   object: {
     ...service,
     metadata: {
@@ -169,64 +164,23 @@ const writeSlice = ({ metadata: { name, namespace, labels }, endpoints, ...rest 
   },
 })
 
-const excludeLabelItems = {
-  yes: itemOf('{"excludeLabel":true}'),
-  no: itemOf('{"excludeLabel":false}'),
+/** The texts of the items, each a JSON document. They are a wire format, and are hashed, so they must never change. */
+export const itemTexts: {
+  readonly pool: (pool: Pool) => string
+  readonly service: (service: ServiceFields, assignment: Assignment) => string
+  readonly node: (node: Node) => string
+  readonly slice: (slice: EndpointSlice) => string
+  readonly excludeLabel: (isIgnored: boolean) => string
+} = {
+  pool: pool => JSON.stringify(writePool(pool)),
+  service: (service, assignment) => JSON.stringify(writeService(service, assignment)),
+  node: node => JSON.stringify(writeNode(node)),
+  slice: slice => JSON.stringify(writeSlice(slice)),
+  excludeLabel: isIgnored => JSON.stringify({ excludeLabel: !isIgnored }),
 }
-
-/** Serializes successive election configs, caching the items of unchanged objects. */
-export class ElectionConfigWriter {
-  readonly #cache = new WeakMap<object, { readonly dependency: unknown; readonly item: Item }>()
-  #last: ElectionConfig | undefined
-  #items: readonly Item[] = []
-
-  /** Returns the election config for these inputs. The object changes only when its content does. */
-  write({ config, ignoreExcludeLb, hosts }: ElectionConfigInputs): ElectionConfig {
-    const items = [ignoreExcludeLb ? excludeLabelItems.no : excludeLabelItems.yes]
-    for (const pool of config.pools) items.push(this.#item(pool, undefined, () => writePool(pool)))
-    if (hosts) {
-      const { allocation, snapshot } = hosts
-      for (const service of snapshot.services) {
-        const assignment = allocation.services.get(cachedServiceKey(service))
-        if (assignment?.state === 'assigned')
-          items.push(this.#item(service, assignment, () => writeService(service, assignment)))
-      }
-      for (const node of snapshot.nodes) items.push(this.#item(node, undefined, () => writeNode(node)))
-      for (const slice of snapshot.endpointSlices)
-        items.push(this.#item(slice, undefined, () => writeSlice(slice)))
-    }
-    const before = this.#items
-    if (this.#last && sameList(items, before)) return this.#last
-    this.#items = items
-    const written = { digest: digestOf(items), items: items.map(({ text }) => text) }
-    if (written.digest !== this.#last?.digest) this.#last = written
-    return this.#last as ElectionConfig
-  }
-
-  #item(object: object, dependency: unknown, write: () => unknown): Item {
-    const cached = this.#cache.get(object)
-    if (cached && cached.dependency === dependency) return cached.item
-    const entry = { dependency, item: itemOf(JSON.stringify(write())) }
-    this.#cache.set(object, entry)
-    return entry.item
-  }
-}
-
-/** Sums the item hashes, so that their order does not matter. */
-function digestOf(items: readonly Item[]): string {
-  let [high, low] = [0, 0]
-  for (const { digest } of items) {
-    high = (high + digest[0]) >>> 0
-    low = (low + digest[1]) >>> 0
-  }
-  return [high, low].map(half => half.toString(16).padStart(8, '0')).join('')
-}
-
-/** Returns the hash of an election config with these items. */
-export const digestOfItems = (items: ElectionConfig['items']): string => digestOf(items.map(itemOf))
 
 const emptyDigests: ReadonlySet<string> = new Set(
-  [excludeLabelItems.yes, excludeLabelItems.no].map(item => digestOf([item])),
+  [true, false].map(isIgnored => digestOfItems([itemTexts.excludeLabel(isIgnored)])),
 )
 
 /** Whether this is the hash of an election config without any objects. */
@@ -242,7 +196,7 @@ const isAssignment = (value: Readonly<Record<'addresses' | 'pool' | 'poolAddress
   (value.poolAddresses === undefined || isStringArray(value.poolAddresses))
 
 /** Deserializes an election config. Throws if it is invalid. */
-export function readElectionConfig({ items }: ElectionConfig): Required<ElectionConfigInputs> {
+export function readElectionConfig({ items }: ElectionConfig): ElectionConfigInputs {
   let ignoreExcludeLb = false
   const pools: Pool[] = []
   const services: Service[] = []

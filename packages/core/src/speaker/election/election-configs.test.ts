@@ -2,13 +2,10 @@ import { emptySnapshot, type NodeMetadata } from '@carillon/model'
 import { FakeClock, RecordingLogger } from '@carillon/runtime/testing'
 import { describe, expect, it } from 'vitest'
 import { ad } from '../../../../model/src/test-support/plan-fixtures.ts'
-import {
-  digestOfItems,
-  type ElectionConfig,
-  ElectionConfigWriter,
-  readElectionConfig,
-} from './election-config.ts'
+import { type ElectionConfig, readElectionConfig } from './election-config.ts'
+import { ElectionConfigWriter } from './election-config-writer.ts'
 import { ElectionConfigs } from './election-configs.ts'
+import { digestOfItems } from './item-sum.ts'
 
 const configOf = (name: string): ElectionConfig =>
   new ElectionConfigWriter().write({
@@ -34,7 +31,7 @@ const [ours, theirs] = [configOf('ours'), configOf('theirs')]
 const publishing = (...digests: readonly string[]): ReadonlyMap<string, NodeMetadata> =>
   new Map(digests.map((knows, i) => [`other-${i}`, { knows, unable: {}, without: {} }]))
 
-const context = { snapshot: emptySnapshot, alive: new Set(['me', 'other-0']) }
+const context = { snapshot: emptySnapshot, specs: new Map(), alive: new Set(['me', 'other-0']) }
 
 function setup() {
   const clock = new FakeClock()

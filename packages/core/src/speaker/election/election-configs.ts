@@ -1,9 +1,11 @@
-import type { ClassOptions, NodeMetadata, Service } from '@carillon/model'
+import type { ClassOptions, NodeMetadata } from '@carillon/model'
+import type { VipSpecs } from '@carillon/model/unstable'
 import { better, type Clock, type Logger, type Winner } from '@carillon/runtime'
 import { Debounce, sameList, sameSet, type UnknownRecord } from '@carillon/runtime/unstable'
-import { digestOfItems, type ElectionConfig } from './election-config.ts'
+import type { ElectionConfig } from './election-config.ts'
 import { type ElectionConfigMessage, readElectionConfigMessage } from './election-config-message.ts'
 import { type ElectionContext, GroupElection } from './group-election.ts'
+import { digestOfItems } from './item-sum.ts'
 import { NewestList, type RevisedList } from './newest-list.ts'
 
 export interface ElectionConfigsOptions {
@@ -115,11 +117,13 @@ export class ElectionConfigs {
     }
     const candidates = [node, ...metadataByNode.keys()]
     this.#ownGroup = candidates.filter(name => !divergentNodes.has(name))
-    this.#newest.update(this.#listsOf(metadataByNode, context.snapshot.services, revision))
+    this.#newest.update(this.#listsOf(metadataByNode, context, revision))
     const winners = [...members].flatMap(([digest, names]) => {
       const outsiders = new Set(candidates.filter(name => !names.has(name)))
       const election = this.#electionOf(digest)
-      return election?.winners(context, outsiders, this.#newest.current(election.services, names)) ?? []
+      return (
+        election?.winners(context, outsiders, this.#newest.current(election.specsFor(context), names)) ?? []
+      )
     })
     const before = this.#divergence
     if (
@@ -139,22 +143,24 @@ export class ElectionConfigs {
   /** The known address lists that have a revision, by node. */
   #listsOf(
     metadataByNode: ReadonlyMap<string, NodeMetadata>,
-    own: readonly Service[],
+    context: ElectionContext,
     ownRevision: string | undefined,
   ): ReadonlyMap<string, RevisedList> {
     const { node } = this.#options
     const lists = new Map<string, RevisedList>()
     for (const [name, { knows, revision, drained }] of metadataByNode) {
       if (name === node || revision === undefined || drained) continue
-      const services = knows === this.#own ? own : this.#electionOf(knows)?.services
-      if (services) lists.set(name, { revision, services })
+      const specs = knows === this.#own ? context.specs : this.#electionOf(knows)?.specsFor(context)
+      if (specs) lists.set(name, { revision, specs })
     }
-    return ownRevision === undefined ? lists : lists.set(node, { revision: ownRevision, services: own })
+    return ownRevision === undefined
+      ? lists
+      : lists.set(node, { revision: ownRevision, specs: context.specs })
   }
 
-  /** The Services of this node that are not outdated; see `NewestList`. Call it after `update`. */
-  current(services: readonly Service[]): readonly Service[] {
-    return this.#newest.current(services, this.#ownGroup)
+  /** The specifications of this node that are not outdated; see `NewestList`. Call it after `update`. */
+  current(specs: VipSpecs): VipSpecs {
+    return this.#newest.current(specs, this.#ownGroup)
   }
 
   /** Cancels requests for configs that no alive member publishes, and evicts unused configs beyond `maxConfigs`. */

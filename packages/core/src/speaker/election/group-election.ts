@@ -1,26 +1,31 @@
-import type { ClassOptions } from '@carillon/model'
 import {
-  type Allocation,
-  emptySnapshot,
+  type ClassOptions,
+  type Config,
   type Plan,
   type PlanInputs,
-  Planner,
   type Snapshot,
   StatusAssignments,
 } from '@carillon/model'
+import { Engine, ResourceCompiler, type VipSpecs } from '@carillon/model/unstable'
 import type { Winner } from '@carillon/runtime'
 import { type ElectionConfig, type ElectionConfigInputs, readElectionConfig } from './election-config.ts'
 
-/** The election inputs that all nodes share, regardless of their election config. */
+/** The election inputs that all nodes share, regardless of their election config, and the resources and specifications of this node. */
 export interface ElectionContext
   extends Pick<PlanInputs, 'alive' | 'held' | 'inabilities' | 'incumbents' | 'spread' | 'rules'> {
   readonly snapshot: Snapshot
+  readonly specs: VipSpecs
 }
+
+const noPools: Plan['pools'] = []
 
 /** Replays the election of a group of peers whose election config differs from this node's. */
 export class GroupElection {
-  readonly #inputs: Required<ElectionConfigInputs>
-  readonly #planner = new Planner()
+  readonly #inputs: ElectionConfigInputs
+  readonly #config: Config
+  readonly #compiler = new ResourceCompiler()
+  readonly #engine = new Engine()
+  /** Absent if standalone. */
   readonly #statusAssignments: StatusAssignments | undefined
   #plan: Plan | undefined
   /** Cache key of `#winners`, together with `#plan`. */
@@ -34,39 +39,46 @@ export class GroupElection {
    */
   constructor(electionConfig: ElectionConfig, standalone: boolean, classes: ClassOptions) {
     this.#inputs = readElectionConfig(electionConfig)
+    this.#config = { ...this.#inputs.config, peers: [], bfdProfiles: new Map() }
     this.#statusAssignments = standalone ? undefined : new StatusAssignments(classes)
   }
 
-  /** Empty unless standalone. */
-  get services(): Snapshot['services'] {
-    return this.#inputs.hosts.snapshot.services
+  /** The specifications of the group, under this protocol version. */
+  specsFor({ snapshot, rules }: Pick<ElectionContext, 'snapshot' | 'rules'>): VipSpecs {
+    const config = this.#config
+    const allocation = this.#statusAssignments?.update({ services: snapshot.services, config })
+    if (allocation)
+      return this.#compiler.update(
+        { snapshot, config, allocation, standalone: false, rules },
+        allocation.changed,
+      )
+    return this.#compiler.update({ ...this.#inputs.hosts, config, standalone: true, rules }, [])
   }
 
   /**
    * Returns the group's best candidate for each address. The map is reused while the inputs are unchanged.
    *
    * @param apart all nodes outside the group
-   * @param services the part of `services` that is not outdated
+   * @param specs the part of `specsFor` that is not outdated
    */
   winners(
     { snapshot, ...context }: ElectionContext,
     apart: ReadonlySet<string>,
-    services: Snapshot['services'],
+    specs: VipSpecs,
   ): ReadonlyMap<string, Winner> {
-    const { config, ignoreExcludeLb, hosts } = this.#inputs
-    const adopted = this.#statusAssignments?.update({ services: snapshot.services, config })
-    const allocation: Allocation = adopted ?? { ...hosts.allocation, changed: [], pools: [] }
-    const plan = this.#planner.update({
+    const { ignoreExcludeLb, hosts } = this.#inputs
+    const standalone = !this.#statusAssignments
+    const { nodes } = standalone ? hosts.snapshot : snapshot
+    const plan = this.#engine.apply({
       ...context,
-      snapshot: adopted ? snapshot : { ...emptySnapshot, ...hosts.snapshot, services },
-      config: { ...config, peers: [], bfdProfiles: new Map() },
-      allocation,
+      specs,
+      nodes,
+      pools: noPools,
       apart,
-      standalone: !adopted,
+      standalone,
       ignoreExcludeLb,
     })
-    if (plan !== this.#plan || this.#incumbents !== context.incumbents)
-      this.#winners = this.#planner.winners()
+    if (plan !== this.#plan || this.#incumbents !== context.incumbents) this.#winners = this.#engine.winners()
     this.#plan = plan
     this.#incumbents = context.incumbents
     return this.#winners

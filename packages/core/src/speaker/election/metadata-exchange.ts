@@ -1,4 +1,4 @@
-import type { ClassOptions, L2Ad, LabelMap, Snapshot } from '@carillon/model'
+import type { ClassOptions, Config, L2Ad, LabelMap } from '@carillon/model'
 import {
   decodeNodeMetadata,
   encodeNodeMetadata,
@@ -7,15 +7,15 @@ import {
   type NodeMetadata,
   type PlanInputs,
 } from '@carillon/model'
-import { dutyOf, latestProtocolVersion, protocolVersions, sameInability } from '@carillon/model/unstable'
+import { dutyOf, protocolVersions, sameInability, type VipSpecs } from '@carillon/model/unstable'
 import type { Clock, Logger, Membership } from '@carillon/runtime'
 import { sleep } from '@carillon/runtime/unstable'
 import type { SourceList } from '../../source/source.ts'
 import { encodeMessage, SpeakerMessages } from '../../speaker-messages.ts'
 import { compactRanges, expandRanges } from '../inputs/eligibility/compact-ranges.ts'
 import type { Peers } from '../inputs/peers.ts'
+import type { Vips } from '../inputs/vip-inputs.ts'
 import { ConfigSkew } from './config-skew.ts'
-import { type ElectionConfigInputs, ElectionConfigWriter } from './election-config.ts'
 import type { ElectionConfigMessage } from './election-config-message.ts'
 import { ElectionConfigs } from './election-configs.ts'
 import type { ElectionContext } from './group-election.ts'
@@ -57,7 +57,6 @@ const configTimeoutMs = 1000
  */
 export class MetadataExchange {
   readonly #options: MetadataExchangeOptions
-  readonly #writer = new ElectionConfigWriter()
   readonly #configs: ElectionConfigs
   /** Absent with manifests, which are edited host by host. */
   readonly #skew: ConfigSkew | undefined
@@ -88,13 +87,11 @@ export class MetadataExchange {
 
   /** Publishes this node's conditions, the hash of its election config, and whether it is in hold-down. */
   publish(
-    inputs: ElectionConfigInputs,
+    { electionConfig: config, ownConfig, labels }: Vips,
     conditions: NodeConditions,
-    labels: LabelMap,
     inHoldDown = false,
   ): void {
     const { membership, peers, spread, sticky, standsBy, direct } = this.#options
-    const config = this.#writer.write(inputs)
     this.#configs.setOwn(config)
     const { from, metadata: before } = this.#published ?? {}
     if (
@@ -122,7 +119,7 @@ export class MetadataExchange {
     }
     if (this.#published) membership?.publish?.(this.#published.meta)
     const mayHaveMetalLbPeers = !this.#membersKnown || peers.isCompatibilityMode
-    membership?.takePart?.(!(mayHaveMetalLbPeers && risksWrongElection(inputs.config, labels, conditions)))
+    membership?.takePart?.(!(mayHaveMetalLbPeers && risksWrongElection(ownConfig, labels, conditions)))
   }
 
   /** Each status write raises the revision, so it is published without a new config only if it decides which list is newer. */
@@ -137,10 +134,9 @@ export class MetadataExchange {
     )
   }
 
-  /** Removes the Services that a newer address list has deleted or changed. Call it after `update`. */
-  withoutOutdated(snapshot: Snapshot): Snapshot {
-    const services = this.#configs.current(snapshot.services)
-    return services === snapshot.services ? snapshot : { ...snapshot, services }
+  /** Removes the addresses that a newer address list has deleted or changed. Call it after `update`. */
+  withoutOutdated(specs: VipSpecs): VipSpecs {
+    return this.#configs.current(specs)
   }
 
   /**
@@ -153,15 +149,7 @@ export class MetadataExchange {
     const published = peers.metadataByNode()
     const metadataByNode =
       (this.#published && this.#skew?.hide(this.#published.metadata, published)) ?? published
-    const isCompatibilityMode = this.#options.peers.isCompatibilityMode
-    // During a rolling update, all speakers use the lowest protocol version so that they elect the same
-    // owners.
-    const protocolVersion = isCompatibilityMode
-      ? protocolVersions.metalLb
-      : Math.min(
-          latestProtocolVersion,
-          ...peers.electors().map(peer => peers.metadataOf(peer)?.rules ?? protocolVersions.metalLb),
-        )
+    const { isCompatibilityMode, protocolVersion } = peers
     const conditionsByNode = new Map<string, NodeConditions>()
     // A node in hold-down sets `last` only for older speakers. This election ranks it by `held` instead.
     if (!isCompatibilityMode)
@@ -266,11 +254,7 @@ function withoutLowestPriority(conditions: NodeConditions): NodeConditions {
  * Whether a MetalLB speaker, which ignores node conditions, could elect this node for an address that the
  * node cannot announce or has the lowest priority for.
  */
-function risksWrongElection(
-  { pools }: ElectionConfigInputs['config'],
-  labels: LabelMap,
-  conditions: NodeConditions,
-): boolean {
+function risksWrongElection({ pools }: Config, labels: LabelMap, conditions: NodeConditions): boolean {
   if (conditions.last || conditions.lost) return true
   const { unable, without } = conditions
   return pools.some(({ l2Advertisements, ranges }) => {

@@ -1,17 +1,21 @@
-import type { Service } from '@carillon/model'
-
-/** A hash of the entry behind a generated Service. A Service without it is never outdated, and outdates no other version of itself. */
-export const entryLabel = 'carillon.io/entry'
+import type { VipSpec, VipSpecs } from '@carillon/model/unstable'
 
 /** The address list of a node. */
 export interface RevisedList {
   readonly revision: string
-  readonly services: readonly Service[]
+  readonly specs: VipSpecs
 }
 
 /** False unless both revisions are known. */
 export const isNewer = (a: string | undefined, b: string | undefined): boolean =>
   a !== undefined && b !== undefined && BigInt(a) > BigInt(b)
+
+/** An address without a hash of its entry is never outdated, and outdates no other version of itself. */
+function isOutdated({ id, entryHash }: VipSpec, newest: VipSpecs): boolean {
+  if (entryHash === undefined) return false
+  const newer = newest.get(id)
+  return !newer || (newer.entryHash ?? entryHash) !== entryHash
+}
 
 /**
  * The list with the highest revision that any node has shown. A node with an older list stays eligible only for the entries
@@ -20,7 +24,8 @@ export const isNewer = (a: string | undefined, b: string | undefined): boolean =
 export class NewestList {
   #newest: RevisedList | undefined
   #lists: ReadonlyMap<string, RevisedList> = new Map()
-  #hashes: ReadonlyMap<string, string | undefined> | undefined
+  /** The results of `current` for the newest list. */
+  #filtered = new WeakMap<VipSpecs, VipSpecs>()
 
   /** @param lists by node */
   update(lists: ReadonlyMap<string, RevisedList>): void {
@@ -30,23 +35,19 @@ export class NewestList {
       this.#newest = undefined
     for (const list of lists.values())
       if (!isNewer(this.#newest?.revision, list.revision)) this.#newest = list
-    if (this.#newest?.services !== before?.services) this.#hashes = undefined
+    if (this.#newest?.specs !== before?.specs) this.#filtered = new WeakMap()
     this.#lists = lists
   }
 
-  /** Removes each Service that the newest list has deleted or changed. All `nodes` have the list `services`. */
-  current(services: readonly Service[], nodes: Iterable<string>): readonly Service[] {
+  /** Removes each address that the newest list has deleted or changed. All `nodes` have the list `specs`. */
+  current(specs: VipSpecs, nodes: Iterable<string>): VipSpecs {
     const newest = this.#newest
     const lists = [...nodes].flatMap(node => this.#lists.get(node) ?? [])
     if (!newest || lists.length === 0 || lists.some(({ revision }) => !isNewer(newest.revision, revision)))
-      return services
-    this.#hashes ??= new Map(
-      newest.services.map(({ metadata }) => [metadata.name, metadata.labels[entryLabel]]),
-    )
-    const hashes = this.#hashes
-    return services.filter(({ metadata: { name, labels } }) => {
-      const hash = labels[entryLabel]
-      return hash === undefined || (hashes.has(name) && (hashes.get(name) ?? hash) === hash)
-    })
+      return specs
+    const filtered =
+      this.#filtered.get(specs) ?? new Map([...specs].filter(([, spec]) => !isOutdated(spec, newest.specs)))
+    this.#filtered.set(specs, filtered)
+    return filtered
   }
 }

@@ -87,6 +87,8 @@ const maxDefences = (evidence: Evidence, isEarlier: boolean): number =>
  * owner is a challenge at first, and `settle` decides it.
  */
 export class OwnershipClaims {
+  /** Changes whenever a claim is set or all are removed. */
+  version = 0
   readonly #clock: Clock
   readonly #claims = new Map<string, OwnershipClaim>()
   /** Expiry time of each claim whose address is not in the plan. */
@@ -217,6 +219,7 @@ export class OwnershipClaims {
 
   /** Removes all claims. */
   clear(): void {
+    this.version++
     this.#claims.clear()
     this.#challenges.clear()
     this.#incumbents = undefined
@@ -274,6 +277,7 @@ export class OwnershipClaims {
 
   #set(claim: OwnershipClaim): OwnershipClaim {
     if (this.#claims.get(claim.address)?.node !== claim.node) this.#incumbents = undefined
+    this.version++
     this.#claims.set(claim.address, claim)
     return claim
   }

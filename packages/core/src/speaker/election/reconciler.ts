@@ -1,39 +1,20 @@
-import type { Config, LabelMap, Problem, Snapshot } from '@carillon/model'
-import {
-  type Allocation,
-  Allocator,
-  type AllocatorInput,
-  type ClassOptions,
-  type NodeAddresses,
-  type NodeConditions,
-  type Plan,
-  type PlanInputs,
-  Planner,
-  type StandbyAddress,
-  StatusAssignments,
-} from '@carillon/model'
-import type { Prefixes } from '@carillon/model/unstable'
-import {
-  isStandingBy,
-  latestProtocolVersion,
-  nodeAddresses,
-  protocolVersions,
-  roleOf,
-} from '@carillon/model/unstable'
+import { channel } from 'node:diagnostics_channel'
+import type { ClassOptions, NodeConditions, Plan, PlanInputs, Problem, StandbyAddress } from '@carillon/model'
+import { Engine, type EngineInputs, isStandingBy, roleOf } from '@carillon/model/unstable'
 import type { AnnouncerRunner } from '../announcers/announcer-runner.ts'
 import type { HeldVips } from '../announcers/held-vips.ts'
 import type { NodeLiveness } from '../inputs/eligibility/alive-nodes.ts'
 import { LocalConditions } from '../inputs/eligibility/local-conditions.ts'
 import { PeerHealth } from '../inputs/eligibility/peer-health.ts'
 import { UnhealthyAddresses } from '../inputs/eligibility/unhealthy-addresses.ts'
-import { EndpointDelay } from '../inputs/endpoint-delay.ts'
-import { KnownMembers } from '../inputs/known-members.ts'
 import type { LinkStates } from '../inputs/links/link-states.ts'
 import type { UplinkMonitor } from '../inputs/links/uplink-monitor.ts'
 import type { Peers } from '../inputs/peers.ts'
 import { isUnconfirmedPeer, type Rejoin } from '../inputs/rejoin/rejoin.ts'
+import type { Vips } from '../inputs/vip-inputs.ts'
 import type { SpeakerOptions } from '../options.ts'
 import type { SpeakerEvent } from '../reports/history.ts'
+import type { Messages } from '../reports/messages.ts'
 import { subnetProblems } from '../reports/subnet-problems.ts'
 import { MetadataExchange } from './metadata-exchange.ts'
 import { SharedFlag, spreadFlag, stickyFlag, vrrpFlag } from './shared-flag.ts'
@@ -47,8 +28,7 @@ interface ReconcilerContext {
   readonly rejoin: Rejoin
   readonly links: LinkStates
   readonly uplinks: UplinkMonitor
-  /** Returns the IPv6 prefixes of this host. */
-  readonly prefixes: () => Prefixes
+  readonly messages: Messages
   readonly report: (event: Omit<SpeakerEvent, 'at'>) => void
   /** Resolves when the announcers are ready to forward traffic. */
   readonly prepare: () => Promise<unknown>
@@ -58,34 +38,39 @@ interface ReconcilerContext {
   readonly replan: () => void
 }
 
-const noLabels: LabelMap = {}
+/** A plan with its inputs. */
+export interface PlanRecord {
+  readonly options: SpeakerOptions
+  readonly vips: Vips
+  readonly inputs: EngineInputs
+  readonly plan: Plan
+  readonly engine: Engine
+}
+
+/** Carries a `PlanRecord` for each plan. Tests compare them with plans that were made from scratch. */
+const plans = channel('carillon:plan')
+
 const noNames: ReadonlySet<string> = new Set()
 
 /**
- * Gathers the inputs of the pure `Planner` and runs it. Each `update` allocates addresses, computes and
- * publishes this node's conditions, reads the peers' metadata, and returns the resulting plan. The `Speaker`
- * applies that plan.
+ * Runs the election. Each `update` publishes this node's conditions, reads those of the peers, and passes both to the pure `Engine`.
+ * The `Speaker` applies the resulting plan.
  */
 export class Reconciler implements Disposable {
   readonly #options: SpeakerOptions
   readonly #context: ReconcilerContext
-  readonly #allocator: { update(input: AllocatorInput): Allocation }
-  readonly #planner = new Planner()
+  readonly #engine = new Engine()
   readonly #conditions: LocalConditions
   readonly #metadata: MetadataExchange
   readonly #stickyOwners: StickyOwners | undefined
   readonly #spreadFlag: SharedFlag | undefined
   readonly #stickyFlag: SharedFlag | undefined
   readonly #vrrpFlag: SharedFlag | undefined
-  readonly #knownMembers = new KnownMembers()
   readonly #unhealthy: UnhealthyAddresses
   /** Present only with both sticky ownership and health checks. */
   readonly #peerHealth: PeerHealth | undefined
-  /** Absent in standalone mode, which has no kube-proxy. */
-  readonly #endpointDelay: EndpointDelay | undefined
-  /** The labels of this node if it has no Node object. */
-  readonly #hostLabels: LabelMap
-  #nodeAddresses: NodeAddresses | undefined
+  #plan: Plan | undefined
+  #hasOutdated = false
   #divergentNodes = noNames
 
   constructor(options: SpeakerOptions, context: ReconcilerContext) {
@@ -95,13 +80,7 @@ export class Reconciler implements Disposable {
     const { classes, runners, peers, rejoin, report, prepare, changed, replan } = context
     if (sticky && spread)
       throw new TypeError('addresses are either sticky or spread: set only one of the options')
-    this.#hostLabels = standalone ? { 'kubernetes.io/hostname': node } : noLabels
-    this.#allocator =
-      options.assignments === 'adopt'
-        ? new StatusAssignments(classes)
-        : (options.source.addressList?.allocator ?? new Allocator({ ...classes, standalone }))
-    options.health?.events.on('health:changed', replan)
-    this.#unhealthy = new UnhealthyAddresses(options.health)
+    this.#unhealthy = new UnhealthyAddresses(options.health, address => this.#holdersOf(address), replan)
     this.#peerHealth = sticky && options.health ? new PeerHealth(clock, peers, changed) : undefined
     this.#conditions = new LocalConditions({
       runners,
@@ -110,7 +89,6 @@ export class Reconciler implements Disposable {
       prepare,
       changed: replan,
     })
-    this.#endpointDelay = standalone ? undefined : new EndpointDelay(clock, changed)
     const standsBy = runners.some(({ announcer }) => isStandingBy(roleOf(announcer)))
     this.#metadata = new MetadataExchange({
       node,
@@ -127,7 +105,7 @@ export class Reconciler implements Disposable {
       direct: Boolean(options.directReturn),
       changed,
     })
-    const agreement = { node, clock, log, membership, peers, report }
+    const agreement = { node, clock, log, membership, peers, report, messages: context.messages }
     this.#spreadFlag = spread ? new SharedFlag(spreadFlag, agreement) : undefined
     const unconfirmed = (): readonly string[] =>
       peers.others().flatMap(peer => (isUnconfirmedPeer(peers.metadataOf(peer)) ? [peer.name] : []))
@@ -170,13 +148,18 @@ export class Reconciler implements Disposable {
 
   /** Returns the addresses of the latest plan that fail over to this node if their owner fails. */
   standbyAddresses(): readonly StandbyAddress[] {
-    return this.#planner.successions(this.#options.node)
+    return this.#engine.standbyAddresses(this.#options.node)
   }
 
   /** Returns warnings about a weak gossip key, and about election features that are inactive because some speaker lacks them. */
   problems(): readonly Problem[] {
     const { node, membership } = this.#options
-    const subnets = subnetProblems(node, membership?.members() ?? [], this.#context.peers)
+    const subnets = subnetProblems(
+      node,
+      membership?.members() ?? [],
+      this.#context.peers,
+      this.#context.messages,
+    )
     const flags = [this.#spreadFlag, this.#stickyFlag, this.#vrrpFlag]
     const message = membership?.keyWarning
     const key: Problem[] = message
@@ -191,61 +174,63 @@ export class Reconciler implements Disposable {
   }
 
   /**
-   * Computes the plan for the current snapshot.
+   * Computes the plan for these VIPs.
    *
    * @param suppressed address ranges for which peers get no ARP or NDP replies from this node
    */
   update(
-    config: Config,
+    vips: Vips,
     { inHoldDown, ...liveness }: NodeLiveness,
     suppressed: ReadonlySet<string> = noNames,
   ): Plan {
-    const { node, source, membership, health, standalone = false, ignoreExcludeLb = false } = this.#options
-    const snapshot = source.current()
-    const { services, namespaces, nodes, usedAddresses } = snapshot
-    const members = membership?.members() ?? []
-    const known = standalone ? this.#knownMembers.update(members) : members
-    this.#nodeAddresses = nodeAddresses(nodes, known, this.#nodeAddresses)
-    const addresses = { nodeAddresses: this.#nodeAddresses }
-    const allocation = this.#allocator.update({
-      services,
-      namespaces,
-      config,
-      ...addresses,
-      ...(usedAddresses && { usedAddresses }),
-      prefixes: this.#context.prefixes(),
-    })
-    const ownNode = nodes.find(({ metadata }) => metadata.name === node)
-    const labels = ownNode?.metadata.labels ?? this.#hostLabels
-    // MetalLB's election has no priorities, so per-address conditions are not published in compatibility
-    // mode.
-    const priorities = !this.#context.peers.isCompatibilityMode && {
-      suppressed,
-      unhealthy: this.#unhealthy.update(services, allocation, this.#toleratesBusy()),
-      cordoned: this.#options.avoidCordoned && ownNode?.spec.unschedulable,
-    }
-    this.#conditions.update(config, labels, { ...priorities, drained: health?.isDrained })
-    const hosts = { allocation, snapshot }
-    const configInputs = { config, ignoreExcludeLb, ...(standalone && { hosts }) }
-    this.#metadata.publish(configInputs, this.#conditions.published, labels, inHoldDown)
+    const { standalone = false, ignoreExcludeLb = false } = this.#options
+    const { snapshot, specs, pools, nodeAddresses } = vips
+    // 1. Publish what this node can announce.
+    this.#updateConditions(vips, suppressed)
+    this.#metadata.publish(vips, this.#conditions.published, inHoldDown)
+    // 2. Read what the peers have published.
     const common = {
       ...liveness,
       ...this.#incumbents(),
       ...(this.#spreadFlag && { spread: this.#spreadFlag.update() }),
     }
-    const electionInputs = this.#metadata.update(this.#conditions.own, { ...common, snapshot })
-    this.#divergentNodes = electionInputs.apart ?? noNames
-    return this.#planner.update({
-      snapshot: this.#withDelayedEndpoints(this.#metadata.withoutOutdated(snapshot), electionInputs.rules),
-      config,
-      allocation,
+    const fromPeers = this.#metadata.update(this.#conditions.own, { ...common, snapshot, specs })
+    this.#divergentNodes = fromPeers.apart ?? noNames
+    // 3. Elect.
+    const inputs: EngineInputs = {
+      specs: this.#metadata.withoutOutdated(specs),
+      nodes: snapshot.nodes,
+      pools,
+      nodeAddresses,
       ...common,
-      ...electionInputs,
+      ...fromPeers,
       standalone,
       ignoreExcludeLb,
       isIsolated: this.#context.rejoin.policy.isIsolated,
-      ...addresses,
-    })
+    }
+    const plan = this.#engine.apply(inputs)
+    this.#plan = plan
+    this.#hasOutdated = inputs.specs !== specs
+    if (plans.hasSubscribers)
+      plans.publish({ options: this.#options, vips, inputs, plan, engine: this.#engine } satisfies PlanRecord)
+    return plan
+  }
+
+  #updateConditions({ snapshot, specs, ownConfig, labels }: Vips, suppressed: ReadonlySet<string>): void {
+    const { node, health, avoidCordoned } = this.#options
+    // MetalLB's election has no priorities, so per-address conditions are not published in compatibility mode.
+    const priorities = !this.#context.peers.isCompatibilityMode && {
+      suppressed,
+      unhealthy: this.#unhealthy.update(specs, this.#toleratesBusy()),
+      cordoned:
+        avoidCordoned && snapshot.nodes.find(({ metadata }) => metadata.name === node)?.spec.unschedulable,
+    }
+    this.#conditions.update(ownConfig, labels, { ...priorities, drained: health?.isDrained })
+  }
+
+  /** Undefined while the plan lacks outdated addresses, whose health checks still count. */
+  #holdersOf(address: string): readonly string[] | undefined {
+    return this.#hasOutdated ? undefined : (this.#plan?.addresses.get(address)?.services ?? [])
   }
 
   /**
@@ -276,18 +261,6 @@ export class Reconciler implements Disposable {
     return { incumbents: owners.byAddress }
   }
 
-  /** Applies `EndpointDelay` to the snapshot, unless an older speaker would then elect from different endpoints. */
-  #withDelayedEndpoints(snapshot: Snapshot, rules = latestProtocolVersion): Snapshot {
-    const endpointSlices = this.#endpointDelay?.update(snapshot.endpointSlices, rules)
-    if (
-      !endpointSlices ||
-      endpointSlices === snapshot.endpointSlices ||
-      rules < protocolVersions.endpointSettling
-    )
-      return snapshot
-    return { ...snapshot, endpointSlices }
-  }
-
   /** With sticky ownership, claims the addresses that this node holds. */
   claim(plan: Plan, vips: HeldVips): void {
     this.#stickyOwners?.update(plan, vips)
@@ -298,8 +271,7 @@ export class Reconciler implements Disposable {
     this.#spreadFlag?.[Symbol.dispose]()
     this.#stickyFlag?.[Symbol.dispose]()
     this.#vrrpFlag?.[Symbol.dispose]()
-    this.#endpointDelay?.[Symbol.dispose]()
-    this.#options.health?.events.off('health:changed', this.#context.replan)
+    this.#unhealthy[Symbol.dispose]()
     this.#conditions[Symbol.dispose]()
     this.#metadata[Symbol.dispose]()
     this.#peerHealth?.[Symbol.dispose]()

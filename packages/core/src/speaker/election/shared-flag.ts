@@ -4,11 +4,12 @@ import type { Clock, Logger, Membership } from '@carillon/runtime'
 import { Debounce, listed } from '@carillon/runtime/unstable'
 import type { Peers } from '../inputs/peers.ts'
 import type { SpeakerEvent } from '../reports/history.ts'
+import type { Messages } from '../reports/messages.ts'
 import { rolloutMs } from '../timeouts.ts'
 
 /** An option that changes the election, and so takes effect only if all speakers have it. */
 interface Flag {
-  readonly name: '--spread' | '--sticky' | '--vrrp'
+  readonly name: 'spread' | 'sticky' | 'vrrp'
   /** Whether a speaker has the flag. Undefined if its version does not publish the flag. */
   readonly isSet: (metadata: NodeMetadata) => boolean | undefined
   /** Descriptions of the behaviour while the flag is inactive, and while it is active. */
@@ -18,7 +19,7 @@ interface Flag {
 }
 
 export const spreadFlag: Flag = {
-  name: '--spread',
+  name: 'spread',
   isSet: ({ spread = false }) => spread,
   whenInactive: 'owners are elected as in MetalLB',
   whenActive: 'addresses are spread evenly',
@@ -26,7 +27,7 @@ export const spreadFlag: Flag = {
 }
 
 export const stickyFlag: Flag = {
-  name: '--sticky',
+  name: 'sticky',
   isSet: ({ sticky = false, rules = protocolVersions.metalLb }) =>
     rules < protocolVersions.sharedFlags ? undefined : sticky,
   whenInactive: 'addresses fail back to a node that rejoins',
@@ -35,7 +36,7 @@ export const stickyFlag: Flag = {
 }
 
 export const vrrpFlag: Flag = {
-  name: '--vrrp',
+  name: 'vrrp',
   isSet: ({ standsBy = false, rules = protocolVersions.metalLb }) =>
     rules < protocolVersions.sharedFlags ? undefined : standsBy,
   whenInactive: 'a node takes over only the addresses that it is elected for',
@@ -49,6 +50,7 @@ export interface SharedFlagContext {
   readonly log: Logger
   readonly membership: Membership | undefined
   readonly peers: Peers
+  readonly messages: Messages
   readonly report: (event: Omit<SpeakerEvent, 'at'>) => void
   /** Whether to assume the flag for these peers, which do not publish it. */
   readonly isImplied?: (names: readonly string[]) => boolean
@@ -90,10 +92,9 @@ export class SharedFlag implements Disposable {
   /** Returns a warning for the status while the flag is inactive. */
   problems(): readonly Problem[] {
     if (this.#inactiveReason === undefined) return []
-    const { node: name } = this.#context
-    return [
-      { severity: 'warning', kind: 'Speaker', name, field: this.#flag.name, message: this.#inactiveReason },
-    ]
+    const { node: name, messages } = this.#context
+    const field = messages.option(this.#flag.name)
+    return [{ severity: 'warning', kind: 'Speaker', name, field, message: this.#inactiveReason }]
   }
 
   #findInactiveReason(): string | undefined {
@@ -122,8 +123,9 @@ export class SharedFlag implements Disposable {
   }
 
   #report(): void {
-    const { log, report } = this.#context
-    const { name, whenActive, events } = this.#flag
+    const { log, report, messages } = this.#context
+    const { whenActive, events } = this.#flag
+    const name = messages.option(this.#flag.name)
     this.#reported = this.#inactiveReason !== undefined
     const message = this.#reported
       ? `${name} ${this.#inactiveReason}`

@@ -24,7 +24,7 @@ it('nodes that both claimed an address during a partition agree on one owner aft
     const rejoin = { policy: { isConverged: true } as AnnouncePolicy, contestedAt: 2000, contested() {} }
     const owners = new StickyOwners({ node, clock, membership, channel, rejoin, changed: () => {} })
     const claim = (): void =>
-      owners.update(plan(inputs({ alive: [node] })), { withholds: () => false, states: () => [] })
+      owners.update(plan(inputs({ alive: [node] })), { withheld: new Set(), states: () => [] })
     return { membership, owners, claim }
   }
   const both = ['node-a', 'node-b'].map(start)

@@ -1,8 +1,9 @@
 import type { Plan } from '@carillon/model'
 import type { Clock, Membership } from '@carillon/runtime'
-import { Debounce } from '@carillon/runtime/unstable'
+import { Debounce, sameList } from '@carillon/runtime/unstable'
 import { type ClusterChannel, clusterChannel } from '../../cluster-channel.ts'
 import type { Blackboard } from '../../deprecated.ts'
+import { type Outgoing, PeerDelivery } from '../../peer-delivery.ts'
 import type { HeldVips } from '../announcers/held-vips.ts'
 import type { UplinkMonitor } from '../inputs/links/uplink-monitor.ts'
 import type { Rejoin } from '../inputs/rejoin/rejoin.ts'
@@ -15,6 +16,7 @@ import {
   OwnershipClaims,
   type PlannedOwner,
 } from './ownership-claims.ts'
+import { PlannedOwners } from './planned-owners.ts'
 
 interface StickyOwnersContext {
   readonly node: string
@@ -29,29 +31,12 @@ interface StickyOwnersContext {
   readonly changed: () => void
 }
 
-type Vips = Pick<HeldVips, 'withholds' | 'states'>
+type Vips = Pick<HeldVips, 'withheld' | 'states'>
 
 /** Maximum number of claims per broadcast, which must fit into a gossip packet. */
 const maxClaims = 12
 /** Up to this size, all members get new claims by TCP too, because a broadcast has few transmissions. */
 const maxSmallCluster = 8
-const resendMs = 1000
-
-/**
- * Returns the planned owners by address. An address with a dynamic prefix is also listed under its host part,
- * which is the election key and survives a prefix change.
- */
-function plannedOwnersOf({ addresses, services }: Plan, vips: Vips): ReadonlyMap<string, PlannedOwner> {
-  const all = new Map<string, PlannedOwner>()
-  for (const { address, node } of addresses.values())
-    all.set(address, { address, node: vips.withholds(address) ? undefined : node })
-  for (const { addresses: own, poolAddresses = [] } of services.values())
-    for (const [i, address] of poolAddresses.entries()) {
-      const owner = all.get(own[i] ?? '')
-      if (owner) all.set(address, { ...owner, address, vip: owner.address })
-    }
-  return all
-}
 
 /**
  * Replicates `OwnershipClaims` between speakers, and collects this node's `Evidence`. Lost broadcasts are repaired by push/pull, by
@@ -61,6 +46,12 @@ export class StickyOwners {
   readonly #context: StickyOwnersContext
   readonly #channel: ClusterChannel
   readonly #claims: OwnershipClaims
+  readonly #planned = new PlannedOwners()
+  readonly #delivery: PeerDelivery<'sent'>
+  /** The claims that wait for a free connection, by peer. */
+  readonly #unsent = new Map<string, readonly OwnershipClaim[]>()
+  /** The inputs of the last `#claim`. */
+  #claimedFor: readonly unknown[] = []
   /** The alive members at the last membership change. */
   #alive: ReadonlySet<string> = new Set()
   /** Every node from which a claim has been seen. */
@@ -87,6 +78,13 @@ export class StickyOwners {
     this.#areLegacyPeersSticky = context.membership?.publish === undefined
     this.#channel = clusterChannel(context.channel)
     this.#channel.provideState(() => encodeClaims(this.#claims.all()))
+    this.#delivery = new PeerDelivery({
+      clock: context.clock,
+      // Claims are totally ordered.
+      mayOvertake: true,
+      send: (name, message) => this.#channel.send?.(name, message),
+      next: (name, { hasFailed }) => this.#messageFor(name, hasFailed),
+    })
     this.#settling = new Debounce(context.clock, () => this.#settle())
     this.#channel.onMessage(message => this.#receive(decodeClaims(message)))
     context.membership?.events.on('membership:changed', this.#membersChanged)
@@ -175,6 +173,8 @@ export class StickyOwners {
   readonly #membersChanged = (): void => {
     const before = this.#alive
     this.#alive = new Set(this.#context.membership?.alive())
+    this.#delivery.setPeers(this.#alive)
+    for (const name of this.#unsent.keys()) if (!this.#alive.has(name)) this.#unsent.delete(name)
     const joined = [...this.#alive].filter(name => !before.has(name))
     if (this.#lost.size > before.size) this.#noteOutage()
     for (const name of before) if (this.#context.membership?.silentMs?.(name) !== 0) this.#lost.add(name)
@@ -220,7 +220,7 @@ export class StickyOwners {
     const { isConverged, isIsolated, isPaused, lowestPriority, probesFirst } = rejoin.policy
     const isAway = isPaused || lowestPriority
     const before = this.byAddress
-    const owners = plannedOwnersOf(plan, vips)
+    const owners = this.#planned.update(plan, vips.withheld)
     // If the only peer reports its isolation, the cause may be that this node cannot send.
     const isInDoubt = isIsolated || (probesFirst && !isConverged)
     if (isAway || isInDoubt || this.#wasIsolated) {
@@ -238,9 +238,8 @@ export class StickyOwners {
         isAway ? [] : [...owners].map(([address, { vip = address }]) => [address, evidence.get(vip)]),
       )
     }
-    this.#claims.release(node, address => !isAway && owners.get(address)?.node === node)
     const mayClaim = !isPaused && (isConverged || !lowestPriority)
-    const claims = mayClaim ? [...this.#claims.claim(owners, node, !isConverged)] : []
+    const claims = [...this.#claim(owners, { isAway, mayClaim, isProvisional: !isConverged })]
     if (isConverged || isIsolated) {
       for (const [claim, from] of this.#provisional.splice(0))
         if (isConverged && !plan.nodes.get(from)?.alive) claims.push(...this.#claims.confirm(claim))
@@ -251,18 +250,38 @@ export class StickyOwners {
     this.#wasIsolated = isIsolated
   }
 
+  /** Returns the new claims. This visits all claims, so it is skipped while neither they nor the plan have changed. */
+  #claim(
+    owners: ReadonlyMap<string, PlannedOwner>,
+    { isAway, mayClaim, isProvisional }: Readonly<Record<'isAway' | 'mayClaim' | 'isProvisional', boolean>>,
+  ): readonly OwnershipClaim[] {
+    const { node } = this.#context
+    const inputs = (): readonly unknown[] => [owners, this.#claims.version, isAway, mayClaim]
+    if (sameList(inputs(), this.#claimedFor)) return []
+    this.#claims.release(node, address => !isAway && owners.get(address)?.node === node)
+    const claims = mayClaim ? this.#claims.claim(owners, node, isProvisional) : []
+    this.#claimedFor = inputs()
+    return claims
+  }
+
   #ownClaims(): readonly OwnershipClaim[] {
     return this.#claims.all().filter(({ node }) => node === this.#context.node)
   }
 
-  /** Sends claims by TCP. After a failure, a peer that is still alive gets all claims instead. */
+  /** Sends claims by TCP. */
   #send(names: Iterable<string>, claims: readonly OwnershipClaim[]): void {
-    for (const name of claims.length > 0 ? names : [])
-      if (name !== this.#context.node && this.#alive.has(name))
-        void this.#channel.send?.(name, encodeClaims(claims)).then(isSent => {
-          if (!isSent && this.#alive.has(name))
-            this.#context.clock.after(resendMs, () => this.#send([name], this.#claims.all()))
-        })
+    if (claims.length === 0 || !this.#channel.send) return
+    const peers = [...names].filter(name => name !== this.#context.node && this.#alive.has(name))
+    for (const name of peers) this.#unsent.set(name, [...(this.#unsent.get(name) ?? []), ...claims])
+    this.#delivery.flush(peers)
+  }
+
+  /** After a failure, the peer gets all claims. */
+  #messageFor(name: string, hasFailed: boolean): Outgoing<'sent'> | undefined {
+    const unsent = this.#unsent.get(name) ?? []
+    this.#unsent.delete(name)
+    const claims = hasFailed ? [...new Set([...unsent, ...this.#claims.all()])] : unsent
+    return claims.length === 0 ? undefined : { message: encodeClaims(claims), state: 'sent' }
   }
 
   /** Broadcasts claims, and also sends them to the nodes that must not miss them. */
@@ -274,6 +293,7 @@ export class StickyOwners {
 
   [Symbol.dispose](): void {
     this.#settling.cancel()
+    this.#delivery[Symbol.dispose]()
     this.#alive = new Set()
     this.#context.membership?.events.off('membership:changed', this.#membersChanged)
   }

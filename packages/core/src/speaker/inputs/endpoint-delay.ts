@@ -50,12 +50,13 @@ export class EndpointDelay implements Disposable {
     if (!isSame) this.#trackNewEndpoints(slices, counts, now)
     const hasExpired = this.#expire(now)
     if (isSame && !hasExpired) return this.#visible
+    const hiding = new Map(Array.from(this.#delayed.values(), ({ slice, nodes }) => [slice, nodes]))
     this.#visible =
-      this.#delayed.size === 0
+      hiding.size === 0
         ? slices
         : slices.map(slice => {
-            const delayed = this.#delayed.get(keyOf(slice))
-            return delayed?.slice === slice ? withoutEndpointsOn(slice, delayed.nodes, counts) : slice
+            const nodes = hiding.get(slice)
+            return nodes ? withoutEndpointsOn(slice, nodes, counts) : slice
           })
     return this.#visible
   }

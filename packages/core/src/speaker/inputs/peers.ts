@@ -1,5 +1,5 @@
 import { decodeNodeMetadata, type NodeMetadata } from '@carillon/model'
-import { protocolVersions } from '@carillon/model/unstable'
+import { latestProtocolVersion, protocolVersions } from '@carillon/model/unstable'
 import { isAliveMember, type Member, type Membership } from '@carillon/runtime'
 import { isEmptyConfig } from '../election/election-config.ts'
 
@@ -31,6 +31,13 @@ export class Peers {
     const isSupported = (member: Member): boolean =>
       (this.metadataOf(member)?.rules ?? protocolVersions.metalLb) >= protocolVersions.passiveWitness
     return withPools.every(isSupported) ? withPools : others
+  }
+
+  /** During a rolling update, all speakers use the lowest protocol version, so that they elect the same owners. */
+  get protocolVersion(): number {
+    if (this.isCompatibilityMode) return protocolVersions.metalLb
+    const versions = this.electors().map(peer => this.metadataOf(peer)?.rules ?? protocolVersions.metalLb)
+    return Math.min(latestProtocolVersion, ...versions)
   }
 
   /** Returns undefined for a member that publishes no metadata, such as a MetalLB speaker. */

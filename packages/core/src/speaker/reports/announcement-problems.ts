@@ -1,12 +1,12 @@
-import type { Config, Plan, Problem, Service } from '@carillon/model'
+import type { Plan, Problem } from '@carillon/model'
 import { externalIpProblems } from '@carillon/model/unstable'
+import type { Vips } from '../inputs/vip-inputs.ts'
+import type { Messages } from './messages.ts'
 
 /** Warns if the exclusion label is on every node with a speaker, as on a single-node kubeadm or Talos cluster. */
-function exclusionProblems(node: string, { nodes }: Plan): readonly Problem[] {
+function exclusionProblems(node: string, { nodes }: Plan, message: string): readonly Problem[] {
   const alive = [...nodes.values()].filter(facts => facts.alive)
   if (alive.length === 0 || !alive.every(({ excluded }) => excluded)) return []
-  const message =
-    'no node can announce IPs, because all are labelled node.kubernetes.io/exclude-from-external-load-balancers: remove the label, or start the speakers with --ignore-exclude-lb'
   return [
     { severity: 'warning', kind: 'Speaker', name: node, field: 'labels', message, code: 'notAnnounced' },
   ]
@@ -15,8 +15,10 @@ function exclusionProblems(node: string, { nodes }: Plan): readonly Problem[] {
 /** A sync group with one Service is most likely a misspelling. */
 function syncGroupProblems(node: string, { services }: Plan): readonly Problem[] {
   const groups = new Map<string, string | undefined>()
-  for (const { syncGroup, key } of services.values())
-    if (syncGroup !== undefined) groups.set(syncGroup, groups.has(syncGroup) ? undefined : key)
+  // An entry of an address list is its own group, and may have one address.
+  for (const { syncGroup, key, entryKey } of services.values())
+    if (syncGroup !== undefined && entryKey === undefined)
+      groups.set(syncGroup, groups.has(syncGroup) ? undefined : key)
   return [...groups].flatMap(([group, only]) =>
     only === undefined
       ? []
@@ -33,14 +35,11 @@ function syncGroupProblems(node: string, { services }: Plan): readonly Problem[]
 /** Warnings about IPs that are not announced as intended although the configuration is valid. */
 export const announcementProblems = (
   node: string,
-  plan: Plan | undefined,
-  config: Config | undefined,
-  services: readonly Service[],
-): readonly Problem[] =>
-  plan && config
-    ? [
-        ...exclusionProblems(node, plan),
-        ...syncGroupProblems(node, plan),
-        ...externalIpProblems(services, config.pools),
-      ]
-    : []
+  plan: Plan,
+  vips: Vips,
+  messages: Messages,
+): readonly Problem[] => [
+  ...exclusionProblems(node, plan, messages.allExcluded),
+  ...syncGroupProblems(node, plan),
+  ...externalIpProblems(vips.snapshot.services, vips.ownConfig.pools),
+]

@@ -48,8 +48,12 @@ export class ConfigTracker {
     return this.#problems
   }
 
-  /** @param context fields for the log line */
-  update(config: Config, problems: readonly Problem[], context: () => object = () => ({})): ConfigChange {
+  /** @param context fields for the log line. The default is the number of pools. */
+  update(
+    config: Config,
+    problems: readonly Problem[],
+    context: () => object = () => ({ pools: config.pools.length }),
+  ): ConfigChange {
     const errors = problems.filter(({ severity }) => severity === 'error')
     const text = errors.length === 0 ? '' : JSON.stringify(errors)
     const applied = config !== this.#config || (text === '' && this.#errors !== '')
@@ -60,10 +64,7 @@ export class ConfigTracker {
     this.#loaded.set(1)
     this.#stale.set(errors.length > 0 ? 1 : 0)
     if (applied)
-      this.#log.info(
-        { ...context(), pools: config.pools.length, warnings: problems.length - errors.length },
-        'configuration applied',
-      )
+      this.#log.info({ ...context(), warnings: problems.length - errors.length }, 'configuration applied')
     if (refused.length > 0)
       this.#log.error(
         { errors: this.#locate(refused.slice(0, maxLogged)), count: refused.length },

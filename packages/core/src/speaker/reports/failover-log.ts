@@ -1,7 +1,6 @@
 import { createHash } from 'node:crypto'
 import type { Advertisement } from '@carillon/model'
 import type { Clock, Logger } from '@carillon/runtime'
-import { diffLists } from '@carillon/runtime/unstable'
 import { withoutHostPrefix } from '../announcers/announcement.ts'
 import type { SpeakerEvent } from './history.ts'
 import { describeFailure } from './owner-failure.ts'
@@ -96,9 +95,8 @@ export class FailoverLog {
     this.#log.info(fields, 'cluster membership changed')
   }
 
-  /** Records a change of an announcer's desired advertisements. */
-  applied(announcer: string, before: readonly Advertisement[], now: readonly Advertisement[]): void {
-    const { removed, added } = diffLists(before, now)
+  /** Records a change of an announcer's desired advertisements. An updated advertisement is in both lists. */
+  applied(announcer: string, removed: readonly Advertisement[], added: readonly Advertisement[]): void {
     const released = new Set(removed.map(({ address }) => address))
     const acquired: string[] = []
     for (const { address } of added) if (!released.delete(address)) acquired.push(address)

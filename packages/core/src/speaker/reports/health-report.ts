@@ -1,7 +1,7 @@
 import { type NodeFacts, type Plan, rangesHave } from '@carillon/model'
 import { segmentsOf } from '@carillon/model/unstable'
 import type { Counter, Gauge, Labels, Metrics } from '@carillon/runtime'
-import { listed } from '@carillon/runtime/unstable'
+import { listed, sameList } from '@carillon/runtime/unstable'
 import { formatRange } from './eligibility/format-range.ts'
 import type { SpeakerEvent } from './history.ts'
 
@@ -34,6 +34,13 @@ const rangesText = (failures: Failures, plan: Plan): string =>
     maxListed,
   )
 
+/** The addresses of a plan in these ranges. Most failures concern single addresses, which need no search. */
+function addressesIn(ranges: ReturnType<typeof segmentsOf>, { addresses }: Plan): readonly string[] {
+  if (ranges.every(({ first, last }) => first === last))
+    return ranges.map(({ text }) => text.split('-')[0] as string)
+  return [...addresses.keys()].filter(address => rangesHave(ranges, address))
+}
+
 /** Reports the health checks of all nodes as events, and those of this node as metrics. */
 export class HealthReport {
   readonly #node: string
@@ -43,6 +50,8 @@ export class HealthReport {
   /** By node; only nodes with failures. */
   readonly #failures = new Map<string, Failures>()
   #series: readonly Labels[] = []
+  /** The inputs of `#series`. */
+  #published: readonly unknown[] = []
 
   constructor(node: string, metrics: Metrics, report: (event: Omit<SpeakerEvent, 'at'>) => void) {
     this.#node = node
@@ -84,11 +93,17 @@ export class HealthReport {
   }
 
   #publish(plan: Plan): void {
-    for (const labels of this.#series) this.#failingGauge.remove(labels)
     const own = this.#failures.get(this.#node)
+    const inputs = own ? [own, plan.addresses] : []
+    if (sameList(inputs, this.#published)) return
+    this.#published = inputs
+    for (const labels of this.#series) this.#failingGauge.remove(labels)
     const ranges = segmentsOf(own?.keys() ?? [])
-    this.#series = [...(own ? plan.services.values() : [])].flatMap(({ key, addresses }) =>
-      addresses.filter(ip => rangesHave(ranges, ip)).map(ip => ({ service: key, ip })),
+    this.#series = addressesIn(ranges, plan).flatMap(ip =>
+      (plan.addresses.get(ip)?.services ?? []).map(key => ({
+        service: plan.services.get(key)?.entryKey ?? key,
+        ip,
+      })),
     )
     for (const labels of this.#series) this.#failingGauge.set(1, labels)
   }

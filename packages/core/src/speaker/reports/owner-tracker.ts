@@ -35,7 +35,7 @@ export class OwnerTracker {
   readonly #placementCounts = new Map<string, number>()
   /** The failure of each sync group's previous owner, for the current plan. */
   readonly #groupFailures = new Map<string, ReturnType<typeof ownerFailure>>()
-  #updated = false
+  #plan: Plan | undefined
 
   /** @param silentMs returns how long a failed node had been unreachable; see `Membership` */
   constructor(
@@ -60,8 +60,10 @@ export class OwnerTracker {
   update(plan: Plan): void {
     // `plan.changed` is relative to the planner's previous plan, which may be a warm-up plan that was never
     // passed here.
-    const changed = this.#updated ? plan.changed : plan.services.keys()
-    this.#updated = true
+    const previous = this.#plan
+    if (plan === previous) return
+    this.#plan = plan
+    const changed = previous ? plan.changed : plan.services.keys()
     this.#groupFailures.clear()
     const since = this.#clock.date()
     const ownerships = new Interner<Ownership>()
@@ -78,23 +80,32 @@ export class OwnerTracker {
         if (owner === before) continue
         if (owner === undefined) this.#owners.delete(key)
         else this.#owners.set(key, ownerships.of(owner, { owner, since }))
-        this.#reportMove(plan, service, { before, owner, addresses })
+        // A Service that is gone has the name that it had in the previous plan.
+        const named = planned ?? previous?.services.get(service)
+        if (named) this.#reportMove(plan, planned, named, { before, owner, addresses })
       }
     }
   }
 
-  #reportMove(plan: Plan, service: string, { before, owner, addresses }: Move): void {
+  #reportMove(
+    plan: Plan,
+    planned: ServicePlan | undefined,
+    named: ServicePlan,
+    { before, owner, addresses }: Move,
+  ): void {
     const [address] = addresses
-    const subject = address === undefined ? service : `${service} (${address})`
-    const why = because(plan.services.get(service), before)
+    const { displayName, entryKey, key } = named
+    const subject =
+      address === undefined || address === displayName ? displayName : `${displayName} (${address})`
+    const why = because(planned, before)
     const gapMs = why === 'notAlive' && before !== undefined ? this.#silentMs(before) : undefined
     const facts = before === undefined ? undefined : plan.nodes.get(before)
     const previous = { because: why, facts, gapMs }
-    const syncGroup = plan.services.get(service)?.syncGroup
+    const syncGroup = planned?.syncGroup
     this.#report({
       type: 'ownerChanged',
-      message: [`${subject}:`, before ?? 'nobody', '->', owner ?? 'nobody'].join(' '),
-      services: [service],
+      message: `${subject}: ${before ?? 'nobody'} -> ${owner ?? 'nobody'}`,
+      services: [entryKey ?? key],
       ...(address === undefined ? {} : { address }),
       ...(before === undefined ? {} : { from: before }),
       ...(owner === undefined ? {} : { to: owner }),
@@ -102,7 +113,7 @@ export class OwnerTracker {
       ...(gapMs === undefined ? {} : { gapMs }),
       ...(syncGroup === undefined
         ? ownerFailure(previous, addresses)
-        : { syncGroup, ...this.#groupFailure(plan, syncGroup, previous) }),
+        : { syncGroup: entryKey ?? syncGroup, ...this.#groupFailure(plan, syncGroup, previous) }),
     })
   }
 

@@ -1,6 +1,16 @@
 import type { Problem, Snapshot } from '@carillon/model'
+import { isGeneratedPool } from '@carillon/model/unstable'
 import type { Clock, Logger } from '@carillon/runtime'
-import { Debounce, listed } from '@carillon/runtime/unstable'
+import { Debounce, listed, sameList } from '@carillon/runtime/unstable'
+import type { Vips } from '../inputs/vip-inputs.ts'
+import type { Messages } from './messages.ts'
+
+interface PreferredHostsContext {
+  readonly node: string
+  readonly clock: Clock
+  readonly log: Logger
+  readonly messages: Messages
+}
 
 const hostnameLabel = 'kubernetes.io/hostname'
 
@@ -19,18 +29,19 @@ const preferredBy = ({ spec }: Snapshot['l2Advertisements'][number]): readonly s
     ),
   ])
 
-/** Warns about preferred hosts (`--prefer`) that have never been members and have no Node object. */
+/** Warns about preferred hosts that have never been members and have no Node object. */
 export class PreferredHosts implements Disposable {
+  readonly #context: PreferredHostsContext
   readonly #warning: Debounce
-  readonly #log: Logger
   readonly #seen = new Set<string>()
+  #inputs: readonly unknown[] = []
   /** By host. */
   #problems: ReadonlyMap<string, Problem> = new Map()
   readonly #logged = new Set<string>()
 
-  constructor(clock: Clock, log: Logger) {
-    this.#warning = new Debounce(clock, () => this.#logProblems())
-    this.#log = log
+  constructor(context: PreferredHostsContext) {
+    this.#context = context
+    this.#warning = new Debounce(context.clock, () => this.#logProblems())
   }
 
   get problems(): readonly Problem[] {
@@ -38,30 +49,34 @@ export class PreferredHosts implements Disposable {
   }
 
   /** @param members the names of the current members, including this node */
-  update({ l2Advertisements, nodes }: Snapshot, members: Iterable<string>): void {
+  update({ snapshot, list }: Pick<Vips, 'snapshot' | 'list'>, members: Iterable<string>): void {
+    const { node, messages } = this.#context
+    const { l2Advertisements, nodes } = snapshot
     for (const name of members) this.#seen.add(name)
-    const isKnown = (host: string): boolean =>
-      this.#seen.has(host) || nodes.some(({ metadata }) => metadata.labels[hostnameLabel] === host)
-    const problemOf = (name: string, host: string): Problem => ({
-      severity: 'warning',
-      kind: 'L2Advertisement',
-      name,
-      field: 'spec.preferredNodeSelectors',
-      message: `the preferred host "${host}" has not joined the cluster: start it, or correct the name in --prefer or the manifest (known hosts: ${listed([...this.#seen].sort(), maxHosts)})`,
-    })
+    const inputs = [l2Advertisements, list?.preferredHosts, nodes, this.#seen.size]
+    if (sameList(inputs, this.#inputs)) return
+    this.#inputs = inputs
+    /** The advertisement that prefers each host, unless it is generated. */
+    const preferred = new Map<string, string | undefined>(list?.preferredHosts.map(host => [host, undefined]))
+    for (const ad of l2Advertisements) {
+      const { name } = ad.metadata
+      for (const host of preferredBy(ad)) preferred.set(host, isGeneratedPool(name) ? undefined : name)
+    }
+    for (const host of this.#seen) preferred.delete(host)
+    for (const { metadata } of nodes) preferred.delete(metadata.labels[hostnameLabel] ?? '')
+    const known = listed([...this.#seen].sort(), maxHosts)
     this.#problems = new Map(
-      l2Advertisements.flatMap(ad =>
-        preferredBy(ad)
-          .filter(host => !isKnown(host))
-          .map(host => [host, problemOf(ad.metadata.name, host)]),
-      ),
+      Array.from(preferred, ([host, advertisement]) => [
+        host,
+        { severity: 'warning', ...messages.unknownPreferredHost({ host, known, advertisement, node }) },
+      ]),
     )
-    if ([...this.#problems.keys()].some(host => !this.#logged.has(host))) this.#warning.within(startupMs)
+    if ([...preferred.keys()].some(host => !this.#logged.has(host))) this.#warning.within(startupMs)
   }
 
   #logProblems(): void {
     for (const [host, { message }] of this.#problems) {
-      if (!this.#logged.has(host)) this.#log.warn({ host }, message)
+      if (!this.#logged.has(host)) this.#context.log.warn({ host }, message)
       this.#logged.add(host)
     }
   }

@@ -3,6 +3,7 @@ import { hostOf, protocolVersions, segmentsOf } from '@carillon/model/unstable'
 import { isAliveMember, type Member } from '@carillon/runtime'
 import { listed } from '@carillon/runtime/unstable'
 import type { Peers } from '../inputs/peers.ts'
+import type { Messages } from './messages.ts'
 
 /** Maximum number of nodes, and of subnets, listed in the message. */
 const maxNodes = 8
@@ -12,7 +13,12 @@ const maxNodes = 8
  * That node could be elected for an address that clients cannot reach there. A member that publishes no
  * subnets counts as attached to the subnet of its gossip address.
  */
-export function subnetProblems(node: string, members: readonly Member[], peers: Peers): readonly Problem[] {
+export function subnetProblems(
+  node: string,
+  members: readonly Member[],
+  peers: Peers,
+  messages: Messages,
+): readonly Problem[] {
   const aliveMembers = members
     .filter(isAliveMember)
     .map(member => ({ member, metadata: peers.metadataOf(member) }))
@@ -39,7 +45,7 @@ export function subnetProblems(node: string, members: readonly Member[], peers: 
       kind: 'Speaker',
       name: node,
       field: 'subnets',
-      message: `nodes that are not in ${partialSubnets.slice(0, maxNodes).join(', ')} may be elected for addresses in it, because the speakers on ${listed(older, maxNodes)} do not support subnet-aware elections: upgrade or replace them, or set nodeSelectors in the L2Advertisement`,
+      message: `nodes that are not in ${partialSubnets.slice(0, maxNodes).join(', ')} may be elected for addresses in it, because the speakers on ${listed(older, maxNodes)} do not support subnet-aware elections: ${messages.advice.mixedSubnets}`,
     },
   ]
 }

@@ -1,6 +1,7 @@
 import { encodeMessage, SpeakerMessages } from '@carillon/core/internal'
+import { type Outgoing, PeerDelivery } from '@carillon/core/unstable'
 import type { Clock, Membership } from '@carillon/runtime'
-import { isRecord, sameMap, sleep, type UnknownRecord } from '@carillon/runtime/unstable'
+import { isRecord, sameMap, type UnknownRecord } from '@carillon/runtime/unstable'
 import { type Buckets, bucketCount } from './bucket.ts'
 import type { Claims } from './detours.ts'
 
@@ -28,16 +29,6 @@ export interface ClaimExchangeOptions {
   readonly changed: () => void
 }
 
-/** The state of the messages to one peer. */
-interface Outbox {
-  /** The last claims that the peer has received. Undefined: the next message is complete. */
-  delivered: NodeClaims | undefined
-  /** The next message requests the peer's complete claims. */
-  isRequest: boolean
-  isSending: boolean
-}
-
-const retryMs = 1000
 const hexBuckets = new RegExp(`^[0-9a-f]{1,${bucketCount / 4}}$`)
 const noClaims: Claims = new Map()
 
@@ -55,7 +46,8 @@ function changesOf(now: NodeClaims['buckets'], before: NodeClaims['buckets']): [
  */
 export class ClaimExchange implements Disposable {
   readonly #options: ClaimExchangeOptions
-  readonly #outboxes = new Map<string, Outbox>()
+  readonly #delivery: PeerDelivery<NodeClaims>
+  #connected: ReadonlySet<string> = new Set()
   readonly #peers = new Map<string, PeerClaims>()
   /** An entry is replaced when it changes, so that callers can compare by identity. */
   readonly #byPort = new Map<string, Claims>()
@@ -64,6 +56,11 @@ export class ClaimExchange implements Disposable {
 
   constructor(options: ClaimExchangeOptions) {
     this.#options = options
+    this.#delivery = new PeerDelivery({
+      clock: options.clock,
+      send: (name, message) => options.membership.send?.(name, message),
+      next: (name, { state }) => this.#messageFor(name, state),
+    })
     SpeakerMessages.of(options.membership).on('claims', message => this.#receive(message))
   }
 
@@ -83,20 +80,17 @@ export class ClaimExchange implements Disposable {
 
   /** Sets the peers whose speakers are running. The claims of an absent peer remain until `forget`. */
   connect(names: ReadonlySet<string>): void {
-    for (const name of this.#outboxes.keys())
-      if (!names.has(name)) {
-        this.#outboxes.delete(name)
-        this.#markOutdated(name)
-      }
-    for (const name of names) if (!this.#outboxes.has(name)) this.#restart(name, true)
+    const joined = [...names].filter(name => !this.#connected.has(name))
+    for (const name of this.#connected) if (!names.has(name)) this.#markOutdated(name)
+    this.#connected = new Set(names)
+    this.#delivery.setPeers(names)
+    this.#delivery.flush(joined)
   }
 
   /** Requests the complete claims of all peers, because messages may have been lost. */
   resync(): void {
-    for (const name of this.#outboxes.keys()) {
-      this.#markOutdated(name)
-      this.#restart(name, true)
-    }
+    for (const name of this.#connected) this.#markOutdated(name)
+    this.#restart([...this.#connected])
   }
 
   forget(name: string): void {
@@ -113,7 +107,7 @@ export class ClaimExchange implements Disposable {
       sameMap(own.buckets, before.buckets)
     if (isSame) return
     this.#own = own
-    for (const [name, outbox] of this.#outboxes) void this.#send(name, outbox)
+    this.#delivery.flush()
   }
 
   #markOutdated(name: string): void {
@@ -121,38 +115,26 @@ export class ClaimExchange implements Disposable {
     if (claims) this.#peers.set(name, { ...claims, isCurrent: false })
   }
 
-  #restart(name: string, isRequest: boolean): void {
-    const outbox = this.#outboxes.get(name) ?? { delivered: undefined, isRequest, isSending: false }
-    outbox.delivered = undefined
-    outbox.isRequest ||= isRequest
-    this.#outboxes.set(name, outbox)
-    void this.#send(name, outbox)
+  #restart(names: readonly string[]): void {
+    for (const name of names) this.#delivery.restart(name)
+    this.#delivery.flush(names)
   }
 
-  async #send(name: string, outbox: Outbox): Promise<void> {
-    const { node, membership, clock } = this.#options
+  #messageFor(name: string, delivered: NodeClaims | undefined): Outgoing<NodeClaims> | undefined {
     const own = this.#own
-    if (this.#closed || this.#outboxes.get(name) !== outbox) return
-    if (!own || outbox.isSending || outbox.delivered === own) return
-    const { delivered, isRequest } = outbox
+    if (!own || own === delivered) return undefined
+    const isComplete = delivered === undefined
     const changes = changesOf(own.buckets, delivered?.buckets ?? new Map())
     const message = encodeMessage({
       says: 'claims',
-      node,
-      complete: delivered === undefined,
-      request: isRequest,
+      node: this.#options.node,
+      complete: isComplete,
+      request: isComplete && this.#peers.get(name)?.isCurrent !== true,
       ready: own.isReady,
       unroutable: own.unroutable,
       buckets: Object.fromEntries(changes.map(([port, buckets]) => [port, buckets.toString(16)])),
     })
-    Object.assign(outbox, { delivered: own, isRequest: false, isSending: true })
-    if (!(await membership.send?.(name, message))) {
-      outbox.delivered = undefined
-      outbox.isRequest ||= isRequest
-      if (!this.#closed) await sleep(clock, retryMs)
-    }
-    outbox.isSending = false
-    await this.#send(name, outbox)
+    return { message, state: own }
   }
 
   #receive({ node, complete, request, ready, unroutable, buckets }: UnknownRecord): void {
@@ -172,7 +154,7 @@ export class ClaimExchange implements Disposable {
       unroutable: unroutable.filter(address => typeof address === 'string'),
       buckets: now,
     })
-    if (request === true && this.#outboxes.has(node)) this.#restart(node, false)
+    if (request === true) this.#restart([node])
     this.#options.changed()
   }
 
@@ -186,5 +168,6 @@ export class ClaimExchange implements Disposable {
 
   [Symbol.dispose](): void {
     this.#closed = true
+    this.#delivery[Symbol.dispose]()
   }
 }

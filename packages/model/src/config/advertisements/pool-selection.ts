@@ -1,3 +1,4 @@
+import { sortedIndexOf } from '@carillon/runtime/unstable'
 import { type FieldPath, reportDuplicates } from '../../resources/field-path.ts'
 import type { LabelSelector } from '../../resources/index.ts'
 import { missing } from '../missing.ts'
@@ -8,6 +9,12 @@ import { compileSelectors } from '../selector.ts'
 export interface Selection {
   readonly ipAddressPools?: readonly string[] | undefined
   readonly ipAddressPoolSelectors?: readonly LabelSelector[] | undefined
+}
+
+/** @param pools in name order */
+function poolNamed(pools: readonly PlainPool[], name: string): PlainPool | undefined {
+  const pool = pools[sortedIndexOf(pools, one => one.name, name)]
+  return pool?.name === name ? pool : undefined
 }
 
 /**
@@ -38,6 +45,8 @@ export function selectPools(
   const selectors = compileSelectors(spec.ipAddressPoolSelectors, path.at('ipAddressPoolSelectors'), 'part')
   if (names.length === 0 && selectors.length === 0) return pools
   const named = new Set(names)
+  // A cluster may have a pool and an advertisement for each tenant, so a scan of all pools would be quadratic.
+  if (selectors.length === 0) return [...named].sort().flatMap(name => poolNamed(pools, name) ?? [])
   return pools.filter(
     pool => named.has(pool.name) || selectors.some(selector => selector.matches(pool.labels)),
   )

@@ -5,12 +5,13 @@ import type { AddressRange, Pool } from '../config.ts'
 
 type PoolRanges = Pick<Pool, 'ranges' | 'prefixOf'>
 
+const overlap = (a: AddressRange, b: AddressRange): boolean =>
+  a.family === b.family && a.first <= b.last && b.first <= a.last
+
 /** Whether a pool overlaps the range. A pool with a dynamic prefix is compared by host part, under any prefix. */
 export function poolHasSomeOf({ ranges, prefixOf }: PoolRanges, range: AddressRange): boolean {
   const rest = prefixOf === undefined ? undefined : hostPartsOf(range)
-  return ranges.some(({ family, first, last }) =>
-    [range, rest].some(one => one?.family === family && first <= one.last && one.first <= last),
-  )
+  return ranges.some(own => overlap(own, range) || (rest !== undefined && overlap(own, rest)))
 }
 
 /** Whether any of the pools contains the address. False for an invalid address. */

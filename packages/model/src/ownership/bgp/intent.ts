@@ -1,11 +1,9 @@
 import { type Family, familyOf, formatAddress, maskAddress, parseAddress } from '@carillon/runtime'
 import { sameSet } from '@carillon/runtime/unstable'
-import type { BgpPool } from '../../compile/bgp-pools.ts'
-import type { Endpoints } from '../../compile/endpoints.ts'
 import type { NodeAddresses } from '../../node-addresses.ts'
-import type { Service } from '../../resources/index.ts'
 import type { Cluster, NodeFacts } from '../cluster.ts'
 import type { EligibilityCheck, SilenceReason } from '../verdict.ts'
+import type { BgpSpec } from '../vip-spec.ts'
 import type { BgpPolicy } from './policy.ts'
 
 /** A prefix that is announced for an address of a Service. */
@@ -60,25 +58,20 @@ export function prefixesWith({ policy, routes }: BgpIntent, address: string): re
 
 const none: readonly Route[] = []
 
-/** Computes the BGP intent of a Service that has these addresses from this pool. */
+/** Adds to a specification what follows from its addresses, and from the nodes. */
 export function bgpIntent(
-  { metadata, spec }: Service,
+  { policy, serving, locals, terminating: nodes }: BgpSpec,
   addresses: readonly string[],
-  pool: BgpPool,
-  { addressed }: Endpoints,
   cluster: Cluster,
-  nodeAddresses?: NodeAddresses,
+  nodeAddresses: NodeAddresses | undefined,
 ): BgpIntent {
-  const policy = pool.policyFor(metadata.labels)
-  const locals = spec.externalTrafficPolicy === 'Local' ? addressed.nodes : undefined
   const all = routesOf(addresses, policy)
   const nodeIps = addresses.filter(address => nodeAddresses?.has(address))
   // Only host routes are withheld. Aggregates are harmless: the node's own subnet route is more specific.
   const withheld = nodeIps.length === 0 ? none : routesOf(nodeIps, policy).filter(isHost)
   const routes =
     withheld.length === 0 ? all : all.filter(({ prefix }) => withheld.every(route => route.prefix !== prefix))
-  const intent = { policy, serving: addressed.serving, locals, routes, withheld }
-  const nodes = addressed.terminating
+  const intent = { policy, serving, locals, routes, withheld }
   if (!locals || !nodes) return intent
   const withdraw = [...locals].some(name => {
     const facts = cluster.get(name)

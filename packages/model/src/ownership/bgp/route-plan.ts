@@ -1,6 +1,8 @@
-import { sameList } from '@carillon/runtime/unstable'
+import { compareText, sameList } from '@carillon/runtime/unstable'
 import type { Advertisement, PeerRoute } from '../../announcer.ts'
+import { advertisementOf, hasEntry } from '../advertisement.ts'
 import type { NodeFacts } from '../cluster.ts'
+import type { VipEntry } from '../vip-spec.ts'
 import { type BgpIntent, bgpIneligibleReason, canServeFrom, type Route } from './intent.ts'
 import { type BgpPolicy, mergePeerRoutes } from './policy.ts'
 
@@ -13,6 +15,7 @@ export interface BgpAdvertisement extends Advertisement {
 export interface RouteSource {
   readonly key: string
   readonly bgp: BgpIntent | undefined
+  readonly entry?: VipEntry | undefined
 }
 
 interface CachedResult {
@@ -34,12 +37,13 @@ export class RoutePlan {
     this.#sources = sources
   }
 
-  /** Whether the prefix is announced for exactly these Services, with the same intents. */
-  isFor(sources: readonly RouteSource[]): boolean {
-    const own = this.#sources
-    return (
-      own.length === sources.length &&
-      own.every(({ key, bgp }, i) => key === sources[i]?.key && bgp === sources[i]?.bgp)
+  /** The plan without the Services that have `changed`, and with those that are `added`. Undefined if no Service is left. */
+  with(changed: Pick<ReadonlySet<string>, 'has'>, added: readonly RouteSource[]): RoutePlan | undefined {
+    const sources = [...this.#sources.filter(({ key }) => !changed.has(key)), ...added]
+    if (sources.length === 0) return undefined
+    return new RoutePlan(
+      this.#route,
+      sources.sort((a, b) => compareText(a.key, b.key)),
     )
   }
 
@@ -64,20 +68,22 @@ export class RoutePlan {
     // An aggregate has many Services and few policies, so each policy is evaluated once.
     const offers = new Map<BgpPolicy, readonly PeerRoute[] | undefined>()
     const services: string[] = []
+    let firstEntry: VipEntry | undefined
     const announced = new Set<readonly PeerRoute[]>()
-    for (const { key, bgp } of this.#sources) {
+    for (const { key, bgp, entry } of this.#sources) {
       if (!bgp) continue
       const { policy } = bgp
       if (!offers.has(policy)) offers.set(policy, this.#offer(policy, facts))
       const offer = offers.get(policy)
       if (!offer || !canServeFrom(bgp, facts, this.prefix)) continue
       services.push(key)
+      firstEntry ??= entry
       announced.add(offer)
     }
     const [first] = announced
     if (!first) return undefined
     const peers = announced.size === 1 ? first : mergePeerRoutes(announced)
-    return { address: this.prefix, services, options: { peers } }
+    return advertisementOf(this.prefix, services, { peers }, firstEntry)
   }
 
   /** The attributes by peer for Services of this policy with ready endpoints; undefined: no announcement. */
@@ -116,6 +122,8 @@ function reuseIfEqual(
 ): BgpAdvertisement | undefined {
   if (!before || !after) return after
   const same =
-    samePeers(before.options.peers, after.options.peers) && sameList(before.services, after.services)
+    samePeers(before.options.peers, after.options.peers) &&
+    sameList(before.services, after.services) &&
+    hasEntry(before, after)
   return same ? before : after
 }

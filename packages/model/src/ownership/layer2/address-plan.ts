@@ -1,5 +1,6 @@
 import { Interner, sameList } from '@carillon/runtime/unstable'
 import type { Advertisement } from '../../announcer.ts'
+import { advertisementOf, hasEntry } from '../advertisement.ts'
 import type { Cluster } from '../cluster.ts'
 import type { ServiceRecord } from '../record.ts'
 import { type Interfaces, layer2Interfaces } from './intent.ts'
@@ -13,11 +14,12 @@ export interface Layer2Advertisement extends Advertisement {
   }
 }
 
+const onAllInterfaces: Layer2Advertisement['options'] = { interfaces: 'all' }
 const sharedOptions = new Interner<Layer2Advertisement['options']>()
 
 /** Returns an interned options object, because thousands of advertisements have the same options. */
 export const optionsFor = (interfaces: Interfaces): Layer2Advertisement['options'] =>
-  sharedOptions.of(JSON.stringify(interfaces), { interfaces })
+  interfaces === 'all' ? onAllInterfaces : sharedOptions.of(JSON.stringify(interfaces), { interfaces })
 
 /** The owner of an address on layer 2. */
 export interface AddressPlan {
@@ -78,10 +80,11 @@ export function planAddress(
     old &&
     interfaces &&
     sameList(old.services, announced) &&
+    hasEntry(old, decidingRecord?.entry) &&
     equalInterfaces(old.options.interfaces, interfaces)
   const advertisement = isUnchanged
     ? old
-    : interfaces && { address, services: announced, options: optionsFor(interfaces) }
+    : interfaces && advertisementOf(address, announced, optionsFor(interfaces), decidingRecord?.entry)
   const decidedBy = decidingRecord?.key
   const unchanged =
     before?.node === node &&

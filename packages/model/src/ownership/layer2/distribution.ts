@@ -1,7 +1,7 @@
 import { compareText, digestOf, sameList } from '@carillon/runtime/unstable'
 import type { Cluster } from '../cluster.ts'
+import type { Election } from './elect-owner.ts'
 import type { ElectionGroup } from './election-group.ts'
-import type { Election } from './elections.ts'
 import type { PreferredOwner, PreferredOwners } from './preferred-owner.ts'
 
 type Owners = ReadonlyMap<string, string>

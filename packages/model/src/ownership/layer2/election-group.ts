@@ -1,6 +1,6 @@
 import type { Family } from '@carillon/runtime'
-import { digestOf } from '@carillon/runtime/unstable'
-import type { Cluster, NodeFacts } from '../cluster.ts'
+import { digestOf, sameMap } from '@carillon/runtime/unstable'
+import type { Cluster, NodeChange, NodeFacts } from '../cluster.ts'
 import { type CandidateSet, candidatesFor, type ElectionScope, mayKeep } from './candidate-set.ts'
 import { hasLinkDown, type SyncScope, syncCandidatesFor } from './sync-candidates.ts'
 import { TopCandidates } from './top-candidates.ts'
@@ -44,15 +44,13 @@ export class ElectionGroup {
   readonly key: string
   /** Undefined for a sync group, which spans both families. */
   readonly family: Family | undefined
-  /** Whether any election has used the group since the nodes last changed. Unused groups are deleted. */
-  isUsed = false
+  /** Whether the last `revise` has changed anything for the elections of this group. */
+  hasChanged = false
   readonly #scope: ElectionScope | SyncScope
   #candidates: CandidateSet
   #topCandidates: TopCandidates
   /** The nodes that became top candidates with the last `revise`. */
   #gained: readonly string[] = []
-  /** Cached results of `isNext`, by node and address. */
-  readonly #next = new Map<string, Map<string, boolean>>()
   /** Cached results of `needsReplan`. */
   readonly #needsReplan = new WeakMap<NodeFacts, boolean>()
 
@@ -64,13 +62,27 @@ export class ElectionGroup {
     this.#topCandidates = new TopCandidates(this.#candidates)
   }
 
-  /** Recomputes the candidates after the nodes changed. */
-  revise(cluster: Cluster): void {
-    const before = new Set(this.#candidates.top)
-    this.#candidates = candidatesIn(this.#scope, cluster)
-    this.#gained = this.#candidates.top.filter(node => !before.has(node))
-    this.#topCandidates = new TopCandidates(this.#candidates)
-    this.#next.clear()
+  /** Recomputes the candidates after these nodes have changed. */
+  revise(cluster: Cluster, changes: readonly NodeChange[]): void {
+    const scope = this.#scope
+    const before = this.#candidates
+    const locals = 'members' in scope ? undefined : scope.locals
+    const isConcerned = !locals || changes.some(({ name }) => locals.has(name))
+    const after = isConcerned ? candidatesIn(scope, cluster) : before
+    const hasSameScores = sameMap(before.scores, after.scores)
+    this.hasChanged = !hasSameScores || changes.some(change => this.#selectsDifferently(change))
+    this.#gained = after.top.filter(node => before.scores.get(node) !== before.topScore)
+    if (hasSameScores) return
+    this.#candidates = after
+    this.#topCandidates = new TopCandidates(after)
+  }
+
+  /** Other advertisements may give a node the same score, but other interfaces. */
+  #selectsDifferently({ before, after }: NodeChange): boolean {
+    if ('members' in this.#scope || before?.labels === after?.labels) return false
+    return this.#scope.ads.some(
+      ({ matcher }) => matcher.score(before?.labels) !== matcher.score(after?.labels),
+    )
   }
 
   /**
@@ -82,10 +94,8 @@ export class ElectionGroup {
   winner(address: string, former?: string): string | undefined {
     const { top, topScore, scores } = this.#candidates
     const isStillTop = former !== undefined && scores.get(former) === topScore
-    return smallestDigestNode(
-      address,
-      isStillTop && 2 * this.#gained.length <= top.length ? [former, ...this.#gained] : top,
-    )
+    if (!isStillTop || 2 * this.#gained.length > top.length) return smallestDigestNode(address, top)
+    return this.#gained.length === 0 ? former : smallestDigestNode(address, [former, ...this.#gained])
   }
 
   isCandidate(node: string): boolean {
@@ -140,16 +150,10 @@ export class ElectionGroup {
 
   /** Whether `node` wins the address if `winner` fails. `node` must be a top candidate without `winner`. */
   isNext(node: string, address: string, winner = ''): boolean {
-    const known = this.#next.get(node) ?? new Map<string, boolean>()
-    this.#next.set(node, known)
-    let isNext = known.get(address)
-    if (isNext === undefined) {
-      const digest = digestOf(node, address)
-      const others = this.#topCandidates.bestWithout(winner)
-      // Usually exits after a few hashes, because most nodes are not next.
-      isNext = !others.some(other => other !== node && digestOf(other, address) < digest)
-      known.set(address, isNext)
-    }
-    return isNext
+    const others = this.#topCandidates.bestWithout(winner)
+    if (others.every(other => other === node)) return true
+    const digest = digestOf(node, address)
+    // Usually exits after a few hashes, because most nodes are not next.
+    return !others.some(other => other !== node && digestOf(other, address) < digest)
   }
 }

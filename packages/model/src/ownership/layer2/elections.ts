@@ -1,148 +1,17 @@
-import { better, familyOf, type Winner } from '@carillon/runtime'
-import { digestOf, headOf, Interner, sameList } from '@carillon/runtime/unstable'
-import { type Assignment, heldOf } from '../../allocation/assignment.ts'
-import type { NodeAddresses } from '../../node-addresses.ts'
-import type { Cluster } from '../cluster.ts'
+import { familyOf } from '@carillon/runtime'
+import { sameList } from '@carillon/runtime/unstable'
+import type { Cluster, NodeChange } from '../cluster.ts'
 import type { ElectionScope } from './candidate-set.ts'
+import type { Election } from './elect-owner.ts'
 import { ElectionGroup, electionGroupKey } from './election-group.ts'
 import type { Layer2Intent } from './intent.ts'
-import { type PreferredOwners, preferredWinner } from './preferred-owner.ts'
 import type { SyncScope } from './sync-candidates.ts'
-
-/** Inputs that override the result of an election. */
-export interface ElectionOverrides {
-  /**
-   * Sticky owners, by the first address of a Service: each keeps its address while it is a candidate. All
-   * nodes must have the same; MetalLB's speakers do not support it.
-   *
-   * @default none: the election alone decides
-   */
-  readonly incumbents?: ReadonlyMap<string, string>
-  /**
-   * The preferred owners, which win among the candidates with the highest score. Compared by identity.
-   *
-   * @default none: the election alone decides
-   */
-  readonly claimants?: PreferredOwners | undefined
-  /**
-   * Node addresses, which are never announced; see `nodeAddresses`. Compared by identity.
-   *
-   * @default none
-   */
-  readonly nodeAddresses?: NodeAddresses
-  /**
-   * For each address, the winner that nodes with a divergent election config (`apart`) elected among
-   * themselves.
-   *
-   * @default none
-   */
-  readonly rivals?: ReadonlyMap<string, Winner>
-}
-
-/** Services whose addresses always have the same owner. */
-export interface SyncGroup {
-  /** `namespace/name`. The election hashes the name, so that the owner does not depend on the member addresses. */
-  readonly name: string
-  /** The intents of the Services that can be announced. */
-  readonly intents: readonly Layer2Intent[]
-  /** The pool addresses of these Services, sorted. */
-  readonly addresses: readonly string[]
-}
-
-/** The election for one family of a Service. */
-export interface Election {
-  readonly group: ElectionGroup
-  /** The key that is hashed: the first address of the Service or of a dual-stack pair, or the name of the sync group. */
-  readonly address: string
-  /** The winner, before `ElectionOverrides` apply. */
-  readonly node: string | undefined
-  /** Set if `group` elects for a whole sync group. */
-  readonly sync?: {
-    /** The candidates for this family of this Service alone. */
-    readonly own: ElectionGroup
-    /** The number of addresses in the sync group. */
-    readonly size: number
-  }
-}
-
-/** Whether a node that wins the election can announce the address. The owner of a sync group may be unable to. */
-export const canHold = ({ sync }: Election, node: string): boolean => !sync || sync.own.isCandidate(node)
-
-/** The winner of an election. The digest is computed lazily, because most winners are never compared with a rival. */
-class Elected implements Winner {
-  readonly node: string
-  readonly score: number
-  readonly #address: string
-
-  constructor(node: string, score: number, address: string) {
-    this.node = node
-    this.score = score
-    this.#address = address
-  }
-
-  get head(): number {
-    return headOf(digestOf(this.node, this.#address))
-  }
-}
-
-/** The owner of an address: the sticky owner if it may keep it, else the preferred owner, else the elected node. */
-export function winnerOf(election: Election, overrides: ElectionOverrides): Winner | undefined {
-  const winner = overriddenWinner(election, overrides)
-  return winner && canHold(election, winner.node) ? winner : undefined
-}
-
-function overriddenWinner(
-  { group, address, node }: Election,
-  { incumbents, claimants }: ElectionOverrides,
-): Winner | undefined {
-  const incumbent = incumbents?.get(address)
-  const preferred = claimants?.get(address)
-  const isReplaced = preferred?.isFinal && preferred.node !== incumbent
-  if (incumbent !== undefined && !isReplaced && group.retains(incumbent))
-    return { node: incumbent, score: Number.POSITIVE_INFINITY, head: 0 }
-  return (
-    (preferred && preferredWinner(preferred, group.electorate)) ??
-    (node === undefined ? undefined : new Elected(node, group.topScore, address))
-  )
-}
+import type { SyncGroup } from './sync-groups.ts'
 
 const none: readonly never[] = []
-/** Interned, because most Services have one of a few owner lists. */
-const sharedOwners = new Interner<readonly (string | undefined)[]>()
 
-/**
- * Returns the entry of `list` for an address. `list` is parallel to `elections`, which has one entry for each
- * pool address of the Service, or one for each family.
- */
-export function forAddress<Entry>(
-  list: readonly Entry[],
-  elections: readonly Election[],
-  assignment: Assignment,
-  address: string,
-): Entry | undefined {
-  const held = heldOf(assignment)
-  const { addresses, poolAddresses = addresses } = assignment
-  if (elections.length === held.length)
-    return list[held.indexOf(poolAddresses[addresses.indexOf(address)] ?? '')]
-  const family = familyOf(address)
-  return list[elections.findIndex(({ group, sync }) => (sync?.own ?? group).family === family)]
-}
-
-/** The node for each address of a Service, in their order; empty without an election. */
-export function ownersOf(
-  elections: readonly Election[],
-  assignment: Assignment,
-  overrides: ElectionOverrides,
-): readonly (string | undefined)[] {
-  if (elections.length === 0) return none
-  const { rivals, nodeAddresses } = overrides
-  const winners = elections.map(election => winnerOf(election, overrides))
-  const owners = assignment.addresses.map(address => {
-    if (nodeAddresses?.has(address)) return undefined
-    return better(forAddress(winners, elections, assignment, address), rivals?.get(address))?.node
-  })
-  return sharedOwners.of(owners.join(), owners)
-}
+/** Unused groups are deleted when the number of groups has doubled, and exceeds this. */
+const minGroupsToSweep = 64
 
 /** Maps each address to the first address of its dual-stack pair. The nth IPv4 address pairs with the nth IPv6 address. */
 function pairKeysOf(addresses: readonly string[]): readonly string[] {
@@ -155,21 +24,47 @@ function pairKeysOf(addresses: readonly string[]): readonly string[] {
   })
 }
 
+/** Whether the candidates have changed with the last `Elections.follow`. */
+export const hasNewCandidates = ({ group, sync }: Election): boolean =>
+  group.hasChanged || sync?.own.hasChanged === true
+
+/** Repeats elections after the nodes have changed. Returns `before` if the same nodes win. */
+export function repeated(before: readonly Election[]): readonly Election[] {
+  const after = before.map(election => {
+    const node = election.group.winner(election.address, election.node)
+    return node === election.node ? election : { ...election, node }
+  })
+  return sameList(before, after) ? before : after
+}
+
 /** The elections of a cluster. Services with the same candidates share a group. */
 export class Elections {
-  readonly #groups = new Map<string, ElectionGroup>()
+  #groups = new Map<string, ElectionGroup>()
+  #sweepAtSize = minGroupsToSweep
   readonly #byIntent = new WeakMap<Layer2Intent, readonly ElectionGroup[]>()
   #cluster: Cluster = new Map()
 
-  /** Updates the nodes. If they changed, the caller must call `hold` again for every Service. */
-  follow(cluster: Cluster): void {
-    if (cluster === this.#cluster) return
+  /** Updates the nodes. Returns whether any election `hasNewCandidates`: the caller must then repeat or replace each such election. */
+  follow(cluster: Cluster, changes: readonly NodeChange[]): boolean {
+    if (cluster === this.#cluster) return false
     this.#cluster = cluster
-    for (const [key, group] of this.#groups) {
-      if (group.isUsed) group.revise(cluster)
-      else this.#groups.delete(key)
-      group.isUsed = false
+    let hasChanged = false
+    for (const group of this.#groups.values()) {
+      group.revise(cluster, changes)
+      hasChanged ||= group.hasChanged
     }
+    return hasChanged
+  }
+
+  /** Deletes the groups that no election uses, once there may be many. */
+  sweep(all: () => Iterable<Election>): void {
+    if (this.#groups.size < this.#sweepAtSize) return
+    this.#groups = new Map()
+    for (const { group, sync } of all()) {
+      this.#groups.set(group.key, group)
+      if (sync) this.#groups.set(sync.own.key, sync.own)
+    }
+    this.#sweepAtSize = Math.max(minGroupsToSweep, 2 * this.#groups.size)
   }
 
   /**
@@ -210,9 +105,10 @@ export class Elections {
    * @param isIsolated see `PlanInputs.isIsolated`
    */
   holdTogether(
-    { name, intents, addresses: { length: size } }: SyncGroup,
+    syncGroup: SyncGroup,
     isIsolated: boolean,
-  ): (intent: Layer2Intent | undefined, before?: readonly Election[]) => readonly Election[] {
+  ): (intent: Layer2Intent | undefined) => readonly Election[] {
+    const { name, intents, addresses } = syncGroup
     const scopes = new Map<string, ElectionScope>()
     const keys: string[] = []
     for (const intent of intents)
@@ -224,18 +120,16 @@ export class Elections {
       }
     const members = keys.flatMap(key => scopes.get(key) ?? [])
     const group = this.#groupFor(`sync ${isIsolated} ${keys.sort().join()}`, { members, isIsolated })
-    group.isUsed = true
     const node = group.winner(name)
-    return (intent, before = none) => {
+    const size = addresses.length
+    return intent => {
       if (!intent || intent.refused) return none
-      const elections = this.#groupsFor(intent).map((own, i): Election => {
-        const known = before[i]
-        const isSame = known?.group === group && known.address === name && known.node === node
-        return isSame && known.sync?.own === own && known.sync.size === size
-          ? known
-          : { group, address: name, node, sync: { own, size } }
-      })
-      return sameList(before, elections) ? before : elections
+      return this.#groupsFor(intent).map(own => ({
+        group,
+        address: name,
+        node,
+        sync: { own, size, syncGroup },
+      }))
     }
   }
 
@@ -254,7 +148,6 @@ export class Elections {
       })
       this.#byIntent.set(intent, groups)
     }
-    for (const group of groups) group.isUsed = true
     return groups
   }
 }

@@ -1,16 +1,12 @@
 import { type Family, familyOf } from '@carillon/runtime'
-import { Interner, sameList, sameSet } from '@carillon/runtime/unstable'
-import type { Endpoints } from '../../compile/endpoints.ts'
-import type { Config, L2Ad, Pool } from '../../config/config.ts'
-import { matchesAny } from '../../config/selector.ts'
-import { textOf } from '../../config/share.ts'
-import { decidingAnnotationOf } from '../../resources/annotation.ts'
-import type { Service } from '../../resources/index.ts'
+import { Interner, sameSet } from '@carillon/runtime/unstable'
+import type { NodeAddresses } from '../../node-addresses.ts'
 import type { NodeFacts } from '../cluster.ts'
 import type { EligibilityCheck, SilenceReason } from '../verdict.ts'
+import type { Layer2Spec } from '../vip-spec.ts'
 import { canAnnounce } from './candidate-set.ts'
-import { type Layer2Ad, NodeMatcher, totalScore } from './node-matcher.ts'
-import { type AddressSubnets, noSubnets } from './subnet-index.ts'
+import { type Layer2Ad, totalScore } from './node-matcher.ts'
+import type { AddressSubnets, SubnetIndex } from './subnet-index.ts'
 
 /** Sorted interface names, or `all` for every interface of the node. */
 export type Interfaces = 'all' | readonly string[]
@@ -33,63 +29,6 @@ export interface Layer2Intent {
   readonly families: readonly Family[]
 }
 
-/** Equality key of the fields that affect elections. */
-function electionText({ name, serviceSelectors, ...rest }: L2Ad): string {
-  return textOf(rest)
-}
-
-/** The L2Advertisements of each pool. Unchanged advertisements keep their identity across configurations. */
-export class Layer2Pools {
-  #config: Config | undefined
-  #pools: ReadonlyMap<string, readonly Layer2Ad[]> = new Map()
-  #ads: ReadonlyMap<string, Layer2Ad> = new Map()
-
-  /** Updates the configuration and reports pools that were added, removed, or are advertised differently. */
-  update(config: Config, changed: (pool: string) => void): void {
-    if (config === this.#config) return
-    const ads = new Map<string, Layer2Ad>()
-    const matchers = new Map([...this.#ads.values()].map(({ matcher }) => [matcher.text, matcher]))
-    const compile = (ad: L2Ad): Layer2Ad => {
-      const text = textOf(ad)
-      let compiled = ads.get(text) ?? this.#ads.get(text)
-      if (!compiled) {
-        const matcher = matchers.get(NodeMatcher.textOf(ad)) ?? new NodeMatcher(ad)
-        matchers.set(matcher.text, matcher)
-        compiled = { ad, matcher, text: electionText(ad) }
-      }
-      ads.set(text, compiled)
-      return compiled
-    }
-    const pools = new Map<string, readonly Layer2Ad[]>()
-    for (const pool of config.pools) pools.set(pool.name, this.#compile(pool, compile, changed))
-    for (const name of this.#pools.keys()) if (!pools.has(name)) changed(name)
-    this.#config = config
-    this.#pools = pools
-    this.#ads = ads
-  }
-
-  #compile(
-    pool: Pool,
-    compile: (ad: L2Ad) => Layer2Ad,
-    changed: (pool: string) => void,
-  ): readonly Layer2Ad[] {
-    const before = this.#pools.get(pool.name)
-    const after = pool.l2Advertisements.map(compile)
-    if (before && sameList(before, after)) return before
-    changed(pool.name)
-    return after
-  }
-
-  /** Undefined: the pool does not exist. */
-  of(pool: string): readonly Layer2Ad[] | undefined {
-    return this.#pools.get(pool)
-  }
-}
-
-/** Whether the Service has the sharing annotation, with any value. */
-const mayShare = ({ metadata }: Service): boolean =>
-  decidingAnnotationOf(metadata.annotations, 'allow-shared-ip') !== undefined
-
 const sharedFamilies = new Interner<readonly Family[]>()
 
 /** Interned intents, because thousands of Services have equal ones. Keyed by advertisements, then by the other fields. */
@@ -106,28 +45,19 @@ function intern(intent: Layer2Intent): Layer2Intent {
   return shared
 }
 
-/** Computes the layer 2 intent of a Service. Runs the node-independent checks: MetalLB's, in its order, then `addressOfNode`. */
+/** Adds to a specification what follows from its addresses. */
 export function layer2Intent(
-  service: Service,
-  addresses: readonly [string, ...string[]],
-  poolAds: readonly Layer2Ad[],
-  endpoints: Endpoints,
-  areNodeAddresses = false,
-  surroundings: AddressSubnets = noSubnets,
+  spec: Layer2Spec,
+  addresses: readonly string[],
+  subnets: SubnetIndex,
+  nodeAddresses: NodeAddresses | undefined,
 ): Layer2Intent {
-  const matches = ({ ad }: Layer2Ad): boolean => matchesAny(ad.serviceSelectors, service.metadata.labels)
-  const ads = poolAds.every(matches) ? poolAds : poolAds.filter(matches)
-  let refused: SilenceReason | undefined
-  if (!endpoints.serving) refused = 'noEndpoints'
-  else if (mayShare(service) && ads.some(({ ad }) => ad.serviceSelectors.length > 0)) {
-    refused = 'sharedIPWithServiceSelector'
-  } else if (ads.length === 0) refused = 'noMatchingAdvertisement'
-  else if (areNodeAddresses) refused = 'addressOfNode'
-  const local = service.spec.externalTrafficPolicy === 'Local'
+  const { ads, locals, terminating } = spec
+  const areNodeAddresses = addresses.every(address => nodeAddresses?.has(address))
+  const refused = spec.refused ?? (areNodeAddresses ? 'addressOfNode' : undefined)
   const all = [...new Set(addresses.map(familyOf))]
   const families = sharedFamilies.of(all.join(), all)
-  const locals = local ? endpoints.nodes : undefined
-  const terminating = local ? endpoints.terminating : undefined
+  const surroundings = subnets.containing(addresses)
   return intern({ ads, refused, locals, terminating, servingAll: undefined, surroundings, families })
 }
 

@@ -1,5 +1,6 @@
 import type { L2Ad, LabelMap } from '../../config/config.ts'
 import { matchesAny } from '../../config/selector.ts'
+import { textOf } from '../../config/share.ts'
 
 /** Whether and how much an advertisement prefers a node. Caches results by the identity of the labels. */
 export class NodeMatcher {
@@ -55,4 +56,10 @@ export interface Layer2Ad {
   readonly matcher: NodeMatcher
   /** Equality key of the fields that affect elections. */
   readonly text: string
+}
+
+/** @param matcher a matcher for the same selectors, to share its cache */
+export function layer2AdOf(ad: L2Ad, matcher: NodeMatcher = new NodeMatcher(ad)): Layer2Ad {
+  const { name: _name, serviceSelectors: _serviceSelectors, ...forElections } = ad
+  return { ad, matcher, text: textOf(forElections) }
 }

@@ -1,6 +1,6 @@
 import type { Cluster, NodeFacts } from '../cluster.ts'
+import type { Election } from './elect-owner.ts'
 import type { ElectionGroup } from './election-group.ts'
-import type { Election } from './elections.ts'
 import type { PreferredOwner, PreferredOwners } from './preferred-owner.ts'
 import { rendezvous, type SpreadItem } from './rendezvous.ts'
 import type { TopCandidates } from './top-candidates.ts'

@@ -1,56 +1,98 @@
-import { sameList } from '@carillon/runtime/unstable'
+import { changedKeys, sameList, withItems } from '@carillon/runtime/unstable'
 import type { StandbyAddress } from '../../announcer.ts'
 import type { NodeFacts } from '../cluster.ts'
+import type { PlanState } from '../plan.ts'
+import { heldBy } from '../record.ts'
 import { type AddressPlan, optionsFor } from './address-plan.ts'
-import { canHold, type Election } from './elections.ts'
-import { type Layer2Intent, layer2Interfaces } from './intent.ts'
+import { canHold, type Election, electionFor } from './elect-owner.ts'
+import { layer2Interfaces } from './intent.ts'
 import { type PreferredOwners, preferredWinner } from './preferred-owner.ts'
 
-interface StandbyInputs {
-  readonly node: NodeFacts
-  readonly addresses: Iterable<AddressPlan>
-  /** The election that decided an address. */
-  readonly electionOf: (plan: AddressPlan) => Election | undefined
-  /** See `ElectionOverrides`. */
-  readonly claimants: PreferredOwners | undefined
-  readonly intentsOf: (plan: AddressPlan) => readonly Layer2Intent[]
+type State = Pick<PlanState, 'addresses' | 'records' | 'claimants'>
+
+/** The election that has decided the owner of an address. */
+export function decidingElection(
+  { records }: State,
+  { address, decidedBy = '' }: AddressPlan,
+): Election | undefined {
+  const record = records.get(decidedBy)
+  return record && electionFor(address, record.elections, record.assignment)
 }
 
-/** Computes the addresses that fail over to a node if their owner fails. Unchanged entries keep their identity. */
+/** Whether the address of an election fails over to `node` if `owner` fails, and no new plan is needed to know that. */
+function isStandby(
+  node: NodeFacts,
+  owner: string,
+  election: Election,
+  claimants: PreferredOwners | undefined,
+): boolean {
+  const { group, address } = election
+  if (!group.electorate.has(node.name, owner) || !canHold(election, node.name)) return false
+  if (group.needsReplan(node)) return false
+  const afterFailure = claimants?.without ? claimants.without(owner) : claimants
+  // Spreading precomputes failovers only up to a limit.
+  if (claimants && !afterFailure) return false
+  const preferred = afterFailure?.get(address)
+  const nextOwner = preferred && preferredWinner(preferred, group.electorate, owner)
+  if (nextOwner) return nextOwner.node === node.name
+  // If the owner is sticky or has a divergent config, the elected node is not the owner, and is next in line.
+  if (election.node !== owner) return election.node === node.name
+  return group.isNext(node.name, address, owner)
+}
+
+/** Computes the addresses that fail over to a node if their owner fails, sorted. Unchanged lists and entries keep their identity. */
 export class StandbyAddresses {
-  #last: ReadonlyMap<string, StandbyAddress> = new Map()
+  #last: { readonly state: State; readonly node: NodeFacts; readonly candidatesVersion: number } | undefined
+  #list: readonly StandbyAddress[] = []
 
-  update({ node, addresses, electionOf, claimants, intentsOf }: StandbyInputs): readonly StandbyAddress[] {
-    const found = new Map<string, StandbyAddress>()
-    for (const plan of addresses) {
-      const owner = plan.node
-      if (owner === undefined || owner === node.name) continue
-      const election = electionOf(plan)
-      if (!election?.group.electorate.has(node.name, owner) || !canHold(election, node.name)) continue
-      const { group } = election
-      if (group.needsReplan(node)) continue
-      // Undefined if the new owner is only known after a replan.
-      const afterFailure = claimants?.without ? claimants.without(owner) : claimants
-      if (claimants && !afterFailure) continue
-      const preferred = afterFailure?.get(election.address)
-      const nextOwner = preferred && preferredWinner(preferred, group.electorate, owner)
-      // If the owner is sticky or has a divergent config, the elected node is not the owner, and is next in
-      // line.
-      const elected = nextOwner ?? (election.node === owner ? undefined : election)
-      if (elected ? elected.node === node.name : group.isNext(node.name, election.address, election.node))
-        found.set(plan.address, this.#standbyAddress(plan, intentsOf(plan), node))
+  /** @param candidatesVersion changes whenever the candidates of any election do */
+  update(state: State, node: NodeFacts, candidatesVersion: number): readonly StandbyAddress[] {
+    const stale = this.#staleAddresses(state, node, candidatesVersion)
+    this.#last = { state, node, candidatesVersion }
+    this.#list = withItems(
+      this.#list,
+      ({ advertisement }) => advertisement.address,
+      stale,
+      (address, before) => {
+        const planned = state.addresses.get(address)
+        return planned && standbyAddress(state, planned, node, before)
+      },
+    )
+    return this.#list
+  }
+
+  #staleAddresses(state: State, node: NodeFacts, candidatesVersion: number): ReadonlySet<string> {
+    const last = this.#last
+    const stale = new Set(changedKeys(last?.state.addresses, state.addresses))
+    const isComparable =
+      last?.node === node &&
+      last.candidatesVersion === candidatesVersion &&
+      last.state.claimants === state.claimants
+    if (!isComparable) {
+      for (const address of state.addresses.keys()) stale.add(address)
+      return stale
     }
-    this.#last = found
-    return [...found.values()]
+    // A Service may get other candidates and keep its owner.
+    for (const key of changedKeys(last.state.records, state.records))
+      for (const address of heldBy(state.records.get(key))) stale.add(address)
+    return stale
   }
+}
 
-  #standbyAddress(plan: AddressPlan, intents: readonly Layer2Intent[], node: NodeFacts): StandbyAddress {
-    const { address, services, node: after = '' } = plan
-    const interfaces = layer2Interfaces(intents, node)
-    const known = this.#last.get(address)
-    const before = known?.advertisement.options.interfaces
-    const same = before === interfaces || (Array.isArray(before) && sameList(before, [...interfaces]))
-    if (known?.after === after && same && sameList(known.advertisement.services, services)) return known
-    return { after, advertisement: { address, services, options: optionsFor(interfaces) } }
-  }
+function standbyAddress(
+  state: State,
+  planned: AddressPlan,
+  node: NodeFacts,
+  before: StandbyAddress | undefined,
+): StandbyAddress | undefined {
+  const { address, services, node: owner } = planned
+  if (owner === undefined || owner === node.name) return undefined
+  const election = decidingElection(state, planned)
+  if (!election || !isStandby(node, owner, election, state.claimants)) return undefined
+  const intents = services.map(key => state.records.get(key)?.layer2).filter(intent => intent !== undefined)
+  const options = optionsFor(layer2Interfaces(intents, node))
+  const known = before?.advertisement
+  if (before?.after === owner && known?.options === options && sameList(known.services, services))
+    return before
+  return { after: owner, advertisement: { address, services, options } }
 }

@@ -1,5 +1,6 @@
-import { type Family, familyOf, parseAddress } from '@carillon/runtime'
-import { addressToNumber } from '../../resources/ranges.ts'
+import { type Family, familyOf, formatAddress, parseAddress } from '@carillon/runtime'
+import { differingElements, sameSet } from '@carillon/runtime/unstable'
+import { addressToNumber, numberToAddress } from '../../resources/ranges.ts'
 import type { Cluster } from '../cluster.ts'
 import type { NodeConditions } from '../node-metadata.ts'
 import { type Segment, segmentsOf } from '../segments.ts'
@@ -39,9 +40,14 @@ export class SubnetIndex {
       for (const text of conditions?.subnets ?? []) texts.add(text)
       for (const text of conditions?.lost ?? []) texts.add(text)
     }
-    const before = previous.#texts
-    const isSame = texts.size === before.size && [...texts].every(text => before.has(text))
-    return isSame ? previous : new SubnetIndex(texts)
+    return sameSet(texts, previous.#texts) ? previous : new SubnetIndex(texts)
+  }
+
+  /** The addresses for which `containing` differs from an earlier index. Undefined if more than single addresses differ. */
+  addressesChangedSince(earlier: SubnetIndex): readonly string[] | undefined {
+    const changed = segmentsOf(differingElements(earlier.#texts, this.#texts))
+    if (changed.some(({ first, last }) => first !== last)) return undefined
+    return changed.map(({ first, family }) => formatAddress(numberToAddress(first, family)))
   }
 
   /** Looks up the subnets and ranges that contain the addresses of a Service. */

@@ -1,70 +1,58 @@
 import { heldOf } from '../../allocation/assignment.ts'
-import { syncGroupOf } from '../../resources/service.ts'
-import type { ServiceRecord } from '../record.ts'
-import type { SyncGroup } from './elections.ts'
+import type { VipSpec } from '../vip-spec.ts'
+import type { Layer2Intent } from './intent.ts'
 
-type Records = ReadonlyMap<string, ServiceRecord>
+/** A Service, as far as its sync group depends on it. */
+export interface SyncMember {
+  readonly spec: VipSpec
+  readonly layer2: Layer2Intent | undefined
+}
 
-/**
- * Finds the sync group of each Service that is in one, by `namespace/name` of the Service.
- *
- * An address has one owner. A Service that shares an address with a member is therefore a member too, and groups
- * that share an address merge under the first of their names.
- *
- * @param sharers the Services with which each Service shares an address
- */
-export function syncGroupsIn(
-  records: Records,
-  sharers: ReadonlyMap<string, ReadonlySet<string>>,
-): ReadonlyMap<string, SyncGroup> {
-  const annotated = new Map<string, string[]>()
-  for (const [key, { service }] of records) {
-    const name = syncGroupOf(service)
-    if (name === undefined) continue
-    const keys = annotated.get(name) ?? []
-    annotated.set(name, keys)
-    keys.push(key)
+/** Services whose addresses always have the same owner. */
+export class SyncGroup {
+  /** `namespace/name`. The election hashes the name, so that the owner does not depend on the member addresses. */
+  readonly name: string
+  /** The intents of the Services that can be announced. */
+  readonly intents: readonly Layer2Intent[]
+  /** The pool addresses of these Services, sorted. */
+  readonly addresses: readonly string[]
+  #incumbent: { readonly among: ReadonlyMap<string, string>; readonly node: string | undefined } | undefined
+
+  constructor(name: string, members: readonly SyncMember[]) {
+    const announced = members.filter(({ layer2 }) => layer2 && !layer2.refused)
+    this.name = name
+    this.intents = announced.map(({ layer2 }) => layer2 as Layer2Intent)
+    this.addresses = [...new Set(announced.flatMap(({ spec }) => heldOf(spec.assignment)))].sort()
   }
-  const groups = new Map<string, SyncGroup>()
-  for (const name of [...annotated.keys()].sort()) {
-    const keys = new Set(annotated.get(name)?.filter(key => !groups.has(key)))
-    const names = new Set([name])
-    const members: ServiceRecord[] = []
-    // The loop also visits the keys that it adds.
-    for (const key of keys) {
-      const record = records.get(key)
-      if (!record) continue
-      if (record.layer2 && !record.layer2.refused) members.push(record)
-      for (const other of sharers.get(key) ?? []) keys.add(other)
-      const own = syncGroupOf(record.service) ?? name
-      if (!names.has(own)) for (const other of annotated.get(own) ?? []) keys.add(other)
-      names.add(own)
+
+  /**
+   * The sticky owner of the group. That is the node that has claimed the most addresses of the group, so a new member follows the
+   * group. The first address breaks ties.
+   */
+  incumbentAmong(incumbents: ReadonlyMap<string, string>): string | undefined {
+    if (this.#incumbent?.among === incumbents) return this.#incumbent.node
+    const counts = new Map<string, number>()
+    for (const address of this.addresses) {
+      const node = incumbents.get(address)
+      if (node !== undefined) counts.set(node, (counts.get(node) ?? 0) + 1)
     }
-    const group: SyncGroup = {
-      name,
-      intents: members.flatMap(({ layer2 }) => layer2 ?? []),
-      addresses: [...new Set(members.flatMap(({ assignment }) => heldOf(assignment)))].sort(),
-    }
-    for (const key of keys) groups.set(key, group)
+    const [first] = [...counts].sort(([, a], [, b]) => b - a)
+    this.#incumbent = { among: incumbents, node: first?.[0] }
+    return first?.[0]
   }
-  return groups
 }
 
 /**
- * Adds the sticky owner of each group, under its name. That is the node that has claimed the most addresses of the
- * group, so a new member follows the group. The first address breaks ties.
+ * The sync group of Services that are related to each other, and to no other Service. Undefined if none of them names a group.
+ *
+ * An address has one owner. A Service that shares an address with a member is therefore a member too, and groups that share an
+ * address merge under the first of their names.
  */
-export function withGroupIncumbents(
-  incumbents: ReadonlyMap<string, string>,
-  groups: Iterable<SyncGroup>,
-): ReadonlyMap<string, string> {
-  const all = new Map(incumbents)
-  for (const { name, addresses } of new Set(groups)) {
-    const counts = new Map<string, number>()
-    for (const node of addresses.flatMap(address => incumbents.get(address) ?? []))
-      counts.set(node, (counts.get(node) ?? 0) + 1)
-    const [first] = [...counts].sort(([, a], [, b]) => b - a)
-    if (first) all.set(name, first[0])
+export function syncGroupOf(related: readonly SyncMember[]): SyncGroup | undefined {
+  let first: string | undefined
+  for (const { spec } of related) {
+    const name = spec.syncGroup
+    if (name !== undefined && (first === undefined || name < first)) first = name
   }
-  return all
+  return first === undefined ? undefined : new SyncGroup(first, related)
 }

@@ -1,7 +1,8 @@
 import { type AddressRange, type NodeConditions, numberToAddress } from '@carillon/model'
 import { segmentsOf } from '@carillon/model/unstable'
 import { formatAddress } from '@carillon/runtime'
-import { digestOfItems, type ElectionConfig } from '../../election/election-config.ts'
+import type { ElectionConfig } from '../../election/election-config.ts'
+import { digestOfItems } from '../../election/item-sum.ts'
 
 /** Budget for unhealthy ranges in a member's gossip metadata, in characters. */
 const maxTextLength = 240

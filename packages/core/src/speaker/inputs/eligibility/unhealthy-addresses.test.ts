@@ -1,7 +1,7 @@
 import { decodeNodeMetadata, encodeNodeMetadata, type ServiceHealthEvents } from '@carillon/model'
 import { EventEmitter } from 'eventemitter3'
 import { expect, it } from 'vitest'
-import { allocation, assigned, service } from '../../../../../model/src/test-support/plan-fixtures.ts'
+import { assigned, service } from '../../../../../model/src/test-support/plan-fixtures.ts'
 import { compactRanges, expandRanges } from './compact-ranges.ts'
 import { UnhealthyAddresses } from './unhealthy-addresses.ts'
 
@@ -11,19 +11,28 @@ function setup(texts: readonly string[], served: ReadonlySet<string>) {
     events: new EventEmitter<ServiceHealthEvents>(),
     failureOf: (_: unknown, address: string) => (served.has(address) ? undefined : 'refuses connections'),
   }
-  const services = texts.map((_, i) => service(`web-${i}`))
-  const assignments = allocation(
-    Object.fromEntries(texts.map((address, i) => [`default/web-${i}`, assigned(address)])),
+  const specs = new Map(
+    texts.map((address, i) => [
+      `${i}`,
+      { id: `${i}`, service: service(`web-${i}`), assignment: assigned(address), pooled: true },
+    ]),
   )
-  return { unserved: new UnhealthyAddresses(health), services, assignments }
+  return {
+    unserved: new UnhealthyAddresses(
+      health,
+      () => [],
+      () => {},
+    ),
+    specs,
+  }
 }
 
 it('a range of unhealthy addresses ends at the next healthy address', () => {
   const texts = ['10.0.0.10', '10.0.0.2', '10.0.0.4', '10.0.0.5', '10.0.0.3', 'fd00::1', 'fd00::2']
-  const { unserved, services, assignments } = setup(texts, new Set(['10.0.0.4', 'fd00::1']))
-  const found = unserved.update(services, assignments)
+  const { unserved, specs } = setup(texts, new Set(['10.0.0.4', 'fd00::1']))
+  const found = unserved.update(specs)
   expect([...found.keys()]).toEqual(['10.0.0.2-10.0.0.3', '10.0.0.5-10.0.0.10', 'fd00::2-fd00::2'])
-  expect(unserved.update(services, assignments)).toBe(found)
+  expect(unserved.update(specs)).toBe(found)
 })
 
 it('compacted ranges cover all unhealthy addresses, and expand to the exact ranges', () => {
@@ -33,8 +42,8 @@ it('compacted ranges cover all unhealthy addresses, and expand to the exact rang
     if (i % 3 > 0) served.add(`10.0.0.${i}`)
     if (i % 50 > 0) served.add(`2001:db8::1:${i}`)
   }
-  const { unserved, services, assignments } = setup(texts, served)
-  const found = unserved.update(services, assignments)
+  const { unserved, specs } = setup(texts, served)
+  const found = unserved.update(specs)
   expect([...found.keys()][0]).toBe('10.0.0.0-10.0.0.0')
   const lost = new Set(found.keys())
   const subnets = new Set(['10.0.0.0/24', '2001:db8::/64'])

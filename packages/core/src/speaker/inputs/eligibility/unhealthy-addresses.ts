@@ -1,15 +1,56 @@
-import { type Allocation, addressToNumber, type Service, type ServiceHealth } from '@carillon/model'
-import { cachedServiceKey } from '@carillon/model/unstable'
+import { addressToNumber, type Service, type ServiceHealth } from '@carillon/model'
+import type { VipSpec, VipSpecs } from '@carillon/model/unstable'
 import { type Family, familyOf, parseAddress } from '@carillon/runtime'
-import { sameMap } from '@carillon/runtime/unstable'
+import { changedKeys, sameMap } from '@carillon/runtime/unstable'
+
+interface Failure {
+  readonly address: string
+  readonly why: string
+  /** See `ServiceHealth.isBusy`. */
+  readonly isBusy: boolean
+}
+
+/** An address of a list has no Service. Its health checks are found by address. */
+const noService = {
+  metadata: { name: '', namespace: '', labels: {}, annotations: {} },
+  spec: { ports: [] },
+} as unknown as Service
 
 /** Tracks the addresses whose health check fails on this node. */
-export class UnhealthyAddresses {
+export class UnhealthyAddresses implements Disposable {
   readonly #health: ServiceHealth | undefined
-  #last: ReadonlyMap<string, string> = new Map()
+  readonly #holdersOf: (address: string) => readonly string[] | undefined
+  readonly #changed: () => void
+  /** Undefined if the next `update` must read all results. */
+  #specs: VipSpecs | undefined
+  /** The specifications with new results. */
+  readonly #stale = new Set<string>()
+  /** By `VipSpec.id`. */
+  readonly #failures = new Map<string, readonly Failure[]>()
+  /** The inputs of `#ranges`. */
+  #failing: { readonly specs: VipSpecs; readonly reasons: ReadonlyMap<string, string> } | undefined
+  #ranges: ReadonlyMap<string, string> = new Map()
 
-  constructor(health: ServiceHealth | undefined) {
+  /**
+   * @param holdersOf the ids of the specifications that had an address in the last `update`, or undefined if they are unknown
+   * @param changed called when a result may have changed
+   */
+  constructor(
+    health: ServiceHealth | undefined,
+    holdersOf: (address: string) => readonly string[] | undefined,
+    changed: () => void,
+  ) {
     this.#health = health
+    this.#holdersOf = holdersOf
+    this.#changed = changed
+    health?.events.on('health:changed', this.#healthChanged)
+  }
+
+  readonly #healthChanged = (addresses?: Iterable<string>): void => {
+    const holders = addresses && Array.from(addresses, this.#holdersOf)
+    if (!holders || holders.includes(undefined)) this.#specs = undefined
+    else for (const id of holders.flat()) this.#stale.add(id as string)
+    this.#changed()
   }
 
   /**
@@ -19,23 +60,51 @@ export class UnhealthyAddresses {
    * @param toleratesBusy whether an address counts as healthy although its backend is busy
    */
   update(
-    services: readonly Service[],
-    { services: assignments }: Allocation,
+    specs: VipSpecs,
     toleratesBusy: (address: string) => boolean = () => false,
   ): ReadonlyMap<string, string> {
-    const health = this.#health
-    if (!health) return this.#last
-    const failures = new Map<string, string>()
-    for (const service of services)
-      for (const address of assignments.get(cachedServiceKey(service))?.addresses ?? []) {
-        const why = health.failureOf(service, address)
-        if (why === undefined || (toleratesBusy(address) && health.isBusy?.(service, address))) continue
-        failures.set(address, why)
-      }
-    const all = failures.size === 0 ? [] : [...assignments.values()].flatMap(({ addresses }) => addresses)
-    const found = toRanges(failures, new Set(all))
-    if (!sameMap(found, this.#last)) this.#last = found
-    return this.#last
+    this.#readResults(specs)
+    const reasons = new Map<string, string>()
+    for (const failures of this.#failures.values())
+      for (const { address, why, isBusy } of failures)
+        if (!(isBusy && toleratesBusy(address))) reasons.set(address, why)
+    if (specs === this.#failing?.specs && sameMap(reasons, this.#failing.reasons)) return this.#ranges
+    this.#failing = { specs, reasons }
+    // Healthy addresses matter only between two failing ones.
+    const all =
+      reasons.size < 2
+        ? reasons.keys()
+        : [...specs.values()].flatMap(({ assignment }) => assignment.addresses)
+    const ranges = toRanges(reasons, new Set(all))
+    if (!sameMap(ranges, this.#ranges)) this.#ranges = ranges
+    return this.#ranges
+  }
+
+  #readResults(specs: VipSpecs): void {
+    if (!this.#specs) this.#failures.clear()
+    const ids = [...changedKeys(this.#specs, specs), ...this.#stale]
+    this.#specs = specs
+    this.#stale.clear()
+    for (const id of ids) {
+      const spec = specs.get(id)
+      const failures = spec ? this.#failuresOf(spec) : []
+      if (failures.length > 0) this.#failures.set(id, failures)
+      else this.#failures.delete(id)
+    }
+  }
+
+  #failuresOf({ service = noService, assignment }: VipSpec): readonly Failure[] {
+    const failures: Failure[] = []
+    for (const address of assignment.addresses) {
+      const why = this.#health?.failureOf(service, address)
+      if (why !== undefined)
+        failures.push({ address, why, isBusy: this.#health?.isBusy?.(service, address) === true })
+    }
+    return failures
+  }
+
+  [Symbol.dispose](): void {
+    this.#health?.events.off('health:changed', this.#healthChanged)
   }
 }
 

@@ -3,6 +3,7 @@ import { expect, it } from 'vitest'
 import { loneFaults } from '../../../test-support/lone-faults.ts'
 import { AnnouncementFaults } from '../../reports/faults/announcement-faults.ts'
 import { MisplacedAddresses } from '../../reports/faults/misplaced-addresses.ts'
+import { operatorMessages } from '../../reports/messages.ts'
 import { OwnerFaults } from './owner-faults.ts'
 
 const owned = { address: '192.0.2.1', owner: 'a' }
@@ -20,6 +21,7 @@ function detectors() {
   const link = { index: 1, name: 'eth0', mac: new Uint8Array(6), mtu: 1500, up: true, carrier: true }
   const addresses = [{ address, prefixLength: 24, scope: 'global', usable: true }] as const
   const misplaced = new MisplacedAddresses({
+    originOf: () => 'the pool',
     ...common,
     links: () => [{ ...link, broadcast: true, loopback: false, noArp: false, addresses }],
     isExclusive: () => true,
@@ -28,7 +30,11 @@ function detectors() {
   return {
     clock,
     owners: new OwnerFaults(common),
-    announcements: new AnnouncementFaults({ ...common, plan: () => undefined }),
+    announcements: new AnnouncementFaults({
+      messages: operatorMessages(true),
+      ...common,
+      plan: () => undefined,
+    }),
     setMisplaced(isMisplaced: boolean): void {
       misplaced.update({ addresses: new Map(isMisplaced ? [[address, planned]] : []) })
       clock.advance(3000)

@@ -1,4 +1,5 @@
 import type { AddressQuery, StandbyAddress } from '@carillon/model'
+import { diffLists } from '@carillon/runtime/unstable'
 
 /** An address that this node probes because it is the standby for it. */
 export interface ProbeTarget {
@@ -12,9 +13,9 @@ export interface ProbeTarget {
 
 /** The probe queue for the addresses of one owner. */
 interface OwnerQueue {
-  readonly targets: ProbeTarget[]
+  targets: ProbeTarget[]
   /** A stack of targets that are probed ahead of the round robin, most recently added first. */
-  readonly urgent: ProbeTarget[]
+  urgent: ProbeTarget[]
   /** Round-robin position in `targets`. */
   next: number
   dueAt: number
@@ -39,8 +40,9 @@ const interfacesOf = ({ advertisement }: StandbyAddress): AddressQuery['interfac
  */
 export class ProbeSchedule {
   readonly #random: () => number
-  #byAddress: ReadonlyMap<string, ProbeTarget> = new Map()
-  #queues: ReadonlyMap<string, OwnerQueue> = new Map()
+  #standbyAddresses: readonly StandbyAddress[] = []
+  readonly #byAddress = new Map<string, ProbeTarget>()
+  readonly #queues = new Map<string, OwnerQueue>()
   readonly #urgent = new Set<string>()
   #notBefore = 0
 
@@ -50,33 +52,46 @@ export class ProbeSchedule {
   }
 
   update(standbyAddresses: readonly StandbyAddress[], now: number): void {
-    const byAddress = new Map<string, ProbeTarget>()
-    const queues = new Map<string, OwnerQueue>()
-    const moved: ProbeTarget[] = []
-    for (const standby of standbyAddresses) {
+    const { removed, added } = diffLists(this.#standbyAddresses, standbyAddresses)
+    this.#standbyAddresses = standbyAddresses
+    const before = new Map<string, ProbeTarget>()
+    for (const { advertisement } of removed) {
+      const target = this.#byAddress.get(advertisement.address) as ProbeTarget
+      before.set(target.address, target)
+      this.#byAddress.delete(target.address)
+    }
+    const wasUrgent = new Set([...before.keys()].filter(address => this.#urgent.has(address)))
+    this.#dequeue(before)
+    for (const standby of added) {
       const { after: owner, advertisement } = standby
       const { address } = advertisement
-      const known = this.#byAddress.get(address)
-      const since = known?.owner === owner ? known.since : now
-      const target =
-        known?.standby === standby
-          ? known
-          : { standby, address, interfaces: interfacesOf(standby), owner, since }
-      byAddress.set(address, target)
-      let queue = queues.get(owner)
-      if (!queue) {
-        const { next = 0, dueAt = now + urgentMs } = this.#queues.get(owner) ?? {}
-        queue = { targets: [], urgent: [], next, dueAt }
-        queues.set(owner, queue)
+      const known = before.get(address)
+      const hasMoved = known?.owner !== owner
+      const target = {
+        standby,
+        address,
+        interfaces: interfacesOf(standby),
+        owner,
+        since: hasMoved ? now : known.since,
       }
+      const queue = this.#queues.get(owner) ?? { targets: [], urgent: [], next: 0, dueAt: now + urgentMs }
+      this.#byAddress.set(address, target)
+      this.#queues.set(owner, queue)
       queue.targets.push(target)
-      if (known?.owner !== owner) moved.push(target)
-      else if (this.#urgent.has(address)) queue.urgent.push(target)
+      if (hasMoved || wasUrgent.has(address)) this.prioritize(target, now)
     }
-    this.#byAddress = byAddress
-    this.#queues = queues
-    for (const address of this.#urgent) if (!byAddress.has(address)) this.#urgent.delete(address)
-    for (const target of moved) this.prioritize(target, now)
+    for (const [owner, { targets }] of this.#queues) if (targets.length === 0) this.#queues.delete(owner)
+  }
+
+  /** @param targets by address */
+  #dequeue(targets: ReadonlyMap<string, ProbeTarget>): void {
+    const stays = ({ address }: ProbeTarget): boolean => !targets.has(address)
+    for (const address of targets.keys()) this.#urgent.delete(address)
+    for (const owner of new Set(Array.from(targets.values(), target => target.owner))) {
+      const queue = this.#queues.get(owner) as OwnerQueue
+      queue.targets = queue.targets.filter(stays)
+      queue.urgent = queue.urgent.filter(stays)
+    }
   }
 
   /** When the next probe is due. Undefined if there are no targets. */

@@ -11,6 +11,7 @@ import {
   peer,
 } from '../../../../../model/src/test-support/plan-fixtures.ts'
 import { Peers } from '../../inputs/peers.ts'
+import { operatorMessages } from '../messages.ts'
 import { EligibilityReport } from './eligibility-report.ts'
 
 const able: NodeConditions = { unable: {}, without: {} }
@@ -36,7 +37,7 @@ function setup(membership?: Membership) {
     log,
     metrics,
     membership,
-    standalone,
+    messages: operatorMessages(standalone),
     peers,
     links: () => undefined,
     report: ({ type }) => events.push(type),
@@ -61,7 +62,13 @@ function setup(membership?: Membership) {
       standalone,
       ignoreExcludeLb: false,
     })
-    report.update({ plan: planned, config: configured, own, divergentNodes: new Set(divergentNodes) })
+    report.update({
+      plan: planned,
+      ownConfig: configured,
+      configOn: () => configured,
+      own,
+      divergentNodes: new Set(divergentNodes),
+    })
   }
   const lines = () => log.lines.map(({ level, message }) => `${level} ${message}`)
   const messages = (name: string): readonly string[] => {

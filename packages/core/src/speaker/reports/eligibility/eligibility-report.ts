@@ -1,11 +1,13 @@
-import type { Config, LabelMap, NodeConditions, Plan, SpeakerRole } from '@carillon/model'
+import type { LabelMap, NodeConditions, Plan, SpeakerRole } from '@carillon/model'
 import { isGeneratedPool } from '@carillon/model/unstable'
 import type { Clock, Gauge, Link, Logger, Member, Membership, Metrics } from '@carillon/runtime'
 import { Debounce, listed } from '@carillon/runtime/unstable'
 import { isEmptyConfig } from '../../election/election-config.ts'
 import type { Peers } from '../../inputs/peers.ts'
+import type { Vips } from '../../inputs/vip-inputs.ts'
 import { rolloutMs } from '../../timeouts.ts'
 import type { SpeakerEvent } from '../history.ts'
+import type { Messages } from '../messages.ts'
 import { formatRange } from './format-range.ts'
 import { type IneligibleReason, ineligibleReasonsOf } from './ineligible-reason.ts'
 import { hasNoAvailableRole, type NodeRoles, nodeRolesOf } from './node-roles.ts'
@@ -16,16 +18,15 @@ export interface EligibilityReportOptions {
   readonly log: Logger
   readonly metrics: Metrics
   readonly membership: Membership | undefined
-  readonly standalone: boolean
+  readonly messages: Messages
   readonly peers: Peers
   readonly links: () => readonly Link[] | undefined
   readonly report: (event: Omit<SpeakerEvent, 'at'>) => void
 }
 
 /** The active plan and its inputs. */
-export interface PlanContext {
-  readonly plan: Pick<Plan, 'nodes' | 'pools'> & Partial<Pick<Plan, 'addresses'>>
-  readonly config: Config
+export interface PlanContext extends Pick<Vips, 'ownConfig' | 'configOn'> {
+  readonly plan: Pick<Plan, 'nodes'> & Partial<Pick<Plan, 'addresses'>>
   /** The conditions of this node. */
   readonly own: NodeConditions
   /** Nodes whose election config differs from this node's. */
@@ -82,27 +83,26 @@ export class EligibilityReport {
   reasonsFor(name: string, member?: Member): readonly IneligibleReason[] {
     const context = this.#context
     if (!context || member?.liveness === 'dead') return []
-    const { node, membership, standalone, peers, links } = this.#options
-    const { plan, config, own, divergentNodes } = context
+    const { node, membership, messages, peers, links } = this.#options
+    const { plan, ownConfig, configOn, own, divergentNodes } = context
     const facts = plan.nodes.get(name)
     const self = name === node
     const metadata = member && peers.metadataOf(member)
-    const lacksConfig = divergentNodes.size > 0 && plan.pools.length === 0
+    const hasNoPools = ownConfig.pools.length === 0
+    const lacksConfig = divergentNodes.size > 0 && hasNoPools
     const localLinks = self ? links() : undefined
     const conditions = self ? own : metadata
-    const hasEmptyConfig = self
-      ? plan.pools.length === 0
-      : metadata !== undefined && isEmptyConfig(metadata.knows)
+    const hasEmptyConfig = self ? hasNoPools : metadata !== undefined && isEmptyConfig(metadata.knows)
     return ineligibleReasonsOf({
       facts: facts && lacksConfig ? { ...facts, apart: false } : facts,
       plan,
       conditions,
-      roles: labels => (self ? this.#roles : nodeRolesOf(config, labels)),
+      roles: labels => (self ? this.#roles : nodeRolesOf(configOn(labels), labels)),
       ...(localLinks && { links: localLinks }),
       duplicateNameAt: self ? membership?.namesake : undefined,
       sameAddress: self ? membership?.sameAddress : undefined,
       comparedTo: node,
-      standalone,
+      messages,
       lacksConfig: self ? lacksConfig : divergentNodes.has(name) && hasEmptyConfig,
       isWitness: hasEmptyConfig && conditions?.drained === true,
     })
@@ -113,8 +113,8 @@ export class EligibilityReport {
       from?.plan.nodes.get(this.#options.node)?.labels ?? unlabelled
     const before = this.#context
     this.#context = context
-    if (before?.config !== context.config || labels(before) !== labels(context))
-      this.#roles = nodeRolesOf(context.config, labels(context))
+    if (before?.ownConfig !== context.ownConfig || labels(before) !== labels(context))
+      this.#roles = nodeRolesOf(context.ownConfig, labels(context))
     this.#reportOwn()
     if (context.divergentNodes.size === 0) this.#reportAgreement()
     else if (!this.#differing) this.#configReport.within(rolloutMs)
@@ -154,27 +154,21 @@ export class EligibilityReport {
     }
   }
 
-  get #configNoun(): string {
-    return this.#options.standalone ? 'manifests' : 'object versions'
-  }
-
   #reportAgreement(): void {
     this.#configReport.cancel()
     if (!this.#differing) return
     this.#differing = false
-    const message = `all nodes use the same ${this.#configNoun} again`
+    const message = `all nodes use the same ${this.#options.messages.configNoun} again`
     this.#options.log.info({}, message)
     this.#options.report({ type: 'manifestsAgree', message })
   }
 
   #reportDivergence(): void {
-    const { node, log, report, standalone } = this.#options
+    const { node, log, report, messages } = this.#options
     const hosts = [...(this.#context?.divergentNodes ?? [])].sort()
     this.#differing = true
-    const message = `${listed(hosts, maxHosts)} ${hosts.length === 1 ? 'uses' : 'use'} different ${this.#configNoun} than ${node}`
-    const advice = standalone
-      ? 'use the same manifests on every host'
-      : 'check that all speakers can read from the API server and have the same flags'
+    const message = `${listed(hosts, maxHosts)} ${hosts.length === 1 ? 'uses' : 'use'} different ${messages.configNoun} than ${node}`
+    const advice = messages.advice.configDiffers
     log.warn({ hosts: hosts.slice(0, maxHosts), count: hosts.length, advice }, message)
     report({ type: 'manifestsDiffer', message })
   }

@@ -1,15 +1,9 @@
-import type { LabelMap, Plan } from '@carillon/model'
-import {
-  type NodeConditions,
-  type NodeFacts,
-  reasons,
-  type SilenceReason,
-  type SpeakerRole,
-} from '@carillon/model'
+import type { LabelMap, NodeConditions, NodeFacts, Plan, SilenceReason, SpeakerRole } from '@carillon/model'
 import { dutyOf, everyAddress, isGeneratedPool } from '@carillon/model/unstable'
 import type { Link } from '@carillon/runtime'
 import { listed } from '@carillon/runtime/unstable'
 import { isolatedReasonPrefix } from '../../inputs/rejoin/policy.ts'
+import type { Messages } from '../messages.ts'
 import { formatRange } from './format-range.ts'
 import { type NodeRoles, unusableAds } from './node-roles.ts'
 
@@ -46,8 +40,7 @@ export interface EligibilityFacts {
   readonly sameAddress?: readonly string[] | undefined
   /** The node whose election config is the reference for comparisons. */
   readonly comparedTo: string
-  /** Speakers read local manifests instead of the Kubernetes API. */
-  readonly standalone: boolean
+  readonly messages: Messages
   /** The node has no configuration although its peers have one. */
   readonly lacksConfig: boolean
   /** The node is a witness: a third host that has no configuration and only takes part in gossip. */
@@ -95,11 +88,12 @@ function* conditionReasons({
   roles,
   links,
   isWitness,
+  messages,
 }: EligibilityFacts): Iterable<IneligibleReason> {
   if (!conditions || isWitness) return
   const { unable, without, lost: deprioritized, unserved: unhealthy, drained } = conditions
   if (drained) {
-    const { sentence, advice } = reasons.drained
+    const { sentence, advice } = messages.reason('drained', 'layer2')
     yield { because: 'drained', message: `cannot be elected: ${sentence}`, advice }
     return
   }
@@ -113,7 +107,7 @@ function* conditionReasons({
     }
   }
   if (everyAddress.some(prefix => deprioritized?.has(prefix))) {
-    const { sentence, advice } = reasons.nodeCordoned
+    const { sentence, advice } = messages.reason('nodeCordoned', 'layer2')
     yield { because: 'nodeCordoned', message: `has the lowest priority: ${sentence}`, advice }
   }
   // The rest of `lost` is either a suppressed range (`a-b`) or a subnet whose link is down.
@@ -121,7 +115,7 @@ function* conditionReasons({
     if (unhealthy?.has(addresses) || everyAddress.includes(addresses)) continue
     if (conditions.subnets?.has(addresses)) {
       const message = `has the lowest priority for ${addresses}: its link to that subnet is in hold-down`
-      yield { because: 'heldDown', addresses, message, advice: reasons.heldDown.advice }
+      yield { because: 'heldDown', addresses, message, advice: messages.reason('heldDown', 'layer2').advice }
       continue
     }
     const duty = dutyOf(addresses.includes(':') ? 6 : 4)
@@ -172,12 +166,12 @@ function* conditionReasons({
 }
 
 function* nodeReasons(input: EligibilityFacts): Iterable<IneligibleReason> {
-  const { facts, duplicateNameAt, sameAddress = [], comparedTo, standalone, lacksConfig } = input
+  const { facts, duplicateNameAt, sameAddress = [], comparedTo, messages, lacksConfig } = input
   if (duplicateNameAt !== undefined) {
     yield {
       because: 'notAlive',
       message: `announces nothing: the host at ${duplicateNameAt} has the same node name`,
-      advice: 'set a unique name on each host with --node',
+      advice: `set a unique name on each host with ${messages.option('name')}`,
     }
   }
   if (sameAddress.length > 0) {
@@ -191,17 +185,13 @@ function* nodeReasons(input: EligibilityFacts): Iterable<IneligibleReason> {
     yield {
       because: 'otherManifests',
       message: 'has no configuration, unlike other nodes',
-      advice: standalone
-        ? 'copy the manifests of the other hosts to it'
-        : 'check that it can read from the API server',
+      advice: messages.advice.lacksConfig,
     }
   } else if (facts?.apart) {
     yield {
       because: 'otherManifests',
-      message: `uses different ${standalone ? 'manifests' : 'object versions'} than ${comparedTo}`,
-      advice: standalone
-        ? 'use the same manifests on every host'
-        : 'check that both can read from the API server, and that all speakers have the same flags',
+      message: `uses different ${messages.configNoun} than ${comparedTo}`,
+      advice: messages.advice.configDiffers,
     }
   }
   for (const [applies, because] of [
@@ -210,7 +200,7 @@ function* nodeReasons(input: EligibilityFacts): Iterable<IneligibleReason> {
     [facts?.leaving, 'nodeToBeDeleted'],
     [facts?.held, 'heldDown'],
   ] as const) {
-    const { sentence, advice } = reasons[because]
+    const { sentence, advice } = messages.reason(because, 'layer2')
     const effect = because === 'heldDown' ? 'has the lowest priority' : 'cannot be elected'
     if (applies) yield { because, message: `${effect}: ${sentence}`, advice }
   }

@@ -1,9 +1,17 @@
-import type { Config, L2Ad, LabelMap } from '@carillon/model'
+import type { Config, L2Ad, LabelMap, Pool } from '@carillon/model'
 import { matchesAny, type NodeConditions, type SpeakerRole } from '@carillon/model'
 import { dutyOf } from '@carillon/model/unstable'
+import type { Family } from '@carillon/runtime'
 
 /** The roles (IPv4 layer 2, IPv6 layer 2, BGP) that the configuration gives a node, each with its L2Advertisements. */
 export type NodeRoles = ReadonlyMap<SpeakerRole, ReadonlySet<L2Ad>>
+
+/** The families of a pool, the first range's first. A pool may have thousands of ranges. */
+function familiesIn(ranges: Pool['ranges']): readonly Family[] {
+  const first = ranges[0]?.family
+  const other = ranges.find(({ family }) => family !== first)?.family
+  return [first, other].filter(family => family !== undefined)
+}
 
 /** Returns the roles of a node with these labels. */
 export function nodeRolesOf({ pools, peers }: Config, labels: LabelMap): NodeRoles {
@@ -23,7 +31,7 @@ export function nodeRolesOf({ pools, peers }: Config, labels: LabelMap): NodeRol
   const hasPeer = peers.some(selectsNode)
   for (const { ranges, l2Advertisements, bgpAdvertisements } of pools) {
     const ads = l2Advertisements.filter(selectsNode)
-    if (ads.length > 0) for (const { family } of ranges) add(dutyOf(family), ...ads)
+    if (ads.length > 0) for (const family of familiesIn(ranges)) add(dutyOf(family), ...ads)
     if (hasPeer && bgpAdvertisements.some(selectsNode)) add('bgp')
   }
   return roles

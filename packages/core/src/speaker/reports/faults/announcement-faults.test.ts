@@ -4,6 +4,7 @@ import { FakeClock } from '@carillon/runtime/testing'
 import { expect, it } from 'vitest'
 import { assigned, inputs, service } from '../../../../../model/src/test-support/plan-fixtures.ts'
 import { loneFaults } from '../../../test-support/lone-faults.ts'
+import { operatorMessages } from '../messages.ts'
 import { AnnouncementFaults } from './announcement-faults.ts'
 
 const advertisement = (address: string, ...services: readonly string[]): Advertisement => ({
@@ -26,6 +27,7 @@ function speaker(...desired: readonly Advertisement[]) {
   const addresses = { 'default/web': assigned('192.0.2.1'), 'default/mail': assigned('192.0.2.9') }
   const planned = plan(inputs({ services, assigned: addresses }))
   const finder = new AnnouncementFaults({
+    messages: operatorMessages(true),
     node: 'a',
     clock,
     faults,

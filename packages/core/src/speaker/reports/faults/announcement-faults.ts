@@ -1,13 +1,8 @@
 import type { AddressConflict, Advertisement, AnnouncementStatus, Plan } from '@carillon/model'
-import {
-  type Clock,
-  familyOf,
-  formatAddress,
-  type Membership,
-  maskAddress,
-  parseAddress,
-} from '@carillon/runtime'
+import type { Clock, Membership } from '@carillon/runtime'
 import { Debounce, Timers } from '@carillon/runtime/unstable'
+import { addressesBehind } from '../../announcers/announcement.ts'
+import type { Messages } from '../messages.ts'
 import type { ConflictDiagnoser } from './conflict-diagnoser.ts'
 import type { Faults } from './faults.ts'
 
@@ -16,6 +11,7 @@ export interface AnnouncementFaultsOptions {
   readonly clock: Clock
   readonly membership?: Membership | undefined
   readonly faults: Faults
+  readonly messages: Messages
   readonly plan: () => Plan | undefined
   readonly diagnoser: Pick<ConflictDiagnoser, 'diagnose'>
 }
@@ -41,16 +37,6 @@ export interface RunningAnnouncer {
 interface Failure {
   readonly message: string
   readonly since: number
-}
-
-/** Returns the Service IPs that an advertisement covers: a single address, or all IPs within an aggregated prefix. */
-export function addressesBehind({ address, services }: Advertisement, plan: Plan | undefined): string[] {
-  const [first = '', length] = address.split('/')
-  if (length === undefined || length === (familyOf(first) === 4 ? '32' : '128')) return [first]
-  const isInside = (candidate: string): boolean =>
-    familyOf(candidate) === familyOf(first) &&
-    formatAddress(maskAddress(parseAddress(candidate), Number(length))) === first
-  return [...new Set(services.flatMap(key => plan?.services.get(key)?.addresses ?? []).filter(isInside))]
 }
 
 /**
@@ -145,7 +131,7 @@ export class AnnouncementFaults {
   }
 
   #report(advertisement: Advertisement, { message, since }: Failure, reported: Set<string>): void {
-    const { node, clock, faults, plan } = this.#options
+    const { node, clock, faults, plan, messages } = this.#options
     const remainingMs = since + graceMs - clock.now()
     if (remainingMs > 0) {
       this.#checks.within(remainingMs)
@@ -159,7 +145,7 @@ export class AnnouncementFaults {
         code: 'failed',
         node,
         message: `node "${node}" cannot announce ${address}: ${message}`,
-        advice: `run "carillon doctor" on ${node} to find the cause`,
+        advice: messages.advice.announcerFailed(node),
       })
     }
   }

@@ -1,6 +1,7 @@
 import type { Member } from '@carillon/runtime'
 import { MemoryMembership, settle } from '@carillon/runtime/testing'
 import { describe, expect, it } from 'vitest'
+import { operatorMessages } from '../messages.ts'
 import { ConflictDiagnoser } from './conflict-diagnoser.ts'
 
 const vip = '192.168.1.240'
@@ -32,6 +33,8 @@ function node() {
   const membership = new Members('a', 'b')
   const probed: string[] = []
   const diagnoser = new ConflictDiagnoser({
+    messages: operatorMessages(true),
+    originOf: () => 'the pool',
     node: 'a',
     membership,
     resolve: async ({ address }) => {
@@ -62,6 +65,8 @@ describe('ConflictDiagnoser', () => {
     const membership = new Members('a')
     const mac = '02:00:00:00:00:02'
     const diagnoser = new ConflictDiagnoser({
+      messages: operatorMessages(true),
+      originOf: () => 'the pool',
       node: 'a',
       membership,
       resolve: async () => [],
@@ -102,6 +107,8 @@ describe('ConflictDiagnoser', () => {
   it('reaches every host of a large cluster in successive lookups', async () => {
     const membership = new Members(...Array.from({ length: 60 }, (_, i) => `n${i + 10}`))
     const diagnoser = new ConflictDiagnoser({
+      messages: operatorMessages(true),
+      originOf: () => 'the pool',
       node: 'n10',
       membership,
       resolve: async ({ address }) => [{ mac: `mac of ${address}`, interface: 'eth0' }],

@@ -2,10 +2,14 @@ import type { AddressAnswer, AddressConflict, AddressQuery } from '@carillon/mod
 import { hostOf } from '@carillon/model/unstable'
 import { canonicalAddress, type Membership, type Neighbour } from '@carillon/runtime'
 import { uniqueNodeIpAdvice } from '../eligibility/ineligible-reason.ts'
+import type { Messages } from '../messages.ts'
 import type { AddressFault } from './fault-message.ts'
 
 interface ConflictDiagnoserContext {
   readonly node: string
+  readonly messages: Messages
+  /** See `Messages.originOf`. */
+  readonly originOf: (address: string) => string
   readonly membership: Membership | undefined
   /** Calls `Announcer.resolve` of the announcer that handles the address. */
   readonly resolve: (query: AddressQuery) => Promise<readonly AddressAnswer[] | undefined>
@@ -24,14 +28,14 @@ const replyTimeoutMs = 200
 /** Maximum number of hosts probed per lookup. Each costs one request. */
 const maxProbedHosts = 32
 
-const keysDiffer = 'uses different gossip keys'
+const keysDiffer = ['uses different gossip keys', 'gossipKey'] as const
 
-/** Explanation and advice for each reason why gossip rejects a host's messages (`Membership.refusalOf`). */
-const rejections: Readonly<Record<string, readonly [why: string, advice: string]>> = {
-  noKeyFits: [keysDiffer, 'use the same --gossip-key-file on both hosts'],
-  plaintextRefused: [keysDiffer, 'use the same --gossip-key-file on both hosts'],
-  encryptedRefused: [keysDiffer, 'use the same --gossip-key-file on both hosts'],
-  wrongLabel: ['uses a different gossip label', 'use the same --gossip-label on both hosts'],
+/** The explanation for each reason why gossip rejects a host's messages (`Membership.refusalOf`), and the option to correct. */
+const rejections: Readonly<Record<string, readonly [why: string, option: 'gossipKey' | 'gossipLabel']>> = {
+  noKeyFits: keysDiffer,
+  plaintextRefused: keysDiffer,
+  encryptedRefused: keysDiffer,
+  wrongLabel: ['uses a different gossip label', 'gossipLabel'],
 }
 
 /**
@@ -106,7 +110,7 @@ export class ConflictDiagnoser implements Disposable {
           ? `${describe(device)}: "${owner}" is isolated and cannot tell whether that device is a node`
           : `${address}, which node "${owner}" announces, is also used by ${device}`,
         ...(isLeft && { leftTo: mac }),
-        advice: 'remove the address from that device or from the pool',
+        advice: `remove the address from that device or from ${this.#context.originOf(address)}`,
       }
     }
     const [name, at] = host
@@ -120,18 +124,19 @@ export class ConflictDiagnoser implements Disposable {
   }
 
   #explain(name: string, at: string): { readonly message: string; readonly advice: string } {
-    const { node, membership } = this.#context
+    const { node, membership, messages } = this.#context
     if (membership?.alive()?.has(name))
       return {
         message: 'elects different owners',
-        advice: `compare "carillon members" on ${name} and ${node}`,
+        advice: messages.advice.ownersDiffer([name, node]),
       }
     const rejection = rejections[membership?.refusalOf?.(hostOf(at)) ?? '']
-    if (rejection) return { message: rejection[0], advice: rejection[1] }
+    if (rejection)
+      return { message: rejection[0], advice: `use the same ${messages.option(rejection[1])} on both hosts` }
     const port = /:(\d+)$/.exec(at)?.[1] ?? '7946'
     return {
       message: `has no gossip connection with ${node}`,
-      advice: `open port ${port} between ${hostOf(at)} and ${node}, for UDP and TCP; "carillon doctor" helps to find the firewall`,
+      advice: messages.advice.gossipBlocked(port, [hostOf(at), node]),
     }
   }
 

@@ -3,6 +3,7 @@ import { FakeClock } from '@carillon/runtime/testing'
 import { EventEmitter } from 'eventemitter3'
 import { expect, it } from 'vitest'
 import { loneFaults } from '../../../test-support/lone-faults.ts'
+import { operatorMessages } from '../messages.ts'
 import { AnnouncementFaults } from './announcement-faults.ts'
 
 it('ignores a conflict just after a membership change, and reports it if it persists', async () => {
@@ -16,6 +17,7 @@ it('ignores a conflict just after a membership change, and reports it if it pers
   const faults = loneFaults('a', clock)
   const diagnoser = { diagnose: async () => ({ message: 'it is taken', advice: 'look for it' }) }
   const detector = new AnnouncementFaults({
+    messages: operatorMessages(true),
     node: 'a',
     clock,
     membership,

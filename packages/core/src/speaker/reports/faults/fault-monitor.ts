@@ -1,12 +1,10 @@
-import type { Plan, StandbyAddress } from '@carillon/model'
+import type { Plan } from '@carillon/model'
 import type { Link } from '@carillon/runtime'
 import { type AnnouncerRunner, layer2Runner } from '../../announcers/announcer-runner.ts'
-import { createOwnerMonitor } from '../../inputs/owner-checks/create-owner-monitor.ts'
-import type { OwnerMonitor } from '../../inputs/owner-checks/owner-monitor.ts'
-import { OwnerResponder } from '../../inputs/owner-checks/owner-responder.ts'
 import type { Peers } from '../../inputs/peers.ts'
 import type { SpeakerOptions } from '../../options.ts'
 import type { SpeakerEvent } from '../history.ts'
+import type { Messages } from '../messages.ts'
 import { AnnouncementFaults } from './announcement-faults.ts'
 import { BgpSessionFaults } from './bgp-session-faults.ts'
 import { ConflictDiagnoser } from './conflict-diagnoser.ts'
@@ -19,39 +17,31 @@ interface FaultMonitorContext {
   readonly runners: readonly AnnouncerRunner[]
   readonly links: () => readonly Link[]
   readonly peers: Peers
-  /** False while this node is starting or shutting down. */
-  readonly isRunning: () => boolean
+  readonly messages: Messages
   readonly report: (event: Omit<SpeakerEvent, 'at'>) => void
-  readonly replan: () => void
   /** Called when `faults` has changed. */
   readonly changed: () => void
 }
 
 /**
- * The speaker's entry point to monitoring, which finds addresses that clients may be unable to reach.
- *
- * - One detector for each kind of fault reads the plans and the announcers' events.
- * - `OwnerMonitor` probes the addresses of other nodes with ARP or NDP.
- * - `OwnerResponder` reacts when other nodes probe this node.
- * - `Faults` stores the results and shares them with all speakers.
+ * Finds addresses that clients may be unable to reach. One detector for each kind of fault reads the plans and the announcers' events,
+ * and `Faults` stores the results and shares them with all speakers.
  */
 export class FaultMonitor implements Disposable {
   /** The faults detected by any speaker of the cluster. */
   readonly faults: Faults
+  readonly diagnoser: ConflictDiagnoser
   readonly #runners: readonly AnnouncerRunner[]
   readonly #announcements: AnnouncementFaults
   readonly #unannounced: UnannouncedAddresses
   readonly #bgpSessions: BgpSessionFaults
   readonly #misplaced: MisplacedAddresses
-  readonly #diagnoser: ConflictDiagnoser
-  readonly #responder: OwnerResponder
-  readonly #ownerMonitor: OwnerMonitor | undefined
   #plan: Plan | undefined
   #isDetecting = true
 
   constructor(options: SpeakerOptions, context: FaultMonitorContext) {
     const { node, clock, metrics, membership } = options
-    const { runners, links, peers, isRunning, report, replan } = context
+    const { runners, links, peers, messages, report } = context
     const { isReader } = peers
     this.#runners = runners
     const changed = (): void => {
@@ -60,29 +50,38 @@ export class FaultMonitor implements Disposable {
     }
     const faults = new Faults({ node, clock, metrics, membership, isReader, report, changed })
     this.faults = faults
+    const originOf = (address: string): string => {
+      const [service = ''] = this.#plan?.addresses.get(address)?.services ?? []
+      return messages.originOf(this.#plan?.services.get(service))
+    }
     const diagnoser = new ConflictDiagnoser({
       node,
+      messages,
+      originOf,
       membership,
       resolve: async query => layer2Runner(runners, query.address)?.resolve(query),
       neighbours: async () => options.network.neighbours?.(),
     })
-    this.#diagnoser = diagnoser
+    this.diagnoser = diagnoser
     const plan = (): Plan | undefined => this.#plan
-    const shared = { node, clock, membership, faults, isReader, runners, links, diagnoser, plan }
+    const shared = {
+      node,
+      clock,
+      membership,
+      faults,
+      isReader,
+      runners,
+      links,
+      diagnoser,
+      plan,
+      messages,
+      originOf,
+    }
     const isExclusive = (address: string): boolean => layer2Runner(runners, address) !== undefined
     this.#announcements = new AnnouncementFaults(shared)
     this.#unannounced = new UnannouncedAddresses(shared)
     this.#bgpSessions = new BgpSessionFaults(shared)
     this.#misplaced = new MisplacedAddresses({ ...shared, isExclusive })
-    this.#responder = new OwnerResponder({
-      clock,
-      runners,
-      links,
-      isSettled: () => isRunning() && membership?.standing() === 'confirmed',
-      canFailOver: () => !peers.isCompatibilityMode,
-      changed: replan,
-    })
-    this.#ownerMonitor = createOwnerMonitor(options, { ...shared, responder: this.#responder })
     for (const runner of runners) {
       const { events } = runner.announcer
       events.on('announcement:changed', status => {
@@ -92,17 +91,6 @@ export class FaultMonitor implements Disposable {
       })
       events.on('address:conflict', conflict => this.#isDetecting && this.#announcements.conflict(conflict))
     }
-  }
-
-  /** Address ranges that this node has given the lowest priority because peers get no replies from it. */
-  get suppressed(): ReadonlySet<string> {
-    return this.#responder.suppressed
-  }
-
-  /** Callback for the addresses for which this node is the standby, which it then probes. Undefined if probing is off. */
-  get onStandby(): ((standbyAddresses: readonly StandbyAddress[]) => void) | undefined {
-    const monitor = this.#ownerMonitor
-    return monitor && (standbyAddresses => monitor.setStandbyAddresses(standbyAddresses))
   }
 
   /** Call with every plan, after it has been applied to the announcers. */
@@ -122,7 +110,6 @@ export class FaultMonitor implements Disposable {
 
   /** Stops detecting faults. Faults that are already known are still sent to peers. */
   prepareShutdown(): void {
-    this.#ownerMonitor?.[Symbol.dispose]()
     this.#isDetecting = false
     for (const detector of [this.#announcements, this.#unannounced, this.#bgpSessions, this.#misplaced])
       detector[Symbol.dispose]()
@@ -130,8 +117,7 @@ export class FaultMonitor implements Disposable {
 
   [Symbol.dispose](): void {
     this.prepareShutdown()
-    this.#responder[Symbol.dispose]()
-    this.#diagnoser[Symbol.dispose]()
+    this.diagnoser[Symbol.dispose]()
     this.faults[Symbol.dispose]()
   }
 }

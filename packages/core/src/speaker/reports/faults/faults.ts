@@ -1,8 +1,8 @@
 import type { Clock, Gauge, Member, Membership, Metrics } from '@carillon/runtime'
 import { compareText, Debounce, sameList, type UnknownRecord } from '@carillon/runtime/unstable'
+import { type Delivered, type Outgoing, PeerDelivery } from '../../../peer-delivery.ts'
 import { SpeakerMessages } from '../../../speaker-messages.ts'
 import type { SpeakerEvent } from '../history.ts'
-import { FaultDelivery } from './fault-delivery.ts'
 import {
   type AddressFault,
   encodeFaults,
@@ -37,6 +37,14 @@ const batchMs = (members: number): number => 200 + 50 * Math.max(0, members - 16
 /** A non-empty report is resent every `repeatMs`. A peer's report expires after `expiryMs` without a refresh. */
 const repeatMs = 60_000
 const expiryMs = 150_000
+
+const retryMs = 5000
+
+/** This node's report, as peers get it. */
+interface EncodedReport {
+  readonly message: Uint8Array
+  readonly isEmpty: boolean
+}
 
 /** Maximum number of history events per batch. */
 const maxEvents = 10
@@ -82,7 +90,8 @@ function preferredReport(reports: ReadonlyMap<object, DetectedFault> | undefined
 export class Faults {
   readonly #options: FaultsOptions
   readonly #gauge: Gauge
-  readonly #delivery: FaultDelivery
+  readonly #delivery: PeerDelivery<EncodedReport>
+  #published: EncodedReport | undefined
   /** Faults detected by this node, by address and code. */
   readonly #own = new Map<string, AddressFault>()
   /** For faults that several detectors may report, each detector's report. Keyed like `#own`. */
@@ -112,9 +121,12 @@ export class Faults {
     this.#expiry = new Debounce(clock, this.#expire)
     const help = 'Addresses that clients may be unable to reach, as detected by this node'
     this.#gauge = metrics.gauge('carillon_address_faults', help, ['code'])
-    const send = async (member: string, message: Uint8Array): Promise<boolean> =>
-      (await membership?.send?.(member, message)) ?? false
-    this.#delivery = new FaultDelivery({ clock, recipients: () => this.#readers(), send })
+    this.#delivery = new PeerDelivery({
+      clock,
+      retryMs,
+      send: (member, message) => membership?.send?.(member, message),
+      next: (_, delivered) => this.#messageAfter(delivered),
+    })
     if (membership) SpeakerMessages.of(membership).on('faults', message => this.#receive(message))
   }
 
@@ -138,7 +150,8 @@ export class Faults {
     const before = this.#own.get(key)
     const inherited = clock.now() < this.#inheritUntil ? this.#inheritedSince.get(faultKey(fault)) : undefined
     const since = before?.since ?? inherited ?? clock.date().toISOString()
-    const [message, advice] = [truncateFaultText(fault.message), truncateFaultText(fault.advice)]
+    const message = truncateFaultText(fault.message)
+    const advice = truncateFaultText(fault.advice)
     if (
       before &&
       before.node === fault.node &&
@@ -223,7 +236,7 @@ export class Faults {
 
   /** Applies membership changes: sends this node's report to new members, and drops the reports of departed members. */
   follow(): void {
-    if (this.#own.size + this.#lostPeers.length > 0) this.#delivery.flush()
+    if (this.#own.size + this.#lostPeers.length > 0) this.#flush()
     if (this.#peerReports.size === 0) return
     const names = new Set(this.#readers())
     this.#drop(name => !names.has(name))
@@ -255,7 +268,23 @@ export class Faults {
     const isEmpty = faults.length + lostPeers.length === 0
     if (!isEmpty) this.#sending.within(repeatMs)
     const report = { ...faultReport(faults), ...(lostPeers.length > 0 && { lostPeers }) }
-    this.#delivery.publish(encodeFaults(this.#options.node, report), isEmpty)
+    // A fault that ended before it was reported changes nothing for the peers.
+    if (isEmpty && this.#published?.isEmpty !== false) return
+    this.#published = { message: encodeFaults(this.#options.node, report), isEmpty }
+    this.#flush()
+  }
+
+  #flush(): void {
+    this.#delivery.setPeers(new Set(this.#readers()))
+    this.#delivery.flush()
+  }
+
+  #messageAfter({ state, hasFailed }: Delivered<EncodedReport>): Outgoing<EncodedReport> | undefined {
+    const report = this.#published
+    if (!report || report === state) return undefined
+    // An empty report only withdraws an earlier one.
+    if (report.isEmpty && !state && !hasFailed) return undefined
+    return { message: report.message, state: report }
   }
 
   #receive(received: UnknownRecord): void {

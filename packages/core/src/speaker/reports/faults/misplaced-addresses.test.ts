@@ -35,6 +35,7 @@ it('reports an address on a local interface while another node announces it, and
   ]
   const faults = new Map<string, string>()
   const misplaced = new MisplacedAddresses({
+    originOf: () => 'the pool',
     node: 'b',
     clock,
     faults: {

@@ -7,6 +7,8 @@ export interface MisplacedAddressesOptions {
   readonly node: string
   readonly clock: Clock
   readonly faults: Pick<Faults, 'report' | 'resolve'>
+  /** See `Messages.originOf`. */
+  readonly originOf: (address: string) => string
   readonly links: () => readonly Link[]
   /** Whether only the elected node may hold the address. False with VRRP, where another node may hold it by design. */
   readonly isExclusive: (address: string) => boolean
@@ -63,7 +65,7 @@ export class MisplacedAddresses implements Disposable {
   }
 
   #report({ address, prefixLength, interface: name, owner }: Misplaced): void {
-    const { node, faults } = this.#options
+    const { node, faults, originOf } = this.#options
     this.#reported.add(address)
     faults.report(
       {
@@ -72,7 +74,7 @@ export class MisplacedAddresses implements Disposable {
         node: owner,
         on: node,
         message: `${address}, which node "${owner}" announces, is also configured on ${name} of node "${node}", whose kernel answers for it`,
-        advice: `if a program on ${node} needs it, for example as a control plane VIP, remove it from the pool; otherwise run "ip address delete ${address}/${prefixLength} dev ${name}" on that node`,
+        advice: `if a program on ${node} needs it, for example as a control plane VIP, remove it from ${originOf(address)}; otherwise run "ip address delete ${address}/${prefixLength} dev ${name}" on that node`,
       },
       this,
     )

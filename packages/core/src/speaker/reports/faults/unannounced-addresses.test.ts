@@ -14,6 +14,7 @@ import {
   service,
 } from '../../../../../model/src/test-support/plan-fixtures.ts'
 import { MemoryGossip } from '../../../test-support/memory-gossip.ts'
+import { operatorMessages } from '../messages.ts'
 import { Faults } from './faults.ts'
 import { UnannouncedAddresses } from './unannounced-addresses.ts'
 
@@ -44,7 +45,14 @@ function cluster() {
     membership.events.on('membership:changed', () => faults.follow())
     changed = () => finder.peersChanged()
     const planner = new Planner()
-    const finder = new UnannouncedAddresses({ node: name, clock, membership, faults, isReader })
+    const finder = new UnannouncedAddresses({
+      messages: operatorMessages(true),
+      node: name,
+      clock,
+      membership,
+      faults,
+      isReader,
+    })
     let latest: Plan | undefined
     const read = (sketch: ClusterSketch): void => {
       latest = planner.update(inputs({ nodes, alive: names, ...sketch }))

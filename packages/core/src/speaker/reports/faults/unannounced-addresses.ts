@@ -1,6 +1,8 @@
-import { type Plan, type Unannounced, whyUnannounced } from '@carillon/model'
+import type { Plan, Unannounced } from '@carillon/model'
+import { describeUnannounced } from '@carillon/model/unstable'
 import type { Clock, Member, Membership } from '@carillon/runtime'
 import { Debounce } from '@carillon/runtime/unstable'
+import type { Messages } from '../messages.ts'
 import type { Faults } from './faults.ts'
 
 export interface UnannouncedAddressesOptions {
@@ -8,6 +10,7 @@ export interface UnannouncedAddressesOptions {
   readonly clock: Clock
   readonly membership: Membership | undefined
   readonly faults: Faults
+  readonly messages: Messages
   /** Whether a member runs Carillon, and so reports faults. MetalLB speakers do not. */
   readonly isReader: (member: Member) => boolean
 }
@@ -115,7 +118,7 @@ export class UnannouncedAddresses {
 
   /** Updates the entries of one Service, and resolves the faults that no longer apply. */
   #checkService(plan: Plan, key: string): void {
-    const { clock, faults } = this.#options
+    const { clock, faults, messages } = this.#options
     const service = plan.services.get(key)
     const before = this.#found.get(key)
     const addresses = service?.unannouncedWithout(this.#lostPeers) ?? []
@@ -125,7 +128,7 @@ export class UnannouncedAddresses {
       const isPlanned = this.#lostPeers.size > 0 && service?.unannounced.includes(address) === false
       const why = isPlanned
         ? this.#withoutSession(address)
-        : service && whyUnannounced(plan, service, address)
+        : service && describeUnannounced(plan, service, address, messages.unannounced)
       if (!why) continue
       const known = before?.get(address)
       const dueAt = clock.now() + (slowReasons.has(why.because) ? slowGraceMs : graceMs) - delayMs
@@ -151,7 +154,7 @@ export class UnannouncedAddresses {
     return {
       because: 'noPeer',
       message: `no node announces ${address}: there is no BGP session with ${text}`,
-      advice: '"carillon bgp sessions" on a node shows why',
+      advice: this.#options.messages.advice.noBgpSession,
     }
   }
 

@@ -1,0 +1,176 @@
+import {
+  type Allocation,
+  Allocator,
+  type AllocatorInput,
+  type ClassOptions,
+  type Config,
+  ConfigParser,
+  type LabelMap,
+  type NodeAddresses,
+  type Problem,
+  type Snapshot,
+  StatusAssignments,
+} from '@carillon/model'
+import { nodeAddresses, protocolVersions, ResourceCompiler, type VipSpecs } from '@carillon/model/unstable'
+import { sameList } from '@carillon/runtime/unstable'
+import type { CompiledList } from '../../source/source.ts'
+import type { ElectionConfig } from '../election/election-config.ts'
+import { ElectionConfigWriter } from '../election/election-config-writer.ts'
+import type { SpeakerOptions } from '../options.ts'
+import { EndpointDelay } from './endpoint-delay.ts'
+import { KnownMembers } from './known-members.ts'
+import type { Peers } from './peers.ts'
+import type { HostPrefixes } from './prefixes/host-prefixes.ts'
+
+/** The configuration, as far as it differs between MetalLB's resources and an address list. */
+interface Configuration {
+  /** For announcers. With an address list, its pools are computed when they are read. */
+  readonly config: Config
+  /** A configuration that asks of a node with these labels what `config` does, and is cheap to read. */
+  configOn(labels: LabelMap): Config
+  /** `configOn` for this node. */
+  readonly ownConfig: Config
+  /** The problems that affect this node. */
+  readonly problems: readonly Problem[]
+}
+
+/** What the source says about the VIPs, ready for the election. Unchanged parts keep their identity. */
+export interface Vips extends Configuration {
+  readonly snapshot: Snapshot
+  readonly specs: VipSpecs
+  readonly pools: Allocation['pools']
+  readonly electionConfig: ElectionConfig
+  readonly nodeAddresses: NodeAddresses
+  /** The labels of this node. */
+  readonly labels: LabelMap
+  /** Absent unless the source is an address list. */
+  readonly list: CompiledList | undefined
+}
+
+interface VipInputsContext {
+  readonly classes: ClassOptions
+  readonly peers: Peers
+  readonly hostPrefixes: HostPrefixes
+  /** Called when a timer changes the result of `update`. */
+  readonly changed: () => void
+}
+
+const noLabels: LabelMap = {}
+const noPools: Allocation['pools'] = []
+
+/** Compiles the source to VIP specifications, from MetalLB's resources or from an address list. */
+export class VipInputs implements Disposable {
+  readonly #options: SpeakerOptions
+  readonly #context: VipInputsContext
+  readonly #parser = new ConfigParser()
+  readonly #allocator: { update(input: AllocatorInput): Allocation }
+  readonly #compiler = new ResourceCompiler()
+  readonly #writer = new ElectionConfigWriter()
+  readonly #knownMembers = new KnownMembers()
+  /** Absent in standalone mode, which has no kube-proxy. */
+  readonly #endpointDelay: EndpointDelay | undefined
+  /** The labels of this node if it has no Node object. */
+  readonly #hostLabels: LabelMap
+  #nodeAddresses: { readonly inputs: readonly unknown[]; readonly result: NodeAddresses } | undefined
+  #ofList: { readonly inputs: readonly unknown[]; readonly result: Configuration } | undefined
+
+  constructor(options: SpeakerOptions, context: VipInputsContext) {
+    const { node, clock, assignments, standalone = false } = options
+    const { classes, changed } = context
+    this.#options = options
+    this.#context = context
+    this.#allocator =
+      assignments === 'adopt' ? new StatusAssignments(classes) : new Allocator({ ...classes, standalone })
+    this.#endpointDelay = standalone ? undefined : new EndpointDelay(clock, changed)
+    this.#hostLabels = standalone ? { 'kubernetes.io/hostname': node } : noLabels
+  }
+
+  update(): Vips {
+    const { node, source, standalone = false, ignoreExcludeLb = false } = this.#options
+    const snapshot = source.current()
+    const parsed = this.#parser.parse(snapshot)
+    const { config } = parsed
+    const labels =
+      snapshot.nodes.find(({ metadata }) => metadata.name === node)?.metadata.labels ?? this.#hostLabels
+    const problems = parsed.problemsOn(labels)
+    const nodeAddresses = this.#readNodeAddresses(snapshot)
+    const list = source.addressList?.compile({ nodeAddresses, peers: config.peers, labels })
+    const { specs, pools } = list
+      ? { specs: list.specs, pools: noPools }
+      : this.#compile(snapshot, config, nodeAddresses)
+    const hosts = standalone ? { specs, snapshot } : undefined
+    const electionConfig = this.#writer.write({ config, ignoreExcludeLb, hosts, listed: list?.listed })
+    const configuration = list
+      ? this.#configurationOf(list, config, problems)
+      : { config, ownConfig: config, configOn: () => config, problems }
+    return { ...configuration, snapshot, specs, pools, electionConfig, nodeAddresses, labels, list }
+  }
+
+  #readNodeAddresses({ nodes }: Snapshot): NodeAddresses {
+    const { membership, standalone } = this.#options
+    const members = membership?.members() ?? []
+    const known = standalone ? [...this.#knownMembers.update(members)] : members
+    // Members also change with their metadata, which is irrelevant here.
+    const inputs = [nodes, ...known.flatMap(({ name, address, liveness }) => [name, address, liveness])]
+    const before = this.#nodeAddresses
+    if (before && sameList(before.inputs, inputs)) return before.result
+    this.#nodeAddresses = { inputs, result: nodeAddresses(nodes, known, before?.result) }
+    return this.#nodeAddresses.result
+  }
+
+  #compile(snapshot: Snapshot, config: Config, nodeAddresses: NodeAddresses): Pick<Vips, 'specs' | 'pools'> {
+    const { hostPrefixes, peers } = this.#context
+    const { standalone = false } = this.#options
+    const { services, namespaces, usedAddresses } = snapshot
+    const rules = peers.protocolVersion
+    hostPrefixes.setPools(config.pools)
+    const allocation = this.#allocator.update({
+      services,
+      namespaces,
+      config,
+      nodeAddresses,
+      ...(usedAddresses && { usedAddresses }),
+      prefixes: hostPrefixes.prefixes,
+    })
+    const resources = { services, endpointSlices: this.#settledEndpoints(snapshot, rules) }
+    const specs = this.#compiler.update(
+      { snapshot: resources, config, allocation, standalone, rules },
+      allocation.changed,
+    )
+    return { specs, pools: allocation.pools }
+  }
+
+  #settledEndpoints({ endpointSlices }: Snapshot, rules: number): Snapshot['endpointSlices'] {
+    const settled = this.#endpointDelay?.update(endpointSlices, rules) ?? endpointSlices
+    // An older speaker would elect from all endpoints.
+    return rules < protocolVersions.endpointSettling ? endpointSlices : settled
+  }
+
+  /** Joins an address list with the BGP peers of the snapshot. */
+  #configurationOf(list: CompiledList, { bfdProfiles }: Config, problems: readonly Problem[]): Configuration {
+    const inputs = [list, bfdProfiles, problems]
+    const before = this.#ofList
+    if (before && sameList(before.inputs, inputs)) return before.result
+    const { peers } = list
+    const allProblems = [...problems, ...list.problems]
+    const result: Configuration = {
+      config: {
+        get pools() {
+          return list.pools()
+        },
+        peers,
+        bfdProfiles,
+      },
+      configOn: labels => ({ pools: list.summaryOn(labels), peers, bfdProfiles }),
+      ownConfig: { pools: list.summary, peers, bfdProfiles },
+      problems:
+        before && sameList(before.result.problems, allProblems) ? before.result.problems : allProblems,
+    }
+    this.#ofList = { inputs, result }
+    return result
+  }
+
+  [Symbol.dispose](): void {
+    this.#endpointDelay?.[Symbol.dispose]()
+  }
+}

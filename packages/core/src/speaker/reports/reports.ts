@@ -1,0 +1,182 @@
+import type { ClassOptions, Plan, Problem, Reason } from '@carillon/model'
+import type { EventEmitter } from 'eventemitter3'
+import type { AnnouncerSet } from '../announcers/announcer-set.ts'
+import type { Reconciler } from '../election/reconciler.ts'
+import type { NodeInputs } from '../inputs/node-inputs.ts'
+import type { Vips } from '../inputs/vip-inputs.ts'
+import type { SpeakerEvents, SpeakerOptions } from '../options.ts'
+import { announcementProblems } from './announcement-problems.ts'
+import { ConfigTracker } from './config-tracker.ts'
+import { EligibilityReport } from './eligibility/eligibility-report.ts'
+import { FaultMonitor } from './faults/fault-monitor.ts'
+import { HealthReport } from './health-report.ts'
+import type { Journal } from './journal.ts'
+import type { Messages } from './messages.ts'
+import { NodeReport } from './node-report.ts'
+import { OwnerTracker } from './owner-tracker.ts'
+import { pendingReason } from './pending-reason.ts'
+import { PreferredHosts } from './preferred-hosts.ts'
+import { SpeakerMetrics } from './speaker-metrics.ts'
+import type { StatusParts } from './status.ts'
+
+interface ReportsContext {
+  readonly startedAt: Date
+  readonly classes: ClassOptions
+  readonly messages: Messages
+  readonly journal: Journal
+  readonly events: EventEmitter<SpeakerEvents>
+  readonly inputs: NodeInputs
+  readonly reconciler: Reconciler
+  readonly announcers: AnnouncerSet
+}
+
+/** Everything that a speaker tells its user about its plans: logs, events, metrics, faults and the status. No election depends on it. */
+export class Reports implements Disposable {
+  readonly configuration: ConfigTracker
+  readonly eligibility: EligibilityReport
+  readonly faultMonitor: FaultMonitor
+  readonly metrics: SpeakerMetrics
+  readonly owners: OwnerTracker
+  readonly #options: SpeakerOptions
+  readonly #context: ReportsContext
+  /** `startedAt` on the monotonic clock. */
+  readonly #createdAt: number
+  readonly #nodes: NodeReport
+  readonly #health: HealthReport
+  /** Absent in Kubernetes, where nodes come and go. */
+  readonly #preferredHosts: PreferredHosts | undefined
+  #active: { readonly vips: Vips; readonly plan: Plan } | undefined
+
+  constructor(options: SpeakerOptions, context: ReportsContext) {
+    const { node, clock, log, metrics, source, membership, assignments, standalone = false } = options
+    const { messages, journal, events, inputs, announcers } = context
+    const { report } = journal
+    const { peers } = inputs
+    this.#options = options
+    this.#context = context
+    this.#createdAt = clock.now()
+    this.configuration = new ConfigTracker(log, metrics, problems => source.locate?.(problems) ?? problems)
+    this.metrics = new SpeakerMetrics(metrics, node, assignments !== 'adopt' && !source.addressList)
+    this.owners = new OwnerTracker(clock, report, name => membership?.silentMs?.(name))
+    this.#nodes = new NodeReport({ node, clock, metrics, membership, standalone, report })
+    this.#health = new HealthReport(node, metrics, report)
+    this.#preferredHosts = standalone ? new PreferredHosts({ node, clock, log, messages }) : undefined
+    this.faultMonitor = new FaultMonitor(options, {
+      runners: announcers.runners,
+      links: () => inputs.links ?? [],
+      peers,
+      messages,
+      report,
+      changed: () => {
+        journal.failoverMetrics.setFaults(this.faultMonitor.faults.all())
+        events.emit('faults:changed')
+      },
+    })
+    const links = (): NodeInputs['links'] => inputs.links
+    this.eligibility = new EligibilityReport({
+      node,
+      clock,
+      log,
+      metrics,
+      membership,
+      messages,
+      peers,
+      links,
+      report,
+    })
+  }
+
+  /** Call before the election. */
+  beforePlan(alive: ReadonlySet<string> | undefined): void {
+    this.#context.journal.failoverLog.begin(alive, name => this.#options.membership?.silentMs?.(name))
+  }
+
+  /** Call with each plan, before the announcers get it, so that causes are reported before their effects. */
+  elected(vips: Vips, plan: Plan): void {
+    const { conditions: own, divergentNodes } = this.#context.reconciler
+    this.#active = { vips, plan }
+    this.#reportConfiguration(vips)
+    this.eligibility.update({ plan, ownConfig: vips.ownConfig, configOn: vips.configOn, own, divergentNodes })
+  }
+
+  /** Call once the announcers have the plan. */
+  applied(vips: Vips, plan: Plan, alive: ReadonlySet<string> | undefined): void {
+    const { journal, announcers } = this.#context
+    // Causes are reported before the moves that they lead to.
+    this.#nodes.update(alive, plan)
+    this.#health.update(plan, alive)
+    this.owners.update(plan)
+    journal.failoverMetrics.endPlan()
+    this.#preferredHosts?.update(vips, alive ?? [this.#options.node])
+    this.faultMonitor.update(plan)
+    journal.failoverLog.end()
+    this.metrics.update(plan.pools, announcers)
+  }
+
+  #reportConfiguration({ config, problems, specs }: Vips): void {
+    const { journal, messages, events } = this.#context
+    const before = this.configuration.problems
+    const describe = (): ReturnType<Messages['configApplied']> => messages.configApplied(config, specs.size)
+    const fields = (): object => ({ takeover: journal.failoverLog.takeover, ...describe().fields })
+    const { applied, refused } = this.configuration.update(config, problems, fields)
+    if (applied) journal.report({ type: 'configurationApplied', message: describe().message })
+    const [first] = refused
+    if (first) {
+      const more = refused.length > 1 ? ` (and ${refused.length - 1} more)` : ''
+      journal.report({
+        type: 'configurationRefused',
+        message: `invalid object in the configuration: ${first.kind} ${first.name} ${first.field}: ${first.message}${more}`,
+      })
+    }
+    if (problems !== before) events.emit('configuration:checked', problems)
+  }
+
+  #problems(): readonly Problem[] {
+    const { reconciler, messages } = this.#context
+    const active = this.#active
+    return [
+      ...this.configuration.problems,
+      ...reconciler.problems(),
+      ...(active ? announcementProblems(this.#options.node, active.plan, active.vips, messages) : []),
+      ...(this.#preferredHosts?.problems ?? []),
+    ]
+  }
+
+  /** @param of see `StatusParts` */
+  statusParts(of: string | undefined): StatusParts {
+    const { node, version, membership, clock, source, assignments } = this.#options
+    const { startedAt, classes, inputs, announcers, journal } = this.#context
+    const { config } = this.configuration
+    const whyPending = (key: string): Reason | undefined =>
+      config && pendingReason(key, source.current(), config, classes)
+    return {
+      node,
+      version,
+      startedAt,
+      upMs: Math.round(clock.now() - this.#createdAt),
+      now: clock.date(),
+      // Without gossip every node of the source is shown.
+      members: membership?.alive() ? this.#nodes.withReaped(membership.members()) : undefined,
+      unencrypted: membership?.isEncrypted === false,
+      unanswered: membership?.unanswered?.() ?? [],
+      alive: inputs.aliveNodes.alive(),
+      links: inputs.links ?? [],
+      runners: announcers.runners,
+      plan: this.#active?.plan,
+      problems: this.#problems(),
+      faults: this.faultMonitor.faults,
+      owners: this.owners,
+      events: journal.history.list(),
+      ineligibleReasonsOf: (name, member) => this.eligibility.reasonsFor(name, member),
+      whyPending: assignments === 'adopt' ? whyPending : undefined,
+      of,
+    }
+  }
+
+  [Symbol.dispose](): void {
+    this.eligibility[Symbol.dispose]()
+    this.faultMonitor[Symbol.dispose]()
+    this.#nodes[Symbol.dispose]()
+    this.#preferredHosts?.[Symbol.dispose]()
+  }
+}

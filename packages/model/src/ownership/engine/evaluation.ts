@@ -1,0 +1,128 @@
+import { changedKeys } from '@carillon/runtime/unstable'
+import { heldOf } from '../../allocation/assignment.ts'
+import type { NodeAddresses } from '../../node-addresses.ts'
+import { HealthCheckFailures } from '../bgp/health-check-failures.ts'
+import { type BgpIntent, bgpIntent, sameBgpIntent } from '../bgp/intent.ts'
+import type { Cluster } from '../cluster.ts'
+import type { Elections } from '../layer2/elections.ts'
+import { type Layer2Intent, layer2Intent, nodesServingAll, sameLayer2Intent } from '../layer2/intent.ts'
+import { SubnetIndex } from '../layer2/subnet-index.ts'
+import { syncGroupOf } from '../layer2/sync-groups.ts'
+import type { EngineInputs } from '../plan-inputs.ts'
+import { latestProtocolVersion, protocolVersions } from '../protocol-version.ts'
+import { heldBy, type ServiceRecord } from '../record.ts'
+import type { VipSpec, VipSpecs } from '../vip-spec.ts'
+import type { Relations } from './relations.ts'
+
+const noAddresses: NodeAddresses = new Map()
+const noOwners: ServiceRecord['owners'] = []
+
+/** Turns specifications into records, with the inputs of one plan that all of them share. Immutable. */
+export class Evaluation {
+  readonly #cluster: Cluster
+  readonly #subnets: SubnetIndex
+  readonly #healthFailures: HealthCheckFailures
+  readonly #nodeAddresses: NodeAddresses
+  /** MetalLB compatibility mode. */
+  readonly #isSimple: boolean
+  readonly #rules: number
+  readonly #isIsolated: boolean
+
+  constructor(inputs: EngineInputs, cluster: Cluster, before: Evaluation | undefined) {
+    const hasSameNodes = before !== undefined && before.#cluster === cluster
+    const lastSubnets = before ? before.#subnets : undefined
+    this.#cluster = cluster
+    this.#subnets = hasSameNodes ? before.#subnets : SubnetIndex.in(cluster, lastSubnets)
+    this.#healthFailures = hasSameNodes ? before.#healthFailures : new HealthCheckFailures(cluster)
+    this.#nodeAddresses = inputs.nodeAddresses ?? noAddresses
+    this.#isSimple = inputs.simple ?? false
+    this.#rules = inputs.rules ?? latestProtocolVersion
+    this.#isIsolated = inputs.isIsolated ?? false
+  }
+
+  /** The specifications whose records may differ from those of an earlier evaluation, apart from their candidates. */
+  affectedSince(before: Evaluation, specs: VipSpecs, relations: Relations): Iterable<string> {
+    if (before.#isSimple !== this.#isSimple || before.#rules !== this.#rules) return specs.keys()
+    const inOtherSubnets = this.#subnets.addressesChangedSince(before.#subnets)
+    if (!inOtherSubnets) return specs.keys()
+    const addresses = [...inOtherSubnets, ...changedKeys(before.#nodeAddresses, this.#nodeAddresses)]
+    const ids = addresses.flatMap(address => relations.holdersOf(address))
+    const hasOtherNodes = before.#cluster !== this.#cluster
+    const hasOtherIsolation = before.#isIsolated !== this.#isIsolated
+    if (!hasOtherNodes && !hasOtherIsolation) return ids
+    const hasHealthFailures = !before.#healthFailures.isEmpty || !this.#healthFailures.isEmpty
+    for (const { id, bgp, syncGroup } of specs.values()) {
+      // A node withdraws its routes for such reasons only if another node can announce them.
+      if (hasOtherNodes && bgp && (hasHealthFailures || bgp.terminating)) ids.push(id)
+      if (hasOtherIsolation && syncGroup !== undefined) ids.push(id)
+    }
+    return ids
+  }
+
+  /**
+   * The records of specifications that are related to each other and to no others. They have elections, but no owners yet.
+   *
+   * @param records the previous records, whose unchanged parts keep their identity
+   */
+  recordsOf(
+    related: readonly VipSpec[],
+    records: ReadonlyMap<string, ServiceRecord>,
+    elections: Elections,
+    relations: Relations,
+  ): readonly ServiceRecord[] {
+    const members = this.#withLayer2(related, relations)
+    const syncGroup = this.#supports(protocolVersions.syncGroups) ? syncGroupOf(members) : undefined
+    const together = syncGroup && elections.holdTogether(syncGroup, this.#isIsolated)
+    const perAddress = this.#supports(protocolVersions.distinctNodes)
+    return members.map(({ spec, layer2: intent }) => {
+      const { id, service, entry, assignment, pooled } = spec
+      const before = records.get(id)
+      const layer2 = sameLayer2Intent(before?.layer2, intent) ? before?.layer2 : intent
+      const bgp = this.#bgpOf(spec)
+      return {
+        key: id,
+        service,
+        entry,
+        assignment,
+        pooled,
+        layer2,
+        bgp: sameBgpIntent(before?.bgp, bgp) ? before?.bgp : bgp,
+        elections:
+          together?.(layer2) ?? elections.hold(layer2, heldOf(assignment), perAddress, before?.elections),
+        owners: noOwners,
+      }
+    })
+  }
+
+  #supports(version: number): boolean {
+    return !this.#isSimple && this.#rules >= version
+  }
+
+  #withLayer2(
+    related: readonly VipSpec[],
+    relations: Relations,
+  ): readonly { readonly spec: VipSpec; readonly layer2: Layer2Intent | undefined }[] {
+    const members = related.map(spec => ({
+      spec,
+      layer2: spec.layer2 && layer2Intent(spec.layer2, heldBy(spec), this.#subnets, this.#nodeAddresses),
+    }))
+    if (members.length === 1 || this.#isSimple) return members
+    // Nodes with endpoints for every Service on a shared address are preferred.
+    const intents = new Map(members.map(({ spec, layer2 }) => [spec.id, layer2]))
+    return members.map(({ spec, layer2 }) => {
+      const sharers = new Set(heldBy(spec).flatMap(address => relations.holdersOf(address)))
+      if (!layer2 || sharers.size < 2) return { spec, layer2 }
+      const shared = [...sharers].map(id => intents.get(id)).filter(intent => intent !== undefined)
+      return { spec, layer2: { ...layer2, servingAll: nodesServingAll(shared) } }
+    })
+  }
+
+  #bgpOf(spec: VipSpec): BgpIntent | undefined {
+    if (!spec.bgp) return undefined
+    const addresses = heldBy(spec)
+    return this.#healthFailures.applyTo(
+      bgpIntent(spec.bgp, addresses, this.#cluster, this.#nodeAddresses),
+      addresses,
+    )
+  }
+}

@@ -1,0 +1,136 @@
+import { better, familyOf, type Winner } from '@carillon/runtime'
+import { digestOf, headOf, Interner } from '@carillon/runtime/unstable'
+import { type Assignment, heldOf } from '../../allocation/assignment.ts'
+import type { NodeAddresses } from '../../node-addresses.ts'
+import type { ElectionGroup } from './election-group.ts'
+import { type PreferredOwners, preferredWinner } from './preferred-owner.ts'
+import type { SyncGroup } from './sync-groups.ts'
+
+/** Inputs that override the result of an election. */
+export interface ElectionOverrides {
+  /**
+   * Sticky owners, by the first address of a Service: each keeps its address while it is a candidate. All
+   * nodes must have the same; MetalLB's speakers do not support it.
+   *
+   * @default none: the election alone decides
+   */
+  readonly incumbents?: ReadonlyMap<string, string>
+  /**
+   * The preferred owners, which win among the candidates with the highest score. Compared by identity.
+   *
+   * @default none: the election alone decides
+   */
+  readonly claimants?: PreferredOwners | undefined
+  /**
+   * Node addresses, which are never announced; see `nodeAddresses`. Compared by identity.
+   *
+   * @default none
+   */
+  readonly nodeAddresses?: NodeAddresses
+  /**
+   * For each address, the winner that nodes with a divergent election config (`apart`) elected among
+   * themselves.
+   *
+   * @default none
+   */
+  readonly rivals?: ReadonlyMap<string, Winner>
+}
+
+/** The election for one family of a Service, or for one of its several addresses. */
+export interface Election {
+  /** The candidates: `candidatesFor` has the rules of eligibility and of the scores. */
+  readonly group: ElectionGroup
+  /** The key that is hashed: the first address of the Service or of a dual-stack pair, or the name of the sync group. */
+  readonly address: string
+  /** Of the candidates with the highest score, the node with the smallest SHA-256 of `node#address`. */
+  readonly node: string | undefined
+  /** Set if `group` elects for a whole sync group. */
+  readonly sync?: {
+    /** The candidates for this family of this Service alone. */
+    readonly own: ElectionGroup
+    /** The number of addresses in the sync group. */
+    readonly size: number
+    readonly syncGroup: SyncGroup
+  }
+}
+
+/** The rules of the layer 2 election: the owner of an address, if it has one. The first rule that applies decides. */
+export function electOwner(
+  address: string,
+  election: Election,
+  overrides: ElectionOverrides,
+): Winner | undefined {
+  const { nodeAddresses, incumbents, claimants, rivals } = overrides
+  const { group: candidates, address: key, sync } = election
+  // A node would become unreachable if another node announced its IP.
+  if (nodeAddresses?.has(address)) return undefined
+
+  const incumbent = incumbents && (sync ? sync.syncGroup.incumbentAmong(incumbents) : incumbents.get(key))
+  const preferred = claimants?.get(key)
+  const mustYield = preferred?.isFinal && preferred.node !== incumbent
+  let winner: Winner | undefined
+  // 1. A sticky owner keeps the address while no candidate has a higher priority.
+  if (incumbent !== undefined && !mustYield && candidates.retains(incumbent))
+    winner = { node: incumbent, score: Number.POSITIVE_INFINITY, head: 0 }
+  // 2. Spreading and the placement of several addresses choose among the candidates with the highest score.
+  if (preferred) winner ??= preferredWinner(preferred, candidates.electorate)
+  // 3. Otherwise the hash chooses among them, as in MetalLB.
+  if (election.node !== undefined) winner ??= new Elected(election.node, candidates.topScore, key)
+
+  // The owner of a sync group may be unable to announce this member, which then has no owner.
+  if (winner && !canHold(election, winner.node)) winner = undefined
+  // Nodes with a divergent election config have elected their own winner. The better of the two owns the address.
+  return better(winner, rivals?.get(address))
+}
+
+/** Whether a node that wins the election can announce the address. */
+export const canHold = ({ sync }: Election, node: string): boolean => !sync || sync.own.isCandidate(node)
+
+/** The winner of an election. The digest is computed lazily, because most winners are never compared with a rival. */
+class Elected implements Winner {
+  readonly node: string
+  readonly score: number
+  readonly #address: string
+
+  constructor(node: string, score: number, address: string) {
+    this.node = node
+    this.score = score
+    this.#address = address
+  }
+
+  get head(): number {
+    return headOf(digestOf(this.node, this.#address))
+  }
+}
+
+/** The election that decides an address of a Service, which has one for each pool address, or one for each family. */
+export function electionFor(
+  address: string,
+  elections: readonly Election[],
+  assignment: Assignment,
+): Election | undefined {
+  const held = heldOf(assignment)
+  const { addresses, poolAddresses = addresses } = assignment
+  if (elections.length === held.length)
+    return elections[held.indexOf(poolAddresses[addresses.indexOf(address)] ?? '')]
+  const family = familyOf(address)
+  return elections.find(({ group, sync }) => (sync?.own ?? group).family === family)
+}
+
+const none: readonly never[] = []
+/** Interned, because most Services have one of a few owner lists. */
+const sharedOwners = new Interner<readonly (string | undefined)[]>()
+
+/** The node for each address of a Service, in their order; empty without an election. */
+export function ownersOf(
+  elections: readonly Election[],
+  assignment: Assignment,
+  overrides: ElectionOverrides,
+): readonly (string | undefined)[] {
+  if (elections.length === 0) return none
+  const owners = assignment.addresses.map(address => {
+    const election = electionFor(address, elections, assignment)
+    return election && electOwner(address, election, overrides)?.node
+  })
+  return sharedOwners.of(owners.join(), owners)
+}

@@ -1,0 +1,114 @@
+import { type Family, familyOf } from '@carillon/runtime'
+import { isGeneratedPool } from '../config/pools/generated-pool.ts'
+import type { Cluster } from './cluster.ts'
+import { dutyOf } from './node-metadata.ts'
+import type { Plan, ServicePlan } from './plan.ts'
+import type { Protocol } from './protocol.ts'
+import type { SilenceReason } from './verdict.ts'
+
+/** Why no node announces an address, as a code with fields. */
+export type UnannouncedCause =
+  /** The reason of the node that comes closest to being eligible. */
+  | { readonly code: 'noEligibleNode'; readonly because: SilenceReason; readonly protocol: Protocol }
+  | { readonly code: 'notAdvertised'; readonly pool: string }
+  /** The only nodes with a backend have no running speaker. `taints` are those of the first. */
+  | { readonly code: 'noSpeaker'; readonly node: string; readonly taints: string | undefined }
+  | { readonly code: 'familyNotRouted'; readonly family: Family }
+  /** `limitation` follows the node's name in a sentence. It may contain the text of an announcer. */
+  | {
+      readonly code: 'cannotAnnounce'
+      readonly node: string
+      readonly limitation: string
+      readonly isGenerated: boolean
+    }
+
+/** The maximum number of nodes to examine. More nodes would rarely give a different reason. */
+const maxNodes = 20
+
+const samples = new WeakMap<Cluster, readonly string[]>()
+
+/** The first alive nodes by name, or the first of all nodes if none is alive. */
+function sampleOf(cluster: Cluster): readonly string[] {
+  let names = samples.get(cluster)
+  if (!names) {
+    const all = [...cluster.values()]
+    const aliveNodes = all.filter(({ alive }) => alive)
+    names = (aliveNodes.length > 0 ? aliveNodes : all)
+      .map(({ name }) => name)
+      .sort()
+      .slice(0, maxNodes)
+    samples.set(cluster, names)
+  }
+  return names
+}
+
+/** The reason of the node that passes the most eligibility checks. */
+function closestFailure(
+  service: ServicePlan,
+  nodes: readonly string[],
+): { readonly node: string; readonly protocol: Protocol; readonly because: SilenceReason } | undefined {
+  let furthest = -1
+  let found: ReturnType<typeof closestFailure>
+  for (const protocol of service.protocols.toReversed())
+    for (const node of nodes) {
+      const verdict = service.verdict(node, protocol)
+      if (verdict.speak) continue
+      const passed = service.gates(node, protocol).length
+      if (passed <= furthest) continue
+      furthest = passed
+      found = { node, protocol, because: verdict.because }
+    }
+  return found
+}
+
+/** The cause for an address in `service.unannounced`. Undefined if a node that this plan does not know may be announcing it. */
+export function unannouncedCause(
+  plan: Plan,
+  service: ServicePlan,
+  address: string,
+): UnannouncedCause | undefined {
+  const { protocols, pool = '' } = service
+  const nodes = sampleOf(plan.nodes)
+  const verdict = service.verdict(nodes[0] ?? '')
+  if (!verdict.speak && verdict.because === 'ipNotAllowed')
+    return { code: 'noEligibleNode', because: 'ipNotAllowed', protocol: 'layer2' }
+  if (protocols.length === 0) return { code: 'notAdvertised', pool }
+  const failure = closestFailure(service, nodes)
+  if (failure?.because === 'noLocalEndpoints') {
+    const node = service.endpointNodes.find(name => plan.nodes.get(name)?.alive === false)
+    if (node !== undefined) return { code: 'noSpeaker', node, taints: plan.nodes.get(node)?.taints }
+  }
+  // A node with one of these reasons has passed the checks that advertisements and endpoints make.
+  const isSelected = !failure || ['cannotAnnounce', 'notOwner', 'otherSubnet'].includes(failure.because)
+  if (!isSelected) return { code: 'noEligibleNode', because: failure.because, protocol: failure.protocol }
+  if (!protocols.includes('layer2')) {
+    if (failure?.because === 'notOwner')
+      return { code: 'noEligibleNode', because: 'notOwner', protocol: 'bgp' }
+    return { code: 'familyNotRouted', family: familyOf(address) }
+  }
+  // The Service may pass all checks because the other address of its pair has an owner, so check this family.
+  for (const node of nodes) {
+    const limitation = layer2Limitation(plan, service, node, address)
+    if (limitation !== undefined)
+      return { code: 'cannotAnnounce', node, limitation, isGenerated: isGeneratedPool(pool) }
+  }
+  return undefined
+}
+
+/** Why a node cannot announce an address on layer 2, worded to follow the node's name. */
+function layer2Limitation(
+  plan: Plan,
+  service: ServicePlan,
+  node: string,
+  address: string,
+): string | undefined {
+  const { unable = {}, without = {} } = plan.nodes.get(node)?.inability ?? {}
+  const role = dutyOf(familyOf(address))
+  const why = unable[role]
+  if (why !== undefined) return `says: ${why}`
+  const interfaces = service.interfaces(node)
+  if (interfaces === 'all' || interfaces.length === 0) return undefined
+  return interfaces.every(name => without[role]?.has(name))
+    ? `cannot use ${interfaces.join(' or ')}`
+    : undefined
+}
