@@ -178,6 +178,22 @@ thread from the call until 1.5 s after the announcement, so it includes the row 
     ],
   },
   {
+    title: 'Cost of a change',
+    topic: 'changes',
+    method: `CPU time and heap of each main thread, by the number of addresses, with the call of \`setAddresses\` and half a second of gossip. Three embedded
+speakers run on a simulated clock, with \`accept: false\` and an announcer that does nothing.`,
+    products: ['Carillon', '0.2.0'],
+    rows: [
+      ...['1,000', '10,000', '100,000'].flatMap(size =>
+        ['first list', 'one added', 'one node leaves', 'heap'].map(step => ({ name: `${size}: ${step}` })),
+      ),
+      ...['preferredNodes', 'a selector each', 'dual-stack keys', 'health checks', '20 nodes'].map(label => ({
+        name: `10,000 with ${label}: one added`,
+        only: ['Carillon'],
+      })),
+    ],
+  },
+  {
     title: 'False failures',
     topic: 'gossip',
     method: 'Reports of a healthy peer as failed, summed over five members. memberlist has its LAN defaults.',

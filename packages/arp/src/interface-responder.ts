@@ -126,7 +126,7 @@ export class InterfaceResponder {
   }
 
   #filter(): ReturnType<Protocol['filter']> {
-    return this.#context.protocol.filter([...this.entries.keys()].map(owned => owned.bytes))
+    return this.#context.protocol.tableFilter(this.#table)
   }
 
   /** Sends a gratuitous announcement if the interface is ready. `maySend` can defer or suppress it. */

@@ -82,6 +82,11 @@ export class AddressTable {
     return undefined
   }
 
+  /** The last four bytes of each address, as a number. */
+  lastWords(): readonly number[] {
+    return [...this.#entries.keys()]
+  }
+
   *[Symbol.iterator](): Generator<OwnedAddress> {
     for (const first of this.#entries.values()) {
       for (let entry: Entry | undefined = first; entry; entry = entry.next) yield entry.owned

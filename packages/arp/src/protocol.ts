@@ -1,5 +1,6 @@
 import type { AddressBytes, BpfInstruction, Family, Link } from '@carillon/runtime'
 import type { Layer2Settings } from './options.ts'
+import type { AddressTable } from './owned.ts'
 import type { Responder, ResponderContext } from './responder.ts'
 
 /** A decoded ARP reply or neighbour advertisement. The fields are views of the frame. */
@@ -19,6 +20,8 @@ export interface Protocol {
   unusable(link: Link, settings: Layer2Settings): string | undefined
   /** A packet filter for frames about these addresses. */
   filter(addresses: readonly AddressBytes[]): readonly BpfInstruction[]
+  /** Like `filter`, for thousands of addresses. */
+  tableFilter(addresses: AddressTable): readonly BpfInstruction[]
   /**
    * Builds an address resolution request as the kernel would send it: broadcast or multicast, or unicast to
    * the MAC address `to`. Undefined if the request needs a source address and the interface has none.

@@ -1,6 +1,6 @@
 import { ArpResponder } from './arp-responder.ts'
 import { hasLinkLocalAddress, unusable } from './eligibility.ts'
-import { arpFilter, ndpFilter } from './filter/filter.ts'
+import { arpFilter, arpFilterOfWords, ndpFilter } from './filter/filter.ts'
 import { NdpResponder } from './ndp-responder.ts'
 import type { Protocol } from './protocol.ts'
 import {
@@ -21,6 +21,7 @@ export const arpProtocol: Protocol = {
   groups: false,
   unusable: (link, settings) => unusable(link, settings) ?? (link.broadcast ? undefined : 'cannot broadcast'),
   filter: arpFilter,
+  tableFilter: table => arpFilterOfWords(table.lastWords()),
   neighbourRequest: arpRequest,
   probe: arpProbe,
   readReply: readArpReply,
@@ -39,6 +40,7 @@ export const ndpProtocol: Protocol = {
     unusable(link, settings) ??
     (hasLinkLocalAddress(link) ? undefined : 'has no usable IPv6 link-local address'),
   filter: ndpFilter,
+  tableFilter: table => ndpFilter(Array.from(table, ({ bytes }) => bytes)),
   neighbourRequest: neighbourSolicitation,
   probe: dadProbe,
   readReply: readNdpReply,

@@ -46,7 +46,7 @@ const ofList: Texts = {
 
 /** The same, where a reason applies to all nodes. */
 const ofListEverywhere: Texts = {
-  noMatchingAdvertisement: { sentence: 'no node matches the nodeSelector of the address' },
+  noMatchingAdvertisement: { sentence: 'the nodeSelector does not match any node' },
   otherManifests: { sentence: 'all candidate nodes have a different list of addresses or nodes' },
 }
 

@@ -55,9 +55,14 @@ function searchRanges(
  * false negatives.
  */
 export function arpFilter(addresses: readonly AddressBytes[]): readonly BpfInstruction[] {
+  return arpFilterOfWords(addresses.map(address => word(address, 0)))
+}
+
+/** Like `arpFilter`, with each address as a 32-bit number. */
+export function arpFilterOfWords(addresses: readonly number[]): readonly BpfInstruction[] {
   const w = new BpfWriter()
   if (addresses.length === 0) return rejectAll
-  const ranges = mergeNearest(toRanges(addresses.map(address => word(address, 0))), MAX_ARP_RANGES)
+  const ranges = mergeNearest(toRanges(addresses), MAX_ARP_RANGES)
   const claims = searchRanges(w, 28, ranges, 'accept', 'reject')
   const requests = searchRanges(w, 38, ranges, 'accept', claims)
   const operation = w.load(2, 20, w.equal(1, requests, w.equal(2, claims, 'reject')))
