@@ -4,17 +4,16 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { after, test } from 'node:test'
 import { setImmediate } from 'node:timers/promises'
+import { createSpeaker } from 'carillon'
+import { type AnnouncementStatus, announcerContext } from 'carillon/core'
 import {
-  type AnnouncementStatus,
-  announcerContext,
-  MemorySource,
-  noMetrics,
-  parseResource,
-  Speaker,
-  silentLogger,
-} from 'carillon/core'
-import { type AnnouncerUnderTest, announcerContract, FakeClock, MemoryNetwork } from 'carillon/testing'
-import { hostsFile } from './hosts-file.ts'
+  type AnnouncerUnderTest,
+  announcerContract,
+  FakeClock,
+  MemoryNetwork,
+  RecordingLogger,
+} from 'carillon/testing'
+import { hostsFile, type Names } from './hosts-file.ts'
 
 const folders: string[] = []
 const folder = (): string => {
@@ -36,12 +35,20 @@ async function settle(): Promise<void> {
   while (process.getActiveResourcesInfo().some(name => /^(FSReq|CloseReq)/.test(name)))
 }
 
+const advertisement = (n: number) => ({
+  address: `192.168.1.${n}`,
+  key: `web-${n}`,
+  data: { hostnames: [`web-${n}.lan`] },
+  services: [],
+  options: {},
+})
+
 function make(): AnnouncerUnderTest {
   const directory = folder()
   const file = (address: string): string => join(directory, `${address}.hosts`)
   return {
-    announcer: hostsFile({ folder: directory })(context),
-    advertisement: n => ({ address: `192.168.1.${n}`, services: [`default/web-${n}`], options: {} }),
+    announcer: hostsFile(directory)(context),
+    advertisement,
     settle,
     external: {
       claimForPeer: address => writeFileSync(file(address), '# node-b\n'),
@@ -58,11 +65,11 @@ for (const check of announcerContract(make)) test(check.name, () => check.run())
 test('reports a failed write and recovers once the file is writable', async () => {
   const directory = join(folder(), 'hosts')
   writeFileSync(directory, 'in the way')
-  const announcer = hostsFile({ folder: directory })(context)
+  const announcer = hostsFile(directory)(context)
   const states: AnnouncementStatus['state'][] = []
   announcer.events.on('announcement:changed', ({ state }) => states.push(state))
   await announcer.start()
-  announcer.announce([{ address: '192.168.1.1', services: ['default/web'], options: {} }])
+  announcer.announce([advertisement(1)])
   await settle()
   equal(announcer.status()[0]?.error?.code, 'CLAIM_FAILED')
   rmSync(directory)
@@ -72,32 +79,25 @@ test('reports a failed write and recovers once the file is writable', async () =
   await announcer.close()
 })
 
-test('a speaker writes the names of the Services whose addresses its node holds', async () => {
-  const objects = [
-    { apiVersion: 'metallb.io/v1beta1', kind: 'IPAddressPool', spec: { addresses: ['192.168.1.240/28'] } },
-    { apiVersion: 'metallb.io/v1beta1', kind: 'L2Advertisement', spec: {} },
-    { apiVersion: 'v1', kind: 'Service', spec: { type: 'LoadBalancer', ports: [{ port: 80 }] } },
-  ]
-  const resources = objects.flatMap(
-    object => parseResource({ ...object, metadata: { name: 'web' } })?.resource ?? [],
-  )
+test('a speaker writes the names of the addresses that its node holds', async () => {
   const directory = folder()
-  const speaker = new Speaker({
-    node: 'node-a',
-    source: new MemorySource(resources),
-    announcers: [hostsFile({ folder: directory, domain: 'example.org' })],
-    clock,
+  const announcers = [hostsFile(directory)]
+  const speaker = await createSpeaker<Names>({
+    name: 'node-a',
     network,
-    log: silentLogger,
-    metrics: noMetrics,
-    random: Math.random,
-    version: '1.0.0',
-    standalone: true,
+    clock,
+    announcers,
+    log: new RecordingLogger(),
   })
-  await speaker.start()
+  speaker.setAddresses([
+    { key: 'web', address: '192.168.1.240', data: { hostnames: ['web.lan', 'shop.lan'] } },
+  ])
+  await clock.run(1000)
   await settle()
   const file = join(directory, '192.168.1.240.hosts')
-  equal(readFileSync(file, 'utf8'), '# node-a\n192.168.1.240 web.default.example.org\n')
-  await speaker[Symbol.asyncDispose]()
+  equal(readFileSync(file, 'utf8'), '# node-a\n192.168.1.240 web.lan shop.lan\n')
+  speaker.setAddresses([])
+  await clock.run(1000)
+  await settle()
   equal(existsSync(file), false)
 })

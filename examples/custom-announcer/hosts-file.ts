@@ -1,29 +1,29 @@
 import { mkdir, readFile, rename, rm, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
-import { defineAnnouncer } from 'carillon/core'
+import { defineAnnouncer } from 'carillon'
 
-/** Options of `hostsFile`. */
-export interface HostsFileOptions {
-  /** Directory for the hosts files. The DNS server must read it, as dnsmasq does with `--hostsdir`. */
-  readonly folder: string
-  /**
-   * The Service `web` in the namespace `default` is `web.default.<domain>`.
-   * @default 'lan'
-   */
-  readonly domain?: string
+/** The `data` of each entry. */
+export interface Names {
+  readonly hostnames: readonly string[]
 }
 
-/** Makes the names of Services resolve to their addresses: one file for each address, in the format of /etc/hosts. */
-export function hostsFile({ folder, domain = 'lan' }: HostsFileOptions) {
+/**
+ * Makes host names resolve to their addresses: one file for each address, in the format of /etc/hosts.
+ *
+ * @param folder the DNS server must read it, as dnsmasq does with `--hostsdir`
+ */
+export function hostsFile(folder: string) {
   const fileOf = (address: string): string => join(folder, `${address}.hosts`)
-  return defineAnnouncer({
+  return defineAnnouncer<Names>({
     name: 'hosts',
-    async claim(address, { node, services, signal }) {
-      const names = services.map(service => `${service.split('/').reverse().join('.')}.${domain}`)
+    async claim(address, { node, key, data, signal }) {
+      // A line break in a name would add a record.
+      const invalid = data.hostnames.find(name => !/^[\w.-]+$/.test(name))
+      if (invalid !== undefined) throw new Error(`${key}: ${JSON.stringify(invalid)} is not a host name`)
       // Write and rename, so that readers never see a partial file. dnsmasq ignores dotfiles.
       const draft = join(folder, `.${node}-${address}`)
       await mkdir(folder, { recursive: true })
-      await writeFile(draft, `# ${node}\n${address} ${names.join(' ')}\n`, { signal })
+      await writeFile(draft, `# ${node}\n${address} ${data.hostnames.join(' ')}\n`, { signal })
       await rename(draft, fileOf(address))
     },
     async release(address, { node, signal }) {

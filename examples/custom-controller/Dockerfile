@@ -2,7 +2,7 @@ FROM node:24-bookworm-slim AS build
 WORKDIR /app
 COPY package.json carillon.tgz ./
 RUN npm install
-COPY tsconfig.json controller.ts ./
+COPY tsconfig.json controller.ts entries.ts ./
 RUN npm run build && npm prune --omit=dev
 
 FROM node:24-bookworm-slim

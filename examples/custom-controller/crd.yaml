@@ -29,8 +29,15 @@ spec:
                   type: object
                   additionalProperties: { type: string }
                   description: Labels of the eligible nodes. Omit for all nodes.
+                pods:
+                  type: object
+                  description: Only nodes with a ready Pod of this namespace and these labels are eligible.
+                  required: [namespace, labels]
+                  properties:
+                    namespace: { type: string }
+                    labels: { type: object, additionalProperties: { type: string } }
             status:
               type: object
               properties:
                 node: { type: string, description: The node that announces the IP. }
-                message: { type: string, description: Why the object is invalid. }
+                message: { type: string, description: Why the IP is not announced. }

@@ -14,7 +14,7 @@ apiVersion: rbac.authorization.k8s.io/v1
 kind: ClusterRole
 metadata: { name: floating-ip-controller }
 rules:
-  - { apiGroups: [""], resources: [nodes], verbs: [list, watch] }
+  - { apiGroups: [""], resources: [nodes, pods], verbs: [list, watch] }
   - { apiGroups: [example.org], resources: [floatingips], verbs: [list, watch] }
   - { apiGroups: [example.org], resources: [floatingips/status], verbs: [update] }
 ---

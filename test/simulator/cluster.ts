@@ -1,6 +1,6 @@
 import { formatMac, type Neighbour } from '@carillon/core'
 import type { MemoryMachine } from '@carillon/core/testing'
-import { type Deployment, deploy, type NodeInputs } from './deployment.ts'
+import { type Deployment, deploy, type NodeInputs, type StoredList } from './deployment.ts'
 import { ExternalSystem } from './external-system.ts'
 import { deployPrimary } from './primary.ts'
 import { nameOf, type Scenario, segmentOf, segmentsOf } from './scenario.ts'
@@ -47,6 +47,7 @@ export class Cluster {
   readonly external: ExternalSystem
   /** With a lease: the node whose term began last. */
   leader: string | undefined
+  store: StoredList
   readonly #formedAt: number
 
   constructor(scenario: Scenario, hasLogs: boolean) {
@@ -61,12 +62,16 @@ export class Cluster {
     this.#formedAt = leaseMs ? electionMs + promotionMs : formMs + holdDownMs
     this.trace = new Trace(site.clock, this.#formedAt, hasLogs)
     this.external = new ExternalSystem(this.trace)
+    this.store = { revision: 5000, nodes: Array.from({ length: nodes }, (_, i) => nameOf(i + 1)) }
     this.nodes = Array.from({ length: nodes }, (_, i) =>
       Object.assign(site.node(nameOf(i + 1)), {
         isWitness: witness && i + 1 === nodes,
         unhealthy: 0,
         drained: 0,
         edited: 0,
+        unlisted: 0,
+        stale: 0,
+        list: this.store,
       }),
     )
     this.client = site.addClient()

@@ -16,6 +16,18 @@ export interface NodeInputs {
   unhealthy: number
   drained: number
   edited: number
+  /** The node is missing from the `nodes` of every entry. */
+  unlisted: number
+  /** The node gets no new list. */
+  stale: number
+  /** The version of the store that this node has read last. */
+  list: StoredList
+}
+
+/** What the controllers read from their store. */
+export interface StoredList {
+  readonly revision: number
+  readonly nodes: readonly string[]
 }
 
 /** The program that a scenario runs on a node. */
@@ -86,14 +98,22 @@ async function deployEmbedded(
   speaker.on('acquired', ({ address }) => address === routedVip || external.claim('event', address, name))
   speaker.on('released', ({ address }) => address === routedVip || external.release('event', address, name))
   const healthCheck = scenario.healthChecks ? () => node.unhealthy === 0 : undefined
+  const strictHealthCheck = healthCheck && scenario.strictChecks
   const entry = (address: string): VirtualAddress => ({
     address,
     healthCheck,
+    strictHealthCheck,
+    nodes: scenario.revisions ? node.list.nodes : undefined,
     preferredNodes: preferredOf(scenario),
     bgp: false,
   })
-  const routed = scenario.bgp ? [{ address: routedVip, healthCheck, layer2: false as const }] : []
-  const configure = (): void => void speaker.setAddresses([...vipsOf(scenario, node).map(entry), ...routed])
+  const routed = scenario.bgp
+    ? [{ address: routedVip, healthCheck, strictHealthCheck, layer2: false as const }]
+    : []
+  const configure = (): void => {
+    const revision = scenario.revisions ? node.list.revision : undefined
+    speaker.setAddresses([...vipsOf(scenario, node).map(entry), ...routed], { revision })
+  }
   // A controller needs a moment to list its objects.
   clock.after(200 * random(), configure)
   return {
@@ -127,6 +147,7 @@ function daemonOptions(context: Context, node: NodeInputs, { name, clock }: Envi
   if (node.isWitness) return { isWitness: true, log: trace.logger(name) }
   const check = {
     ...defaultTiming(1),
+    isStrict: scenario.strictChecks ?? false,
     ask: async () => (node.unhealthy > 0 ? 'refuses connections' : undefined),
   }
   return {

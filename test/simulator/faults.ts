@@ -45,6 +45,14 @@ export function inject(
     node[input]++
     return () => node[input]--
   }
+  const whileStored = (input: 'unlisted' | 'stale'): End => {
+    node[input]++
+    publish(cluster)
+    return () => {
+      node[input]--
+      publish(cluster)
+    }
+  }
   const faults: Record<Fault['kind'], () => End> = {
     // A power failure, SIGKILL, SIGTERM, SIGSTOP, and a paused virtual machine.
     crash: () => all(machine.crash(), down('kill')),
@@ -85,6 +93,16 @@ export function inject(
       edit(cluster, number, 1)
       return () => edit(cluster, number, -1)
     },
+    // The node's last Pod ends.
+    unlisted: () => whileStored('unlisted'),
+    // The node's watch hangs.
+    staleList: () => whileStored('stale'),
+    // The store is restored from a backup, and this node restarts. The others see the lower revision with the next change.
+    restore() {
+      cluster.store = { ...cluster.store, revision: cluster.store.revision - 1000 }
+      if (node.stale === 0) node.list = cluster.store
+      return down('stop')
+    },
     unhealthy: () => count('unhealthy'),
     drain: () => count('drained'),
   }
@@ -96,6 +114,19 @@ function edit({ nodes, site }: Cluster, first: number, change: number): void {
   for (const [i, node] of nodes.entries())
     site.clock.after(400 * ((i + first) % nodes.length), () => {
       node.edited += change
+      node.process?.mainThread.enter(() => node.instance?.configure())
+    })
+}
+
+/** Stores the next revision. The nodes read it 30 ms apart, unless their watch hangs. */
+function publish(cluster: Cluster): void {
+  const { nodes, site, store } = cluster
+  const listed = nodes.filter(({ unlisted }) => unlisted === 0)
+  cluster.store = { revision: store.revision + 1, nodes: listed.map(({ name }) => name) }
+  for (const [i, node] of nodes.entries())
+    site.clock.after(30 * i, () => {
+      if (node.stale > 0) return
+      node.list = cluster.store
       node.process?.mainThread.enter(() => node.instance?.configure())
     })
 }

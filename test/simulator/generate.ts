@@ -48,11 +48,15 @@ const levels: Partial<Record<Fault['kind'], readonly number[]>> = {
   overload: [15, 50, 150],
 }
 
+const listFaults: readonly Fault['kind'][] = ['unlisted', 'unlisted', 'staleList', 'restore']
+
 function generateFaults(dice: Dice, cluster: Omit<Scenario, 'faults'>): readonly Fault[] {
   const { nodes, profile = 'fast', healthChecks, embedded, leaseMs } = cluster
   const numbers = Array.from({ length: nodes }, (_, i) => i + 1)
   const kinds = [
-    ...faultKinds.filter(kind => kind !== 'unhealthy' && !(kind === 'drain' && embedded)),
+    ...faultKinds.filter(
+      kind => !listFaults.includes(kind) && kind !== 'unhealthy' && !(kind === 'drain' && embedded),
+    ),
     ...(['isolate', 'kill'] as const),
     ...(healthChecks ? (['unhealthy', 'unhealthy', 'unhealthy'] as const) : []),
   ]
@@ -116,7 +120,20 @@ export function generate(seed: number): Scenario {
     gateway,
     defaultRoute: gateway && dice.chance(0.7),
   }
-  return { ...cluster, faults: generateFaults(dice, cluster) }
+  const faults = generateFaults(dice, cluster)
+  const strictChecks = cluster.healthChecks && dice.chance(0.3)
+  const revisions = embedded && dice.chance(0.3)
+  const edits = revisions ? generateListFaults(dice, witness ? nodes - 1 : nodes) : []
+  return { ...cluster, strictChecks, revisions, faults: [...faults, ...edits] }
+}
+
+function generateListFaults(dice: Dice, nodes: number): readonly Fault[] {
+  return Array.from({ length: dice.between(1, 3) }, () => ({
+    kind: dice.pick(listFaults),
+    node: dice.between(1, nodes),
+    at: dice.between(0, 8000),
+    ms: dice.between(500, 15_000),
+  }))
 }
 
 /** The scenario of a seed for a leased VIP. Node 1 is the first leader, and has the first fault. */

@@ -34,7 +34,7 @@ export const faultKinds = [
     'delay',
     'replay',
   ] as const),
-  ...(['edit', 'unhealthy', 'drain'] as const),
+  ...(['edit', 'unlisted', 'staleList', 'restore', 'unhealthy', 'drain'] as const),
 ]
 
 export interface Fault {
@@ -84,6 +84,9 @@ export interface Scenario {
   readonly frameBudget?: number
   readonly syncGroup?: boolean
   readonly healthChecks?: boolean
+  readonly strictChecks?: boolean
+  /** With `embedded`: the lists have revisions and `nodes`. */
+  readonly revisions?: boolean
   readonly preferredNode?: number
   /** The nodes also announce `routedVip` by BGP. */
   readonly bgp?: boolean

@@ -58,7 +58,9 @@ export function runSettings(options: RunOptions): RunSettings {
     isWitness: addresses === undefined && options.manifests.length === 0,
     accept: options.accept ?? (addresses === undefined ? undefined : 'local'),
     checks: [
-      ...check.flatMap(text => parseChecks(text, options.checkPeriod, certificate)),
+      ...check
+        .flatMap(text => parseChecks(text, options.checkPeriod, certificate))
+        .map(each => ({ ...each, isStrict: options.checkStrict })),
       ...(options.trackInterface ?? []).map(trackInterface),
     ],
     hooks: {

@@ -335,6 +335,7 @@ export {
   type AnnouncerStatus,
   announcerContext,
   type ClaimContext,
+  type DefinedFactory,
   type Delivery,
   type DirectReturnStatus,
   defineAnnouncer,
@@ -345,6 +346,7 @@ export {
   type InterfaceStatus,
   type LeaseStatus,
   type MemberStatus,
+  type ReadsData,
   type ServiceStatus,
   type SilentStatus,
   Speaker,
@@ -353,4 +355,5 @@ export {
   type SpeakerOptions,
   type SpeakerOverview,
   type SpeakerStatus,
+  type TypedClaimContext,
 } from './speaker/index.ts'

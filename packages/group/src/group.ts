@@ -131,9 +131,19 @@ export class Group<Schema extends GroupSchema = GroupSchema>
     if (!this.#left) this.#components.memberList.publishData(data as MemberData)
   }
 
-  /** Undefined without the `quorum` option. Use `quorum.ready` as the readiness probe of a rolling restart. */
+  /** Undefined without the `quorum` option. `quorum.ready` is a boolean, for a readiness probe; `waitForQuorum` is the promise. */
   get quorum(): QuorumStatus | undefined {
     return this.#components.elections.quorum?.status()
+  }
+
+  /**
+   * Resolves once `quorum.ready` is true. In a rolling restart, await it before you stop the next member. Rejects with the reason
+   * of `signal`, with an `AbortError` after `leave`, and with a `TypeError` without the `quorum` option.
+   */
+  async waitForQuorum({ signal }: { readonly signal?: AbortSignal | undefined } = {}): Promise<void> {
+    const { quorum } = this.#components.elections
+    if (!quorum) throw new TypeError('waitForQuorum requires the option quorum')
+    await quorum.untilReady(signal)
   }
 
   /** The group itself, for consistency with the classes that have an `events` emitter. */

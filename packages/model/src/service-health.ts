@@ -4,7 +4,7 @@ import type { Service } from './resources/index.ts'
 /** Events of a `ServiceHealth`. */
 export interface ServiceHealthEvents {
   /**
-   * `isDrained`, or a result of `failureOf` or `isBusy`, may have changed.
+   * `isDrained`, or a result of `failureOf`, `isBusy` or `isStrict`, may have changed.
    *
    * @param addresses the only addresses whose results may have changed, if they are known
    */
@@ -28,4 +28,10 @@ export interface ServiceHealth {
    * @default never
    */
   isBusy?(service: Service, address: string): boolean
+  /**
+   * Whether a failing check is strict: this host then does not announce the address, even if no other host can.
+   *
+   * @default never
+   */
+  isStrict?(service: Service, address: string): boolean
 }

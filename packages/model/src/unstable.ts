@@ -27,6 +27,7 @@ export { type CompiledSelector, compiled, type Requirement } from './config/sele
 export type { Electorate, Holding } from './deprecated.ts'
 export { withLastValidValues } from './last-valid-values.ts'
 export { hostOf, nodeAddresses } from './node-addresses.ts'
+export { type CheckFailure, HealthCheckFailures } from './ownership/bgp/health-check-failures.ts'
 export { familiesOf, PeerSet } from './ownership/bgp/peer-set.ts'
 export { BgpPolicy } from './ownership/bgp/policy.ts'
 export { describeInvalid } from './ownership/describe.ts'

@@ -20,6 +20,8 @@ export class AddressHealth implements ServiceHealth, Disposable {
   readonly #changes: Debounce
   readonly #byCheck = new Map<HealthCheck, SharedCheck>()
   readonly #byAddress = new Map<string, SharedCheck>()
+  /** The addresses whose check is strict. */
+  readonly #strict = new Set<string>()
   /** What the next event is about. */
   readonly #changedAddresses = new Set<string>()
   readonly #changedChecks = new Set<SharedCheck>()
@@ -58,10 +60,10 @@ export class AddressHealth implements ServiceHealth, Disposable {
         shared.users--
         released.push(shared)
       }
-    for (const { addresses, healthCheck } of added) {
+    for (const { addresses, healthCheck, isStrict } of added) {
       const shared =
         healthCheck === undefined ? undefined : this.#checkFor(healthCheck, addresses[0] as string)
-      for (const address of addresses) this.#assign(address, shared)
+      for (const address of addresses) this.#assign(address, shared, isStrict)
       if (shared) shared.users += addresses.length
     }
     for (const shared of released) if (shared.users === 0) this.#stop(shared)
@@ -69,7 +71,7 @@ export class AddressHealth implements ServiceHealth, Disposable {
 
   /** Stops checking these addresses, which no entry has any more. */
   forget(addresses: Iterable<string>): void {
-    for (const address of addresses) this.#assign(address, undefined)
+    for (const address of addresses) this.#assign(address, undefined, false)
   }
 
   #checkFor(check: HealthCheck, address: string): SharedCheck {
@@ -98,7 +100,10 @@ export class AddressHealth implements ServiceHealth, Disposable {
     this.#byCheck.delete(monitor.check)
   }
 
-  #assign(address: string, shared: SharedCheck | undefined): void {
+  #assign(address: string, shared: SharedCheck | undefined, isStrict: boolean): void {
+    if (isStrict !== this.#strict.has(address)) this.#changed(address)
+    if (isStrict) this.#strict.add(address)
+    else this.#strict.delete(address)
     const before = this.#byAddress.get(address)
     if (before === shared) return
     if (shared) this.#byAddress.set(address, shared)
@@ -133,6 +138,10 @@ export class AddressHealth implements ServiceHealth, Disposable {
 
   isBusy(_: Service, address: string): boolean {
     return !this.#failed.has(address) && this.#byAddress.get(address)?.monitor.isBusy === true
+  }
+
+  isStrict(_: Service, address: string): boolean {
+    return this.#strict.has(address) && this.#byAddress.get(address)?.monitor.failure !== undefined
   }
 
   [Symbol.dispose](): void {

@@ -1,6 +1,7 @@
-import type { Source } from '@carillon/core'
+import type { ReadsData, Source } from '@carillon/core'
 import { maxDrainTimeMs } from '@carillon/core/unstable'
 import { type ProfileName, profiles } from '@carillon/gossip'
+import type { AnnouncerFactory } from '@carillon/model'
 import { canonicalAddress } from '@carillon/runtime'
 import { checkKnownOptions, definedFields } from '@carillon/runtime/unstable'
 import { AddressHealth } from './address-health.ts'
@@ -25,9 +26,11 @@ import type { VipSpeaker } from './vip-speaker.ts'
 import type { Optional } from './virtual-address.ts'
 
 /** Options of `createSpeaker`. */
-export interface CreateSpeakerOptions
-  extends HostOptions,
+export interface CreateSpeakerOptions<Data = unknown>
+  extends Omit<HostOptions, 'announcers'>,
     Optional<{
+      /** An announcer from `defineAnnouncer<Data>` must accept the `Data` of the speaker. @default [arp(), ndp()] */
+      announcers: readonly (AnnouncerFactory & (unknown extends Data ? unknown : ReadsData<Data>))[]
       /**
        * Other speakers: IPs, or a DNS name that resolves to all of them, each with an optional `:port`. One reachable peer is
        * enough, and the list may include this node.
@@ -105,7 +108,7 @@ const aliases = {
  * ```
  */
 export async function createSpeaker<Data = unknown>(
-  options: CreateSpeakerOptions = {},
+  options: CreateSpeakerOptions<NoInfer<Data>> = {},
 ): Promise<VipSpeaker<Data>> {
   checkOptions(options)
   const environment = environmentOf(options)
@@ -167,7 +170,7 @@ export async function createSpeaker<Data = unknown>(
   return embedded
 }
 
-function checkOptions(options: CreateSpeakerOptions): void {
+function checkOptions<Data>(options: CreateSpeakerOptions<Data>): void {
   checkKnownOptions('createSpeaker', options, optionNames, aliases)
   const {
     peers = [],
@@ -228,7 +231,7 @@ function checkOptions(options: CreateSpeakerOptions): void {
 }
 
 /** The messages must not show the key. */
-function checkKey({ key, keyFile }: CreateSpeakerOptions): void {
+function checkKey({ key, keyFile }: Pick<CreateSpeakerOptions, 'key' | 'keyFile'>): void {
   if (key === undefined) return
   if (keyFile !== undefined) throw new TypeError('key and keyFile cannot be combined')
   if (!(typeof key === 'string' || key instanceof Uint8Array) || key.length === 0)

@@ -7,6 +7,7 @@ export { arp, ndp } from '@carillon/arp'
 export {
   type AnnouncerDefinition,
   type ClaimContext,
+  type DefinedFactory,
   defineAnnouncer,
   followInformer,
   informerSource,

@@ -28,6 +28,10 @@ const ofList: Texts = {
     sentence: 'the node does not match the nodeSelector of the address',
     advice: nodeSelectorAdvice,
   },
+  noLocalEndpoints: {
+    sentence: 'the node is not one of the nodes of the entry',
+    advice: 'check the nodes of the entry',
+  },
   otherManifests: {
     sentence: 'the node has a different list of addresses or nodes than this node',
     advice: `pass the same lists to every node; ${seeMembers}`,
@@ -47,6 +51,7 @@ const ofList: Texts = {
 /** The same, where a reason applies to all nodes. */
 const ofListEverywhere: Texts = {
   noMatchingAdvertisement: { sentence: 'the nodeSelector does not match any node' },
+  noLocalEndpoints: { sentence: 'none of the nodes of its entry is an eligible member of the cluster' },
   otherManifests: { sentence: 'all candidate nodes have a different list of addresses or nodes' },
 }
 
@@ -85,7 +90,11 @@ export function libraryMessages(hasList: boolean, standalone: boolean): Messages
         return { sentence: own?.sentence ?? text.sentence, advice }
       }
       case 'noSpeaker':
-        return { ...text, ...withoutFlags.notAlive }
+        return {
+          ...text,
+          ...(hasList && { sentence: `${cause.node} is one of the nodes of its entry, but is down` }),
+          ...withoutFlags.notAlive,
+        }
       case 'familyNotRouted':
         return hasList ? { ...text, advice: 'add a BGP peer of that family, or set dualStack' } : text
       case 'cannotAnnounce':
@@ -94,6 +103,8 @@ export function libraryMessages(hasList: boolean, standalone: boolean): Messages
           advice: `correct ${hasList ? 'layer2.interfaces' : 'the interfaces of the L2Advertisement'}, or ${seeMembers}`,
         }
       case 'notAdvertised':
+      case 'noNodes':
+      case 'strictCheck':
         return text
     }
   }

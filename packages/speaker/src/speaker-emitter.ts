@@ -23,8 +23,8 @@ export class SpeakerEmitter extends NodeEventEmitter {
     return this.removeListener(name, listener)
   }
 
-  override removeListener(name: Name, listener: Listener): this {
-    this.events.off(name, listener as never)
+  override removeListener(name: string | symbol, listener: Listener): this {
+    this.events.off(name as Name, listener as never)
     return super.removeListener(name, listener as never)
   }
 
@@ -35,6 +35,14 @@ export class SpeakerEmitter extends NodeEventEmitter {
 
   override listenerCount(name: Name): number {
     return super.listenerCount(name) + this.events.listenerCount(name)
+  }
+
+  override listeners(name: Name): Listener[] {
+    return [...(super.listeners(name) as Listener[]), ...(this.events.listeners(name) as never[])]
+  }
+
+  override eventNames(): (string | symbol)[] {
+    return [...new Set([...super.eventNames(), ...this.events.eventNames()])]
   }
 
   override emit(name: Name, event: object): boolean {

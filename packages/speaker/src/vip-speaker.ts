@@ -16,6 +16,22 @@ export interface VipSpeakerEvents extends OwnershipEvents {
   stateChanged: (state: AddressState) => void
 }
 
+/** Rejects a literal that names no event. Variables, symbols and the events of every Node emitter are allowed. */
+type EventName<Name> = Name extends
+  | keyof VipSpeakerEvents
+  | symbol
+  | 'error'
+  | 'newListener'
+  | 'removeListener'
+  ? Name
+  : string extends Name
+    ? Name
+    : keyof VipSpeakerEvents
+
+type Listener<Name> = Name extends keyof VipSpeakerEvents
+  ? VipSpeakerEvents[Name]
+  : Parameters<NodeEventEmitter['addListener']>[1]
+
 /** A member of a cluster of speakers that announces virtual IPs (VIPs). Create it with `createSpeaker`. */
 export interface VipSpeaker<Data = unknown> extends AsyncDisposable, NodeEventEmitter {
   /** The name of this node. */
@@ -35,6 +51,10 @@ export interface VipSpeaker<Data = unknown> extends AsyncDisposable, NodeEventEm
   once<Name extends keyof VipSpeakerEvents>(name: Name, listener: VipSpeakerEvents[Name]): this
   on<Name extends keyof VipSpeakerEvents>(name: Name, listener: VipSpeakerEvents[Name]): this
   off<Name extends keyof VipSpeakerEvents>(name: Name, listener: VipSpeakerEvents[Name]): this
+  addListener<Name extends string | symbol>(name: EventName<Name>, listener: Listener<Name>): this
+  removeListener<Name extends string | symbol>(name: EventName<Name>, listener: Listener<Name>): this
+  prependListener<Name extends string | symbol>(name: EventName<Name>, listener: Listener<Name>): this
+  prependOnceListener<Name extends string | symbol>(name: EventName<Name>, listener: Listener<Name>): this
   /**
    * Replaces the complete list of addresses, and returns its invalid entries. This node joins the cluster, and becomes eligible,
    * only after the first call.

@@ -43,6 +43,12 @@ export interface VirtualAddress<Data = unknown> {
   /** Passed to custom announcers. Replace the value to change it, which repeats the claim. */
   readonly data?: Data | undefined
   /**
+   * The only nodes that may announce the address: names in any order, and with repeats. With an empty list, the key keeps its
+   * address, and no node announces it.
+   * @default all nodes
+   */
+  readonly nodes?: readonly string[] | undefined
+  /**
    * The eligible nodes: labels that must match, or a label selector. Labels come from `setNodes`; every node has
    * `kubernetes.io/hostname`.
    * @default all nodes
@@ -50,8 +56,10 @@ export interface VirtualAddress<Data = unknown> {
   readonly nodeSelector?: LabelMap | NodeSelector | undefined
   /** Node names, highest priority first. */
   readonly preferredNodes?: readonly string[] | undefined
-  /** Runs on every node. A node whose check fails is elected only if the check fails on all other nodes too. */
+  /** Runs on every node. A node whose check fails hands the address over. If the check fails everywhere, the last healthy owner keeps it. */
   readonly healthCheck?: HealthCheck | undefined
+  /** A node whose `healthCheck` fails does not hold or announce the address, even if no other node can. @default false */
+  readonly strictHealthCheck?: boolean | undefined
   /** `false` disables ARP and NDP for this address. */
   readonly layer2?: Layer2Announcing | false | undefined
   /** `false` disables BGP for this address. */

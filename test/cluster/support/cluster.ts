@@ -1,5 +1,5 @@
 import { execFile, execFileSync } from 'node:child_process'
-import { mkdirSync, rmSync, writeFileSync } from 'node:fs'
+import { mkdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { basename, delimiter, join } from 'node:path'
 import { env } from 'node:process'
 import { promisify } from 'node:util'
@@ -98,7 +98,7 @@ export class KubernetesCluster extends ScenarioCluster implements AsyncDisposabl
    * Simulates a reboot: kills the node's processes, clears its kernel state and restarts it from disk.
    * Resolves when the node is ready.
    */
-  async reboot(name: string): Promise<void> {
+  async reboot(name: string, { restoresEtcd = false } = {}): Promise<void> {
     const before = this.#machine(name)
     await before[Symbol.asyncDispose]()
     await removeControlGroups(this.net.namespace(name))
@@ -109,12 +109,27 @@ export class KubernetesCluster extends ScenarioCluster implements AsyncDisposabl
     const machine = this.#machine(name)
     const logs = join(this.#folder, 'logs')
     if (name === 'n1') {
+      if (restoresEtcd) this.#plane.restore()
       this.#plane.startServer(machine, this.#programs, logs)
       await eventually('the API server to be ready', () => this.#isReady())
       this.#plane.startControllers(machine, this.#programs, logs)
     }
     this.#join(name, await this.#node(name, []))
     await this.#areReady()
+  }
+
+  /** Saves the state of etcd, for a later reboot of n1 with `restoresEtcd`. */
+  async backUpEtcd(): Promise<void> {
+    const { stdout } = await this.net.exec('n1', 'ss', ['-Hltnp', 'sport', '=', ':2379'])
+    const pid = Number(/pid=(\d+)/.exec(stdout)?.[1])
+    // The parent, nsenter, stops itself when its child stops.
+    const parent = Number(/^PPid:\s+(\d+)/m.exec(readFileSync(`/proc/${pid}/status`, 'utf8'))?.[1])
+    process.kill(pid, 'SIGSTOP')
+    try {
+      this.#plane.backUp()
+    } finally {
+      for (const stopped of [pid, parent]) process.kill(stopped, 'SIGCONT')
+    }
   }
 
   #join(name: string, node: KubernetesNode): void {

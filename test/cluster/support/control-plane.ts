@@ -1,5 +1,5 @@
 import { generateKeyPairSync, randomBytes } from 'node:crypto'
-import { mkdirSync, writeFileSync } from 'node:fs'
+import { cpSync, mkdirSync, renameSync, rmSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import type { Machine } from './machine.ts'
 
@@ -68,6 +68,17 @@ export class ControlPlane {
     }
     writeFileSync(path, JSON.stringify(content), { mode: 0o600 })
     return path
+  }
+
+  /** Copies the files of etcd, which must be paused. */
+  backUp(): void {
+    cpSync(this.#file('etcd'), this.#file('etcd-backup'), { recursive: true })
+  }
+
+  /** Replaces the files of etcd, which must have stopped. */
+  restore(): void {
+    rmSync(this.#file('etcd'), { recursive: true })
+    renameSync(this.#file('etcd-backup'), this.#file('etcd'))
   }
 
   /** Starts etcd and the API server, which generates a self-signed certificate. */

@@ -30,7 +30,8 @@ export function routeChecker(
     lasting('missingRoute', !hasRoute && canServe && !node.unhealthy && !situation.isNoisy, reconnectMs)
     // BGP runs in the main thread, so it outlives a blocked network thread.
     const isUseless =
-      (!canServe && !situation.has('blockNetworkThread')) || (node.unhealthy > 0 && hasHealthyPeer)
+      (!canServe && !situation.has('blockNetworkThread')) ||
+      (node.unhealthy > 0 && (hasHealthyPeer || scenario.strictChecks))
     lasting('staleRoute', hasRoute && isUseless, holdTimeMs + deadlines.boundMs)
     lasting(
       'blackHole',

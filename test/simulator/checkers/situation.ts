@@ -5,7 +5,7 @@ import { gossipPort } from '../site/programs.ts'
 import type { Segment } from '../site/site.ts'
 
 /** Faults after which a node can still serve its VIPs, so that they must not move. */
-const harmless: readonly Fault['kind'][] = ['edit', 'blockMainThread', 'overload', 'cutClients']
+const harmless: readonly Fault['kind'][] = ['edit', 'staleList', 'blockMainThread', 'overload', 'cutClients']
 
 type Headers = Pick<Packet, 'port' | 'transport'>
 
@@ -48,11 +48,28 @@ export class Situation {
     return this.faults.some(fault => fault.kind === kind)
   }
 
+  /** Whether the node must hold no VIP, even if no other node can. */
+  excludes({ isWitness, drained, unlisted, unhealthy }: ClusterNode): boolean {
+    return (
+      isWitness ||
+      drained > 0 ||
+      unlisted > 0 ||
+      (unhealthy > 0 && this.#cluster.scenario.strictChecks === true)
+    )
+  }
+
+  /** Whether a node whose watch hangs has missed a change of `nodes`. */
+  get doListsDiffer(): boolean {
+    const { nodes, store } = this.#cluster
+    return nodes.some(({ stale, list }) => stale > 0 && list.nodes.join() !== store.nodes.join())
+  }
+
   /** Whether a fault gives a reason to move this node's VIPs. */
   affects({ name }: ClusterNode): boolean {
     return this.faults.some(
       ({ kind, node, other = node }) =>
         kind === 'switchOutage' ||
+        this.doListsDiffer ||
         (!harmless.includes(kind) && (name === nameOf(node) || name === nameOf(other))),
     )
   }
@@ -94,11 +111,14 @@ export class Situation {
     const releases = (node: ClusterNode): boolean | undefined =>
       scenario.silent || (scenario.syncGroup && !this.#passes('client', node.name, 'lan'))
     const mayHold = (node: ClusterNode): boolean =>
-      !node.isWitness && node.drained === 0 && !(releases(node) && isolated.includes(node))
+      !this.excludes(node) && !(releases(node) && isolated.includes(node))
     return {
       reachable,
       isolated,
-      eligible: this.running.filter(node => reachable.includes(node) && mayHold(node)),
+      // While lists differ in their `nodes`, a VIP may have no owner.
+      eligible: this.doListsDiffer
+        ? []
+        : this.running.filter(node => reachable.includes(node) && mayHold(node)),
       isMeshed: this.#isMesh(this.alive.filter(node => sends(node) || receives(node))),
     }
   }

@@ -1,5 +1,5 @@
 import type { Cluster, ClusterNode } from '../cluster.ts'
-import { segmentOf } from '../scenario.ts'
+import { type Fault, segmentOf } from '../scenario.ts'
 import type { Segment } from '../site/site.ts'
 import type { Deadlines } from './deadlines.ts'
 import type { Situation } from './situation.ts'
@@ -13,6 +13,8 @@ const flappingMoves = 6
 const replayMs = 5000
 /** The time for a health check to fail, or to pass again despite flap damping. */
 const healthMs = 10_000
+/** For how long the list of a failed node outranks the running nodes. */
+const orphanedListMs = 10_000
 
 const names = (nodes: readonly ClusterNode[]): string => nodes.map(({ name }) => name).join() || 'no node'
 
@@ -114,10 +116,15 @@ export class VipChecker {
     if (!server) this.#unservedAt ??= this.#cluster.site.clock.now()
     else if (holders.length < 2) this.#unservedAt = undefined
     const isPrompt = scenario.profile === undefined && !situation.isNoisy && !situation.has('replay')
+    const hasFailed = (kind: Fault['kind']): boolean => scenario.faults.some(fault => fault.kind === kind)
+    // A node counts as healthy only after its check has passed again, and a list that no node has expires.
+    const eligibleAfterMs =
+      (scenario.strictChecks && hasFailed('unhealthy') ? healthMs : 0) +
+      (hasFailed('restore') ? orphanedListMs : 0)
     lasting(
       holders.length === 0 ? 'unowned' : 'staleCache',
       isLost,
-      isPrompt ? failoverMs : limitMs,
+      (isPrompt ? failoverMs : limitMs) + eligibleAfterMs,
       'outage',
       holders.length === 0 ? undefined : this.#unservedAt,
     )
@@ -132,6 +139,8 @@ export class VipChecker {
       holders.some(node => node.drained > 0 || node.isWitness),
       limitMs,
     )
+    lasting('unlistedOwner', !situation.doListsDiffer && holders.some(node => node.unlisted > 0), limitMs)
+    lasting('strictOwner', scenario.strictChecks && holders.some(node => node.unhealthy > 0), limitMs)
     this.#heldInIsolationAt = isolated.some(holds)
       ? (this.#heldInIsolationAt ?? this.#cluster.site.clock.now())
       : undefined
@@ -188,7 +197,9 @@ export class VipChecker {
     lasting('localProgram', running.some(isMisled), limitMs)
     lasting(
       'statusVsWire',
-      owner && running.some(node => !node.isWitness && node.instance?.owner(address) !== owner),
+      owner &&
+        !situation.doListsDiffer &&
+        running.some(node => !node.isWitness && node.instance?.owner(address) !== owner),
       limitMs,
     )
     lasting('lastHook', owner && !scenario.embedded && hook.get(address) !== owner, limitMs)

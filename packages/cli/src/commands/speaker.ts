@@ -187,11 +187,13 @@ export async function speaker(options: SpeakerOptions): Promise<number> {
 /** Parses `--check`. The parser is imported lazily, as most speakers have no health checks. */
 async function checksOf(
   texts: readonly string[],
-  { checkPeriod, checkCert, checkKey }: SpeakerOptions,
+  { checkPeriod, checkStrict, checkCert, checkKey }: SpeakerOptions,
 ): Promise<readonly Check[]> {
   const { clientCertificate, parseChecks } = await import('@carillon/host/checks')
   const certificate = clientCertificate(checkCert, checkKey)
-  return texts.flatMap(text => parseChecks(text, checkPeriod, certificate))
+  return texts
+    .flatMap(text => parseChecks(text, checkPeriod, certificate))
+    .map(check => ({ ...check, isStrict: checkStrict }))
 }
 
 /** Why the source is out of date; undefined while it is not. */

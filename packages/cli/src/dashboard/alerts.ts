@@ -353,6 +353,7 @@ const faultTitles: Readonly<Record<AddressFault['code'], (node: string, addresse
   conflict: (_, addresses) => `Another device uses ${addresses}`,
   hook: (node, addresses) => `A hook for ${addresses} fails on ${node}`,
   kernel: (node, addresses) => `The kernel of ${node} refuses a setting for ${addresses}`,
+  outdated: (node, addresses) => `${node} withholds ${addresses}, because its address list is outdated`,
   dsrPath: (node, addresses) => `Direct server return for ${addresses} fails on ${node}`,
   misdirected: (node, addresses) => `The network does not deliver traffic for ${addresses} to ${node}`,
 }

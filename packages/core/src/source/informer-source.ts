@@ -3,12 +3,12 @@ import { readClientObject } from '@carillon/model/unstable'
 import { CarillonError } from '@carillon/runtime'
 import { EventEmitter } from 'eventemitter3'
 import {
-  InformerFollower,
   type InformerLike,
   type InformerOptions,
   type InformerSubscription,
   informerSettings,
 } from './informer.ts'
+import { InformerFollower } from './informer-follower.ts'
 import { snapshotOf, unread } from './parsed-objects.ts'
 import type { Source, SourceEvents } from './source.ts'
 

@@ -22,7 +22,13 @@ export type {
 } from '@carillon/model'
 export type { Announcement } from './announcers/announcement.ts'
 export { announcerContext } from './announcers/announcer-context.ts'
-export type { AnnouncerDefinition, ClaimContext } from './announcers/announcer-definition.ts'
+export type {
+  AnnouncerDefinition,
+  ClaimContext,
+  DefinedFactory,
+  ReadsData,
+  TypedClaimContext,
+} from './announcers/announcer-definition.ts'
 export { defineAnnouncer } from './announcers/define-announcer.ts'
 export type { Delivery } from './announcers/delivery.ts'
 export type { SpeakerEvents, SpeakerOptions } from './options.ts'

@@ -270,7 +270,7 @@ export class Speaker implements AsyncDisposable {
     linkStates.update(plan, subnets)
     uplinks.update({ held: vips.held, alive, subnets })
     this.#overlaps.update(plan, vips.held)
-    this.#reconciler.claim(plan, vips)
+    this.#reconciler.applied(plan, vips)
   }
 
   /** Repeats the announcements, hooks and events of this node, because a peer may have announced these VIPs, or any. */

@@ -143,3 +143,17 @@ it('a stall beyond stallTimeoutMs ends the term although its lease is valid, and
   await cluster.clock.advanceAsync(5000)
   expect(terms.lines).toEqual(['+n1', '-n1', '+n1'])
 })
+
+it('waitForQuorum resolves once the voters vote, and rejects after leave', async () => {
+  const first = await cluster.join('n1', { quorum: 2 })
+  const states: (boolean | undefined)[] = []
+  void first.waitForQuorum().then(() => states.push(first.quorum?.ready))
+  await cluster.clock.advanceAsync(5000)
+  expect(states).toEqual([])
+  await cluster.join('n2', { quorum: 2 })
+  await cluster.clock.advanceAsync(5000)
+  expect(states).toEqual([true])
+  void first.leave()
+  await cluster.clock.advanceAsync(5000)
+  await expect(first.waitForQuorum()).rejects.toMatchObject({ name: 'AbortError' })
+})

@@ -1,4 +1,5 @@
 import type { Clock, Logger } from '@carillon/runtime'
+import { sleep } from '@carillon/runtime/unstable'
 import { leaseClock } from '../suspend-aware-clock.ts'
 import type { Frame, Transport } from '../transport.ts'
 import { LeaseHolder } from './lease-holder.ts'
@@ -103,6 +104,16 @@ export class Quorum {
       { needed, missingVoters },
       `${problem}: this member, ${name}, leads no task until it reaches ${needed} voters${missing}`,
     )
+  }
+
+  /** Readiness also changes with the mere passing of time, so it is polled. */
+  async untilReady(signal: AbortSignal | undefined): Promise<void> {
+    for (;;) {
+      signal?.throwIfAborted()
+      if (this.#isClosed) throw new DOMException('this member has left the group', 'AbortError')
+      if (this.status().ready) return
+      await sleep(this.#options.clock, this.leases.heartbeatMs)
+    }
   }
 
   /** Resolves once the other voters form a quorum without this member, or are too few for that. A starting voter gets the time to vote. */

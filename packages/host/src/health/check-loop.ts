@@ -23,6 +23,7 @@ const maxFlaps = 4
  */
 export class CheckLoop implements Disposable {
   readonly service: string | undefined
+  readonly isStrict: boolean
   readonly #check: Check
   readonly #clock: Clock
   readonly #changed: () => void
@@ -40,6 +41,7 @@ export class CheckLoop implements Disposable {
 
   constructor(check: Check, clock: Clock, changed: () => void) {
     this.service = check.service
+    this.isStrict = check.isStrict ?? false
     this.#check = check
     this.#clock = clock
     this.#changed = changed

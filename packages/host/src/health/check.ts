@@ -4,6 +4,8 @@ import type { HealthProbe } from './probe.ts'
 export interface Check extends Timing {
   /** `namespace/name` of the Service that the check applies to. Absent: all Services. */
   readonly service?: string
+  /** While the check fails, this host does not announce the addresses, even if no other host can. @default false */
+  readonly isStrict?: boolean
   /** Runs one probe. */
   readonly ask: HealthProbe
 }

@@ -79,6 +79,10 @@ export class HostHealth implements ServiceHealth, Disposable {
     )
   }
 
+  isStrict(service: Service): boolean {
+    return this.#failing(service).some(({ isStrict }) => isStrict)
+  }
+
   #failing(service: Service): readonly CheckLoop[] {
     const key = serviceKey(service)
     return this.#loops.filter(

@@ -43,6 +43,7 @@ const reasons: Readonly<Record<AddressFault['code'], string>> = {
   kernel: eventReasons.kernelRefused,
   dsrPath: eventReasons.dsrPathFailed,
   hook: eventReasons.hookFailed,
+  outdated: eventReasons.announceFailed,
 }
 
 /** Emits warning events for the IP faults that this node detected. Each node reports only its own findings. */

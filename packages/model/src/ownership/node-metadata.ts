@@ -32,10 +32,12 @@ export interface NodeConditions {
    */
   readonly subnets?: ReadonlySet<string>
   /**
-   * The ranges (`a-b`) in `lost` whose health checks fail, each with a reason, which may be empty. With BGP,
-   * the node announces these ranges only if no healthy node can.
+   * The ranges (`a-b`) whose health checks fail, each with a reason, which may be empty. With BGP, the node announces these
+   * ranges only if no healthy node can. They are in `lost` too, unless the node keeps them as their last healthy owner.
    */
   readonly unserved?: ReadonlyMap<string, string>
+  /** The ranges in `unserved` whose check is strict. The node is ineligible for them. */
+  readonly strict?: ReadonlySet<string>
   /** The host is drained. `unable` then lists every role. */
   readonly drained?: true
   /** The node is still rejoining after isolation, and has the lowest priority in every layer 2 election. */
@@ -144,16 +146,21 @@ export function encodeNodeMetadata(metadata: NodeMetadata): Uint8Array {
     without,
     lost,
     unserved,
+    strict,
     drained,
     last,
   } = metadata
   let subnets: readonly string[] = [...(metadata.subnets ?? [])].sort()
-  let maxNames = Math.max(lost?.size ?? 0, ...roles.map(role => without[role]?.size ?? 0))
+  const kept = [...(unserved ?? [])].filter(([range]) => !lost?.has(range))
+  let maxNames = Math.max(kept.length, lost?.size ?? 0, ...roles.map(role => without[role]?.size ?? 0))
   for (let length = maxReasonLength; ; ) {
     const why = mapByRole(unable, text => text.slice(0, length))
     const names = mapByRole(without, set => (set.size === 0 ? undefined : [...set].sort().slice(0, maxNames)))
     const ranges = [...(lost ?? [])].sort().slice(0, maxNames)
-    const unservedRanges = encodeUnserved(ranges, unserved, length > shortReasonLength ? length : 0)
+    const reasonLength = length > shortReasonLength ? length : 0
+    const unservedRanges = encodeUnserved(ranges, unserved, reasonLength)
+    const keptRanges = kept.slice(0, maxNames).map(([range, why]) => [range, why.slice(0, reasonLength)])
+    const strictIndexes = [...ranges.keys()].filter(i => strict?.has(ranges[i] as string))
     const document = {
       carillon: latestProtocolVersion,
       knows,
@@ -168,6 +175,8 @@ export function encodeNodeMetadata(metadata: NodeMetadata): Uint8Array {
       ...(hasEntries(names) && { without: names }),
       ...(ranges.length > 0 && { lost: ranges }),
       ...(hasEntries(unservedRanges) && { unserved: unservedRanges }),
+      ...(keptRanges.length > 0 && { kept: Object.fromEntries(keptRanges) }),
+      ...(strictIndexes.length > 0 && { strict: strictIndexes }),
       ...(drained && { drained }),
       ...(last && { last }),
       ...(subnets.length > 0 && { subnets }),
@@ -184,14 +193,23 @@ export function encodeNodeMetadata(metadata: NodeMetadata): Uint8Array {
 const stringSetOf = (list: readonly unknown[]): ReadonlySet<string> =>
   new Set(list.filter(item => typeof item === 'string'))
 
-/** Decodes `unserved`; the inverse of `encodeUnserved`. */
-const decodeUnserved = (ranges: readonly unknown[], record: UnknownRecord): ReadonlyMap<string, string> =>
-  new Map(
-    ranges.flatMap((range, i) => {
-      const why = record[i]
-      return typeof range === 'string' && typeof why === 'string' ? [[range, why]] : []
-    }),
-  )
+/** On the wire, `unserved` and `strict` have indexes into `lost`, and `kept` has the unhealthy ranges that are not in `lost`. */
+function decodeHealth({
+  lost,
+  unserved,
+  kept,
+  strict,
+}: UnknownRecord): Pick<NodeConditions, 'unserved' | 'strict'> {
+  const ranges: readonly unknown[] = Array.isArray(lost) ? lost : []
+  const entries = [
+    ...(isRecord(unserved) ? ranges.map((range, i) => [range, unserved[i]]) : []),
+    ...(isRecord(kept) ? Object.entries(kept) : []),
+  ].filter((entry): entry is [string, string] => entry.every(text => typeof text === 'string'))
+  return {
+    ...(entries.length > 0 && { unserved: new Map(entries) }),
+    ...(Array.isArray(strict) && { strict: stringSetOf(ranges.filter((_, i) => strict.includes(i))) }),
+  }
+}
 
 /** Decodes node metadata. Returns undefined for metadata in any other format. Never throws. */
 export function decodeNodeMetadata(meta: Uint8Array | undefined): NodeMetadata | undefined {
@@ -211,7 +229,6 @@ export function decodeNodeMetadata(meta: Uint8Array | undefined): NodeMetadata |
     unable = {},
     without = {},
     lost,
-    unserved,
     drained,
     last,
     subnets,
@@ -231,7 +248,7 @@ export function decodeNodeMetadata(meta: Uint8Array | undefined): NodeMetadata |
     unable: mapByRole(unable, text => (typeof text === 'string' ? text : undefined)),
     without: mapByRole(without, names => (Array.isArray(names) ? stringSetOf(names) : undefined)),
     ...(Array.isArray(lost) && lost.length > 0 && { lost: stringSetOf(lost) }),
-    ...(Array.isArray(lost) && isRecord(unserved) && { unserved: decodeUnserved(lost, unserved) }),
+    ...decodeHealth(document),
     ...(drained === true && { drained }),
     ...(last === true && { last }),
     ...(carillon >= protocolVersions.subnetAffinity && {
@@ -260,6 +277,7 @@ export function sameInability(a: NodeConditions | undefined, b: NodeConditions |
     a.drained !== b.drained ||
     !sameSet(a.lost, b.lost) ||
     !sameMap(a.unserved, b.unserved) ||
+    !sameSet(a.strict, b.strict) ||
     !sameSet(a.subnets, b.subnets)
   )
     return false

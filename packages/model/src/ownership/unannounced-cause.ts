@@ -1,5 +1,6 @@
 import { type Family, familyOf } from '@carillon/runtime'
 import { isGeneratedPool } from '../config/pools/generated-pool.ts'
+import { HealthCheckFailures } from './bgp/health-check-failures.ts'
 import type { Cluster } from './cluster.ts'
 import { dutyOf } from './node-metadata.ts'
 import type { Plan, ServicePlan } from './plan.ts'
@@ -13,6 +14,10 @@ export type UnannouncedCause =
   | { readonly code: 'notAdvertised'; readonly pool: string }
   /** The only nodes with a backend have no running speaker. `taints` are those of the first. */
   | { readonly code: 'noSpeaker'; readonly node: string; readonly taints: string | undefined }
+  /** The entry of an address list has an empty `nodes`. */
+  | { readonly code: 'noNodes' }
+  /** A strict health check fails on every node that is otherwise eligible. `why` is the text of the check on `node`. */
+  | { readonly code: 'strictCheck'; readonly node: string; readonly why: string }
   | { readonly code: 'familyNotRouted'; readonly family: Family }
   /** `limitation` follows the node's name in a sentence. It may contain the text of an announcer. */
   | {
@@ -61,6 +66,12 @@ function closestFailure(
   return found
 }
 
+/** Whether a node passes every eligibility check before the last, which covers its own conditions. */
+function isOnlyUnable(service: ServicePlan, node: string, protocol: Protocol): boolean {
+  const verdict = service.verdict(node, protocol)
+  return !verdict.speak && verdict.because === 'cannotAnnounce'
+}
+
 /** The cause for an address in `service.unannounced`. Undefined if a node that this plan does not know may be announcing it. */
 export function unannouncedCause(
   plan: Plan,
@@ -73,8 +84,15 @@ export function unannouncedCause(
   if (!verdict.speak && verdict.because === 'ipNotAllowed')
     return { code: 'noEligibleNode', because: 'ipNotAllowed', protocol: 'layer2' }
   if (protocols.length === 0) return { code: 'notAdvertised', pool }
+  const strict = HealthCheckFailures.in(plan.nodes)
+    .of(address)
+    .find(
+      ({ node, isStrict }) => isStrict && protocols.some(protocol => isOnlyUnable(service, node, protocol)),
+    )
+  if (strict) return { code: 'strictCheck', node: strict.node, why: strict.why }
   const failure = closestFailure(service, nodes)
   if (failure?.because === 'noLocalEndpoints') {
+    if (service.entryKey !== undefined && service.endpointNodes.length === 0) return { code: 'noNodes' }
     const node = service.endpointNodes.find(name => plan.nodes.get(name)?.alive === false)
     if (node !== undefined) return { code: 'noSpeaker', node, taints: plan.nodes.get(node)?.taints }
   }

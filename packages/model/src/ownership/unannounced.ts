@@ -9,6 +9,8 @@ export interface Unannounced {
   readonly because: SilenceReason | undefined
   readonly message: string
   readonly advice: string
+  /** The entry of an address list has an empty `nodes`. */
+  readonly isIntended?: true
 }
 
 /** Cluster-wide wording for the entries of `reasons` that describe a single node. */
@@ -74,6 +76,13 @@ export function causeText(cause: UnannouncedCause): ReasonText {
         advice: 'add a toleration to the speakers, with speaker.tolerations in the chart',
       }
     }
+    case 'noNodes':
+      return { sentence: 'the nodes of its entry are empty', advice: 'list the nodes that can serve it' }
+    case 'strictCheck':
+      return {
+        sentence: `its strict health check fails on every eligible node${cause.why && ` (${cause.node}: ${cause.why})`}`,
+        advice: 'repair the backend on one of them',
+      }
     case 'familyNotRouted':
       return {
         sentence: `no BGP session carries IPv${cause.family}`,
@@ -92,6 +101,8 @@ export function causeText(cause: UnannouncedCause): ReasonText {
 const reasonsByCode = {
   notAdvertised: undefined,
   noSpeaker: 'noLocalEndpoints',
+  noNodes: 'noLocalEndpoints',
+  strictCheck: 'cannotAnnounce',
   familyNotRouted: 'noPeer',
   cannotAnnounce: 'cannotAnnounce',
 } as const
@@ -111,7 +122,12 @@ export function describeUnannounced(
       ? `no node can announce ${address} by layer2`
       : `no node announces ${address}`
   const because = cause.code === 'noEligibleNode' ? cause.because : reasonsByCode[cause.code]
-  return { because, message: `${subject}: ${sentence}`, advice }
+  return {
+    because,
+    message: `${subject}: ${sentence}`,
+    advice,
+    ...(cause.code === 'noNodes' && { isIntended: true }),
+  }
 }
 
 /**

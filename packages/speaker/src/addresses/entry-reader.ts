@@ -26,6 +26,9 @@ export interface Entry {
   readonly addresses: readonly string[]
   readonly isGroup: boolean
   readonly policies: Policies
+  /** Sorted and distinct. Undefined: all nodes. Not part of the policy, which many entries share. */
+  readonly nodes: readonly string[] | undefined
+  readonly isStrict: boolean
   readonly data: unknown
   /** Updated in place, because programs create a new closure for each list. */
   healthCheck: HealthCheck | undefined
@@ -46,9 +49,11 @@ const fields = [
   'addresses',
   'key',
   'data',
+  'nodes',
   'nodeSelector',
   'preferredNodes',
   'healthCheck',
+  'strictHealthCheck',
   'layer2',
   'bgp',
 ]
@@ -56,7 +61,8 @@ const knownFields: ReadonlySet<string> = new Set(fields)
 const aliases = {
   ip: 'address',
   name: 'key',
-  nodes: 'nodeSelector',
+  node: 'nodes',
+  strict: 'strictHealthCheck',
   prefer: 'preferredNodes',
   check: 'healthCheck',
 }
@@ -100,7 +106,8 @@ export class EntryReader {
   read(key: string, raw: RawEntry, known?: Entry): Entry | FieldError {
     const policies = shapeError(raw) ?? this.#policiesOf(raw)
     if ('field' in policies) return policies
-    const { data, healthCheck } = raw
+    const { data, healthCheck, strictHealthCheck: isStrict = false } = raw
+    const nodes = raw.nodes && [...new Set(raw.nodes)].sort()
     const isGroup = raw.addresses !== undefined
     const texts = raw.addresses ?? [raw.address]
     const isSimilar = known?.policies === policies && known.isGroup === isGroup
@@ -109,9 +116,11 @@ export class EntryReader {
         ? known.addresses
         : readAddresses(texts, isGroup, policies)
     if ('field' in addresses) return addresses
-    if (!isSimilar || !sameList(addresses, known.addresses) || !isDeepStrictEqual(data, known.data))
-      return { key, addresses, isGroup, policies, data, healthCheck }
-    return known
+    const isSame =
+      isSimilar &&
+      known.isStrict === isStrict &&
+      isDeepStrictEqual([addresses, nodes, data], [known.addresses, known.nodes, known.data])
+    return isSame ? known : { key, addresses, isGroup, policies, nodes, isStrict, data, healthCheck }
   }
 
   #policiesOf({ nodeSelector, preferredNodes, layer2, bgp }: RawEntry): PolicyResult {
@@ -145,7 +154,7 @@ export class EntryReader {
  */
 export function isUnchanged(
   raw: RawEntry,
-  { addresses, isGroup, policies: { written }, data, healthCheck }: Entry,
+  { addresses, isGroup, policies: { written }, nodes, isStrict, data, healthCheck }: Entry,
 ): boolean {
   if (!written || !isRecord(raw)) return false
   for (const name in raw) if (!knownFields.has(name)) return false
@@ -157,12 +166,19 @@ export function isUnchanged(
   return (
     hasSameAddresses &&
     (raw.healthCheck === healthCheck || typeof raw.healthCheck === 'function') &&
+    (raw.strictHealthCheck ?? false) === isStrict &&
+    hasSameNodes(raw.nodes, nodes) &&
     isSamePlain(raw.nodeSelector, written.nodeSelector) &&
     isSamePlain(raw.preferredNodes, written.preferredNodes) &&
     isSamePlain(raw.layer2, written.layer2) &&
     isSamePlain(raw.bgp, written.bgp) &&
     (raw.data === data || isDeepStrictEqual(raw.data, data))
   )
+}
+
+function hasSameNodes(listed: unknown, nodes: Entry['nodes']): boolean {
+  if (!nodes || !Array.isArray(listed)) return listed === nodes
+  return listed.every(name => nodes.includes(name)) && nodes.every(name => listed.includes(name))
 }
 
 /** Whether a value equals a copy that was parsed from JSON. The order of keys counts, because it is part of the hash that peers compare. */
@@ -216,19 +232,28 @@ function shapeError(entry: RawEntry): FieldError | undefined {
     addresses,
     key = addresses ? undefined : '',
     nodeSelector = {},
+    nodes = [],
     preferredNodes = [],
     healthCheck,
+    strictHealthCheck = false,
   } = entry
   if (addresses !== undefined && !(Array.isArray(addresses) && addresses.length > 0))
     return expected('addresses', 'a list of at least one IP address', addresses)
   if (addresses && address !== undefined)
     return { field: 'addresses', message: 'cannot be combined with address' }
   if (typeof key !== 'string') return expected('key', 'a string', key)
+  if (!Array.isArray(nodes)) return expected('nodes', 'a list of node names', nodes)
+  const bad = nodes.findIndex(name => typeof name !== 'string' || name === '')
+  if (bad >= 0) return expected(`nodes[${bad}]`, 'a node name', nodes[bad])
   if (!isRecord(nodeSelector)) return expected('nodeSelector', 'labels or a label selector', nodeSelector)
   if (!Array.isArray(preferredNodes))
     return expected('preferredNodes', 'a list of node names', preferredNodes)
   const message = healthCheck === undefined ? undefined : healthCheckError(healthCheck)
   if (message !== undefined) return { field: 'healthCheck', message }
+  if (typeof strictHealthCheck !== 'boolean')
+    return expected('strictHealthCheck', 'true or false', strictHealthCheck)
+  if (strictHealthCheck && healthCheck === undefined)
+    return { field: 'strictHealthCheck', message: 'needs a healthCheck' }
   for (const protocol of ['layer2', 'bgp'] as const) {
     const options = entry[protocol] ?? false
     if (options === false) continue

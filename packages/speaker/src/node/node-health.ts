@@ -24,6 +24,7 @@ export function nodeHealth(
     failureOf: (service, address) => refused?.failureOf(address) ?? health?.failureOf(service, address),
     isBusy: (service, address) =>
       refused?.failureOf(address) === undefined && health?.isBusy?.(service, address) === true,
+    isStrict: (service, address) => health?.isStrict?.(service, address) === true,
     async start() {
       await Promise.all([drain.start(), health?.start?.()])
     },

@@ -40,7 +40,7 @@ export interface Observations {
   readonly plan: Plan
   readonly messages: Messages
   readonly outcomesOf: (node: string) => Outcomes | undefined
-  /** The faults that probes have found, by address. */
+  /** By address: the faults that probes have found, and those of this node's outdated list. */
   readonly faults: ReadonlyMap<string, AddressFault>
 }
 
@@ -62,6 +62,7 @@ export function conditionOf(address: string, serviceKey: string, observations: O
   const { plan, faults } = observations
   const owner = plan.addresses.get(address)?.node
   const fault = faults.get(address)
+  if (fault?.code === 'outdated') return { ...electing, message: fault.message }
   if (fault && fault.node === owner) return failed('Unreachable', `${fault.message}; ${fault.advice}`)
   if (owner !== undefined) return reportedBy(owner, address, observations)
   const service = plan.services.get(serviceKey)

@@ -50,7 +50,11 @@ export class AddressStates {
   update(): void {
     const { speaker, plain, outcomesOf, messages } = this.#context
     const { plan } = speaker
-    const probed = speaker.faults.all().filter(({ code }) => probedFaults.includes(code))
+    const probed = speaker.faults
+      .all()
+      .filter(
+        ({ code, node }) => probedFaults.includes(code) || (code === 'outdated' && node === speaker.node),
+      )
     const faults = new Map(probed.map(fault => [fault.address, fault]))
     const inputs = { plan, faults, entries: plain?.list.entries, errors: plain?.list.errors }
     const keys = this.#staleKeys(this.#inputs, inputs)

@@ -14,6 +14,7 @@ const groups: Readonly<Record<string, readonly string[]>> = {
     'avoidCordoned',
     'ignoreExcludeLb',
     'lbClass',
+    'checkStrict',
     'checkPeriod',
     'checkPorts',
     'checkCert',

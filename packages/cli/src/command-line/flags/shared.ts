@@ -203,6 +203,10 @@ export const healthFlags = {
       'health check; IPs fail over while it fails: a URL (http, https, tcp), the absolute path of a command, or a .yaml file with probes (repeatable)',
     type: 'many',
   },
+  checkStrict: {
+    description: 'while a --check fails, do not announce its IPs, even if no other node can',
+    default: false,
+  },
   checkPeriod: {
     value: '<ms>',
     description:

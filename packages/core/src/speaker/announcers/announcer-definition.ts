@@ -1,4 +1,4 @@
-import type { Advertisement, AnnouncerRole } from '@carillon/model'
+import type { Advertisement, AnnouncerRole, BuiltInFactory } from '@carillon/model'
 import { nearest } from '@carillon/model/unstable'
 import { CarillonError, type Family } from '@carillon/runtime'
 
@@ -15,6 +15,18 @@ export interface ClaimContext<Data = unknown> extends Pick<Advertisement, 'servi
   readonly signal: AbortSignal
 }
 
+/** An announcer that names the type of its `data` expects it in every entry. Otherwise include `undefined` in the type. */
+export type TypedClaimContext<Data> = ClaimContext<Data> &
+  (unknown extends Data ? unknown : { readonly data: Data })
+
+/** Marks an announcer factory with the `data` that it reads. The property exists only in the types. */
+export interface ReadsData<Data> {
+  readonly '~readsData'?: (data: Data) => void
+}
+
+/** The result of `defineAnnouncer`. */
+export interface DefinedFactory<Data> extends BuiltInFactory, ReadsData<Data> {}
+
 /** The argument of `defineAnnouncer`. */
 export interface AnnouncerDefinition<Data = unknown> extends Partial<AnnouncerRole> {
   /** Unique within a speaker: lower-case letters, digits and hyphens, starting with a letter. */
@@ -23,13 +35,13 @@ export interface AnnouncerDefinition<Data = unknown> extends Partial<AnnouncerRo
    * Points the address at this node, replacing any other owner. Must be idempotent, because it is repeated.
    * Throw to have it retried. A failing claim is `failed` in the status, and causes a failover only with `failOverAfterMs`.
    */
-  claim(address: string, context: ClaimContext<Data>): Promise<unknown> | unknown
+  claim(address: string, context: TypedClaimContext<Data>): Promise<unknown> | unknown
   /**
    * Undoes a claim, which may have failed. The next owner may have claimed the address already, so change
    * nothing unless the address points at `context.node`. Throw to have it retried. Omit it if an address
    * without an owner needs no cleanup.
    */
-  release?(address: string, context: ClaimContext<Data>): Promise<unknown> | unknown
+  release?(address: string, context: TypedClaimContext<Data>): Promise<unknown> | unknown
   /**
    * The nodes that claim an address: `one` (the elected node) or `each` (every eligible node).
    * @default 'one'

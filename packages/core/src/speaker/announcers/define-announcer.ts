@@ -5,14 +5,13 @@ import type {
   AnnouncerContext,
   AnnouncerEvents,
   AnnouncerRole,
-  BuiltInFactory,
   ClosableAnnouncer,
 } from '@carillon/model'
 import { roleOf } from '@carillon/model/unstable'
 import { CarillonError, canonicalAddress, type Family } from '@carillon/runtime'
 import { backOffMs, redactUrlsIn, retryBackOff } from '@carillon/runtime/unstable'
 import { EventEmitter } from 'eventemitter3'
-import { type AnnouncerDefinition, checkDefinition } from './announcer-definition.ts'
+import { type AnnouncerDefinition, checkDefinition, type DefinedFactory } from './announcer-definition.ts'
 
 const firstRefreshMs = 2000
 const refreshFactor = 4
@@ -326,7 +325,7 @@ function failed(address: string, error: CarillonError): AnnouncementStatus {
  * })
  * ```
  */
-export function defineAnnouncer<Data = unknown>(definition: AnnouncerDefinition<Data>): BuiltInFactory {
-  checkDefinition(definition)
-  return (context: AnnouncerContext) => new DefinedAnnouncer(definition, context)
+export function defineAnnouncer<Data = unknown>(definition: AnnouncerDefinition<Data>): DefinedFactory<Data> {
+  checkDefinition(definition as AnnouncerDefinition)
+  return (context: AnnouncerContext) => new DefinedAnnouncer(definition as AnnouncerDefinition, context)
 }

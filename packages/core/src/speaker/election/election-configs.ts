@@ -117,7 +117,9 @@ export class ElectionConfigs {
     }
     const candidates = [node, ...metadataByNode.keys()]
     this.#ownGroup = candidates.filter(name => !divergentNodes.has(name))
-    this.#newest.update(this.#listsOf(metadataByNode, context, revision))
+    const now = this.#options.clock.now()
+    const expiresAt = this.#newest.update(this.#listsOf(metadataByNode, context, revision), now)
+    if (expiresAt !== undefined) this.#updates.within(Math.ceil(expiresAt - now))
     const winners = [...members].flatMap(([digest, names]) => {
       const outsiders = new Set(candidates.filter(name => !names.has(name)))
       const election = this.#electionOf(digest)
@@ -156,6 +158,10 @@ export class ElectionConfigs {
     return ownRevision === undefined
       ? lists
       : lists.set(node, { revision: ownRevision, specs: context.specs })
+  }
+
+  get newestRevision(): string | undefined {
+    return this.#newest.revision
   }
 
   /** The specifications of this node that are not outdated; see `NewestList`. Call it after `update`. */

@@ -139,6 +139,11 @@ export class MetadataExchange {
     return this.#configs.current(specs)
   }
 
+  /** The revision that outdates addresses of this node, if any does. */
+  get newestRevision(): string | undefined {
+    return this.#configs.newestRevision
+  }
+
   /**
    * Computes the planner inputs from the current metadata of all members.
    *
@@ -218,7 +223,10 @@ export class MetadataExchange {
       this.#published.metadata,
       protocolVersion,
     )
-    return { ...published, unable: own.unable, ...(own.last && { last: own.last }) }
+    // A strict check holds even if the peers cannot learn of it.
+    const { strict, last, unable } = own
+    const hasAllStrict = [...(strict ?? [])].every(range => published.strict?.has(range))
+    return { ...(hasAllStrict ? published : withoutLowestPriority(own)), unable, ...(last && { last }) }
   }
 
   /**

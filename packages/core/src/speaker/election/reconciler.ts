@@ -1,12 +1,14 @@
 import { channel } from 'node:diagnostics_channel'
 import type { ClassOptions, NodeConditions, Plan, PlanInputs, Problem, StandbyAddress } from '@carillon/model'
 import { Engine, type EngineInputs, isStandingBy, roleOf } from '@carillon/model/unstable'
+import { sameSet } from '@carillon/runtime/unstable'
 import type { AnnouncerRunner } from '../announcers/announcer-runner.ts'
 import type { HeldVips } from '../announcers/held-vips.ts'
 import type { NodeLiveness } from '../inputs/eligibility/alive-nodes.ts'
+import { type AppliedPlan, keptAsLastHealthyOwner } from '../inputs/eligibility/last-healthy-owner.ts'
 import { LocalConditions } from '../inputs/eligibility/local-conditions.ts'
 import { PeerHealth } from '../inputs/eligibility/peer-health.ts'
-import { UnhealthyAddresses } from '../inputs/eligibility/unhealthy-addresses.ts'
+import { onlyStrict, UnhealthyAddresses } from '../inputs/eligibility/unhealthy-addresses.ts'
 import type { LinkStates } from '../inputs/links/link-states.ts'
 import type { UplinkMonitor } from '../inputs/links/uplink-monitor.ts'
 import type { Peers } from '../inputs/peers.ts'
@@ -17,6 +19,7 @@ import type { SpeakerEvent } from '../reports/history.ts'
 import type { Messages } from '../reports/messages.ts'
 import { subnetProblems } from '../reports/subnet-problems.ts'
 import { MetadataExchange } from './metadata-exchange.ts'
+import type { OutdatedList } from './newest-list.ts'
 import { SharedFlag, spreadFlag, stickyFlag, vrrpFlag } from './shared-flag.ts'
 import { StickyOwners } from './sticky-owners.ts'
 
@@ -70,7 +73,12 @@ export class Reconciler implements Disposable {
   /** Present only with both sticky ownership and health checks. */
   readonly #peerHealth: PeerHealth | undefined
   #plan: Plan | undefined
-  #hasOutdated = false
+  #applied: AppliedPlan | undefined
+  /** The inputs and the result of `keptAsLastHealthyOwner` for the latest plan. */
+  #kept:
+    | { readonly find: (applied: AppliedPlan) => ReadonlySet<string>; readonly ids: ReadonlySet<string> }
+    | undefined
+  #outdated: OutdatedList | undefined
   #divergentNodes = noNames
 
   constructor(options: SpeakerOptions, context: ReconcilerContext) {
@@ -139,6 +147,11 @@ export class Reconciler implements Disposable {
   /** The conditions of this node. */
   get conditions(): NodeConditions {
     return this.#conditions.own
+  }
+
+  /** Set while a newer address list outdates addresses of this node. */
+  get outdated(): OutdatedList | undefined {
+    return this.#outdated
   }
 
   /** Nodes whose election config differs from this node's. */
@@ -210,7 +223,8 @@ export class Reconciler implements Disposable {
     }
     const plan = this.#engine.apply(inputs)
     this.#plan = plan
-    this.#hasOutdated = inputs.specs !== specs
+    const { newestRevision } = this.#metadata
+    this.#outdated = inputs.specs === specs ? undefined : { specs, current: inputs.specs, newestRevision }
     if (plans.hasSubscribers)
       plans.publish({ options: this.#options, vips, inputs, plan, engine: this.#engine } satisfies PlanRecord)
     return plan
@@ -218,19 +232,28 @@ export class Reconciler implements Disposable {
 
   #updateConditions({ snapshot, specs, ownConfig, labels }: Vips, suppressed: ReadonlySet<string>): void {
     const { node, health, avoidCordoned } = this.#options
-    // MetalLB's election has no priorities, so per-address conditions are not published in compatibility mode.
-    const priorities = !this.#context.peers.isCompatibilityMode && {
-      suppressed,
-      unhealthy: this.#unhealthy.update(specs, this.#toleratesBusy()),
-      cordoned:
-        avoidCordoned && snapshot.nodes.find(({ metadata }) => metadata.name === node)?.spec.unschedulable,
-    }
+    const failures = this.#unhealthy.update(specs)
+    const find = (applied: AppliedPlan): ReadonlySet<string> =>
+      keptAsLastHealthyOwner(node, failures, specs, applied)
+    const kept = this.#applied ? find(this.#applied) : noNames
+    this.#kept = { find, ids: kept }
+    const unhealthy = this.#unhealthy.ranges(specs, id => kept.has(id), this.#toleratesBusy())
+    // MetalLB's election has no priorities, so in compatibility mode only strict health checks count.
+    const priorities = this.#context.peers.isCompatibilityMode
+      ? { unhealthy: onlyStrict(unhealthy) }
+      : {
+          suppressed,
+          unhealthy,
+          cordoned:
+            avoidCordoned &&
+            snapshot.nodes.find(({ metadata }) => metadata.name === node)?.spec.unschedulable,
+        }
     this.#conditions.update(ownConfig, labels, { ...priorities, drained: health?.isDrained })
   }
 
   /** Undefined while the plan lacks outdated addresses, whose health checks still count. */
   #holdersOf(address: string): readonly string[] | undefined {
-    return this.#hasOutdated ? undefined : (this.#plan?.addresses.get(address)?.services ?? [])
+    return this.#outdated ? undefined : (this.#plan?.addresses.get(address)?.services ?? [])
   }
 
   /**
@@ -261,9 +284,13 @@ export class Reconciler implements Disposable {
     return { incumbents: owners.byAddress }
   }
 
-  /** With sticky ownership, claims the addresses that this node holds. */
-  claim(plan: Plan, vips: HeldVips): void {
+  /** Call once the announcers have the plan. With sticky ownership, this claims the addresses that this node holds. */
+  applied(plan: Plan, vips: HeldVips): void {
     this.#stickyOwners?.update(plan, vips)
+    this.#applied = { plan, vips }
+    // A peer may have recovered, which only this plan shows.
+    const kept = this.#kept
+    if (kept && !sameSet(kept.ids, kept.find(this.#applied))) this.#context.changed()
   }
 
   [Symbol.dispose](): void {

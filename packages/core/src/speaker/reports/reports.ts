@@ -9,6 +9,7 @@ import { announcementProblems } from './announcement-problems.ts'
 import { ConfigTracker } from './config-tracker.ts'
 import { EligibilityReport } from './eligibility/eligibility-report.ts'
 import { FaultMonitor } from './faults/fault-monitor.ts'
+import { OutdatedAddresses } from './faults/outdated-addresses.ts'
 import { HealthReport } from './health-report.ts'
 import type { Journal } from './journal.ts'
 import type { Messages } from './messages.ts'
@@ -43,6 +44,7 @@ export class Reports implements Disposable {
   readonly #createdAt: number
   readonly #nodes: NodeReport
   readonly #health: HealthReport
+  readonly #outdated: OutdatedAddresses
   /** Absent in Kubernetes, where nodes come and go. */
   readonly #preferredHosts: PreferredHosts | undefined
   #active: { readonly vips: Vips; readonly plan: Plan } | undefined
@@ -72,6 +74,7 @@ export class Reports implements Disposable {
         events.emit('faults:changed')
       },
     })
+    this.#outdated = new OutdatedAddresses(node, this.faultMonitor.faults, log)
     const links = (): NodeInputs['links'] => inputs.links
     this.eligibility = new EligibilityReport({
       node,
@@ -101,7 +104,7 @@ export class Reports implements Disposable {
 
   /** Call once the announcers have the plan. */
   applied(vips: Vips, plan: Plan, alive: ReadonlySet<string> | undefined): void {
-    const { journal, announcers } = this.#context
+    const { journal, announcers, reconciler } = this.#context
     // Causes are reported before the moves that they lead to.
     this.#nodes.update(alive, plan)
     this.#health.update(plan, alive)
@@ -109,6 +112,7 @@ export class Reports implements Disposable {
     journal.failoverMetrics.endPlan()
     this.#preferredHosts?.update(vips, alive ?? [this.#options.node])
     this.faultMonitor.update(plan)
+    this.#outdated.update(reconciler.outdated, this.#options.source.addressList?.revision)
     journal.failoverLog.end()
     this.metrics.update(plan.pools, announcers)
   }

@@ -1,12 +1,36 @@
-import { type AddressRange, rangesHave } from '../../resources/ranges.ts'
+import { familyOf, parseAddress } from '@carillon/runtime'
+import { addressToNumber } from '../../resources/ranges.ts'
 import type { Cluster, NodeFacts } from '../cluster.ts'
-import { segmentsOf } from '../segments.ts'
+import type { NodeConditions } from '../node-metadata.ts'
+import { type Segment, segmentsOf } from '../segments.ts'
 import { type BgpIntent, bgpIneligibleReason, prefixesWith } from './intent.ts'
+
+interface FailingRange extends Segment {
+  readonly why: string
+  readonly isStrict: boolean
+}
+
+/** A health check that fails on a node. */
+export interface CheckFailure {
+  readonly node: string
+  /** Empty if the node's metadata had no room for it. */
+  readonly why: string
+  readonly isStrict: boolean
+}
 
 interface NodeFailures {
   readonly node: string
-  readonly ranges: readonly AddressRange[]
+  readonly ranges: readonly FailingRange[]
 }
+
+const failingRanges = ({ unserved, strict }: NodeConditions): readonly FailingRange[] =>
+  segmentsOf(unserved?.keys() ?? []).map(segment => ({
+    ...segment,
+    why: unserved?.get(segment.text) ?? '',
+    isStrict: strict?.has(segment.text) === true,
+  }))
+
+const byCluster = new WeakMap<Cluster, HealthCheckFailures>()
 
 /** The addresses whose health checks fail, by node. Immutable. */
 export class HealthCheckFailures {
@@ -16,8 +40,28 @@ export class HealthCheckFailures {
   constructor(cluster: Cluster = new Map()) {
     this.#nodes = [...cluster.values()]
     this.#failing = this.#nodes.flatMap(({ name, inability }) =>
-      inability?.unserved ? [{ node: name, ranges: segmentsOf(inability.unserved.keys()) }] : [],
+      inability?.unserved ? [{ node: name, ranges: failingRanges(inability) }] : [],
     )
+  }
+
+  /** The instance for these nodes, which all callers share. */
+  static in(cluster: Cluster): HealthCheckFailures {
+    const failures = byCluster.get(cluster) ?? new HealthCheckFailures(cluster)
+    byCluster.set(cluster, failures)
+    return failures
+  }
+
+  /** The nodes on which the health check of an address fails. */
+  of(address: string): readonly CheckFailure[] {
+    if (this.isEmpty) return []
+    const family = familyOf(address)
+    const value = addressToNumber(parseAddress(address))
+    const failures: CheckFailure[] = []
+    for (const { node, ranges } of this.#failing) {
+      const range = ranges.find(each => each.family === family && each.first <= value && value <= each.last)
+      if (range) failures.push({ node, why: range.why, isStrict: range.isStrict })
+    }
+    return failures
   }
 
   get isEmpty(): boolean {
@@ -26,7 +70,7 @@ export class HealthCheckFailures {
 
   /** Whether the health check of any of these addresses fails on some node. */
   affects(addresses: readonly string[]): boolean {
-    return addresses.some(address => this.#failing.some(({ ranges }) => rangesHave(ranges, address)))
+    return addresses.some(address => this.of(address).length > 0)
   }
 
   /**
@@ -47,14 +91,14 @@ export class HealthCheckFailures {
     return { ...intent, unserved }
   }
 
-  /** The nodes on which the health check of `address` fails. Empty if no healthy node could announce it instead. */
+  /** The nodes on which the health check of `address` fails. If no healthy node could announce it instead, only those with a strict check. */
   #nodesToExclude(intent: BgpIntent, address: string, prefixes: readonly string[]): ReadonlySet<string> {
-    const here = this.#failing.filter(({ ranges }) => rangesHave(ranges, address))
+    const here = this.of(address)
     const failing = new Set(here.map(({ node }) => node))
     const own = { ...intent, routes: intent.routes.filter(({ prefix }) => prefixes.includes(prefix)) }
     const hasHealthyNode = this.#nodes.some(
       facts => !failing.has(facts.name) && bgpIneligibleReason(own, facts) === undefined,
     )
-    return hasHealthyNode ? failing : new Set()
+    return hasHealthyNode ? failing : new Set(here.filter(({ isStrict }) => isStrict).map(({ node }) => node))
   }
 }

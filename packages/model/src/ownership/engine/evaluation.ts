@@ -33,7 +33,7 @@ export class Evaluation {
     const lastSubnets = before ? before.#subnets : undefined
     this.#cluster = cluster
     this.#subnets = hasSameNodes ? before.#subnets : SubnetIndex.in(cluster, lastSubnets)
-    this.#healthFailures = hasSameNodes ? before.#healthFailures : new HealthCheckFailures(cluster)
+    this.#healthFailures = HealthCheckFailures.in(cluster)
     this.#nodeAddresses = inputs.nodeAddresses ?? noAddresses
     this.#isSimple = inputs.simple ?? false
     this.#rules = inputs.rules ?? latestProtocolVersion

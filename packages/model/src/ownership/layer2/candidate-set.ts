@@ -22,6 +22,16 @@ export function canAnnounce(
   )
 }
 
+/** Whether a strict health check of the addresses fails on the node. */
+export function failsStrictCheck(
+  surroundings: AddressSubnets,
+  family: Family,
+  { inability }: NodeFacts,
+): boolean {
+  const strict = inability?.strict
+  return strict !== undefined && surroundings[family].some(range => strict.has(range))
+}
+
 /** Whether every interface on which these advertisements make the node announce is usable. */
 function usesAllInterfaces(
   ads: readonly Layer2Ad[],
@@ -103,10 +113,10 @@ export interface CandidateSet {
 
 /**
  * Computes the candidates: eligible nodes that an advertisement selects and that can announce the family,
- * restricted to `locals` if set.
+ * restricted to `locals` if set, and to those on which no strict health check fails.
  */
 export function candidatesFor(scope: ElectionScope, cluster: Cluster): CandidateSet {
-  const { ads, locals, family } = scope
+  const { ads, locals, surroundings, family } = scope
   const matchers = ads.map(({ matcher }) => matcher)
   const scores = new Map<string, number>()
   let top: string[] = []
@@ -116,6 +126,7 @@ export function candidatesFor(scope: ElectionScope, cluster: Cluster): Candidate
     if (!facts || !isEligible(facts)) continue
     const preference = totalScore(matchers, facts.labels)
     if (preference === undefined || !canAnnounce(ads, family, facts)) continue
+    if (failsStrictCheck(surroundings, family, facts)) continue
     const score = preference + priorityBonus(scope, facts)
     scores.set(name, score)
     if (score > topScore) {

@@ -4,7 +4,7 @@ import type { NodeAddresses } from '../../node-addresses.ts'
 import type { NodeFacts } from '../cluster.ts'
 import type { EligibilityCheck, SilenceReason } from '../verdict.ts'
 import type { Layer2Spec } from '../vip-spec.ts'
-import { canAnnounce } from './candidate-set.ts'
+import { canAnnounce, failsStrictCheck } from './candidate-set.ts'
 import { type Layer2Ad, totalScore } from './node-matcher.ts'
 import type { AddressSubnets, SubnetIndex } from './subnet-index.ts'
 
@@ -106,7 +106,10 @@ export const layer2Checks: readonly EligibilityCheck<Layer2Intent>[] = [
   { because: 'otherManifests', passes: (_, { apart }) => !apart },
   {
     because: 'cannotAnnounce',
-    passes: ({ ads, families }, facts) => families.some(family => canAnnounce(ads, family, facts)),
+    passes: ({ ads, families, surroundings }, facts) =>
+      families.some(
+        family => canAnnounce(ads, family, facts) && !failsStrictCheck(surroundings, family, facts),
+      ),
   },
 ]
 

@@ -163,21 +163,25 @@ export class ListCompiler {
 
   #specOf(listed: ListedAddress, before: PoolMember | undefined, { nodeAddresses }: ListContext): ListedSpec {
     const { id, address, entry, isHashed } = listed
-    const { key, isGroup } = entry
+    const { key, isGroup, nodes } = entry
     const source = entry.policies[familyOf(address)]
     const policy = this.#policies.get(source) ?? compilePolicy(source, address, this.#policyContext)
     this.#policies.set(source, policy)
     const node = nodeAddresses.get(address)
     const isAssigned = node === undefined
+    // The protocols depend on the announcers of a node, so only the election rules are hashed. Without `nodes`, the hash is that of 0.2.0.
+    const rules = [key, isGroup, source.nodeSelector, source.preferredNodes, ...(nodes ? [nodes] : [])]
+    const locals = nodes && new Set(nodes)
+    const restricted = <Spec extends object>(spec: Spec | undefined): Spec | undefined =>
+      spec && locals ? { ...spec, locals } : spec
     return {
       id,
       entry,
-      // The protocols depend on the announcers of a node, so only the election rules are hashed.
-      entryHash: isHashed ? digestOf([key, isGroup, source.nodeSelector, source.preferredNodes]) : undefined,
+      entryHash: isHashed ? digestOf(rules) : undefined,
       assignment: isAssigned ? assignmentOf(listed) : refusal(address, node),
       pooled: true,
-      layer2: isAssigned ? policy.layer2 : undefined,
-      bgp: isAssigned ? policy.bgp : undefined,
+      layer2: isAssigned ? restricted(policy.layer2) : undefined,
+      bgp: isAssigned ? restricted(policy.bgp) : undefined,
       syncGroup: isGroup ? `default/${digestOf({ key })}` : undefined,
       listed,
       member: before?.policy === policy && before.address === address ? before : memberOf(address, policy),

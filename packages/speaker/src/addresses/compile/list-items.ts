@@ -34,14 +34,31 @@ function poolText(name: string, members: readonly PoolMember[]): string {
   })
 }
 
-/** The Service of an address, and the pool if the address has its own. The IP of a node is in a pool, but has no Service. */
+/** Peers of every version replay `nodes` as the endpoints of a Service with `externalTrafficPolicy: Local`. */
+function sliceText(service: string, nodes: readonly string[]): string {
+  return itemTexts.slice({
+    apiVersion: 'discovery.k8s.io/v1',
+    kind: 'EndpointSlice',
+    metadata: {
+      name: service,
+      namespace: 'default',
+      labels: { 'kubernetes.io/service-name': service },
+      annotations: {},
+    },
+    addressType: 'IPv4',
+    endpoints: nodes.map(nodeName => ({ addresses: [], conditions: {}, nodeName })),
+  })
+}
+
+/** The items of one address, with its pool if it has its own. The IP of a node is in a pool, but has no Service. */
 function ownTexts(
   spec: ListedSpec | undefined,
   isUniform: boolean,
-): readonly [service?: string | undefined, pool?: string | undefined] {
+): readonly [service?: string | undefined, pool?: string | undefined, slice?: string | undefined] {
   if (!spec) return []
   const { listed, member, assignment, entryHash, syncGroup } = spec
   const { digest } = member.policy
+  const { nodes } = listed.entry
   const pool = digest === undefined ? ownPoolName(listed.name) : sharedPoolName(digest, isUniform)
   const { metadata, ...generated } = serviceResource({
     ...listed,
@@ -52,11 +69,12 @@ function ownTexts(
     apiVersion: generated.apiVersion,
     kind: generated.kind,
     metadata: { namespace: 'default', labels: {}, ...metadata },
-    spec: { ...generated.spec, externalTrafficPolicy: 'Cluster' as const },
+    spec: { ...generated.spec, externalTrafficPolicy: nodes ? ('Local' as const) : ('Cluster' as const) },
   }
   return [
     assignment.state === 'assigned' ? itemTexts.service(service, { ...assignment, pool }) : undefined,
     digest === undefined ? poolText(pool, [member]) : undefined,
+    nodes && sliceText(metadata.name, nodes),
   ]
 }
 
@@ -101,10 +119,11 @@ export class ListItems {
     // The second policy renames the pool of the first, and every Service names its pool.
     const areRenamed = wasUniform !== isUniform
     for (const id of areRenamed ? new Set([...changed, ...specs.keys()]) : changed) {
-      const [oldService, oldPool] = ownTexts(before?.get(id), wasUniform)
-      const [service, pool] = ownTexts(specs.get(id), isUniform)
+      const [oldService, oldPool, oldSlice] = ownTexts(before?.get(id), wasUniform)
+      const [service, pool, slice] = ownTexts(specs.get(id), isUniform)
       this.#sum.replace(oldService, service)
       this.#sum.replace(oldPool, pool)
+      this.#sum.replace(oldSlice, slice)
     }
     for (const digest of areRenamed ? this.#pools.keys() : edited) this.#hashPool(digest, isUniform)
     return {

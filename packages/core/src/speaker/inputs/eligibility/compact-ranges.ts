@@ -40,9 +40,10 @@ export function compactRanges(conditions: NodeConditions): {
   readonly compacted: NodeConditions
   readonly details?: ElectionConfig
 } {
-  const { unserved: unhealthy, lost: deprioritized } = conditions
+  const { unserved: unhealthy, lost: deprioritized, strict, ...others } = conditions
   if (!unhealthy || [...unhealthy.keys()].join('').length <= maxTextLength) return { compacted: conditions }
-  const all = segmentsOf(unhealthy.keys())
+  const isKept = (range: string): boolean => !deprioritized?.has(range)
+  const all = segmentsOf([...unhealthy.keys()].filter(range => !isKept(range)))
     .map(
       ({ text, family, first, last }): UnhealthyRange => ({
         family,
@@ -57,29 +58,51 @@ export function compactRanges(conditions: NodeConditions): {
     ranges = [...mergeRanges(ranges, gap)]
   const short = new Map(ranges.map(range => [textOf(range), range.why]))
   const otherRanges = [...(deprioritized ?? [])].filter(range => !unhealthy.has(range))
-  const items = [...otherRanges.map(range => [range]), ...unhealthy].map(item => JSON.stringify(item))
+  const itemOf = ([range, why]: readonly [string, string]): object => {
+    // Version 0.2.0 skips an item that is not an array, and so agrees that this range is not in `lost`.
+    if (isKept(range)) return { kept: range, why }
+    return strict?.has(range) ? [range, why, 'strict'] : [range, why]
+  }
+  const items = [...otherRanges.map(range => [range]), ...[...unhealthy].map(itemOf)].map(item =>
+    JSON.stringify(item),
+  )
   return {
-    compacted: { ...conditions, lost: new Set([...otherRanges, ...short.keys()]), unserved: short },
+    compacted: { ...others, lost: new Set([...otherRanges, ...short.keys()]), unserved: short },
     details: { digest: digestOfItems(items), items },
   }
 }
 
-/** Parses one item of `details`: a range, with a reason if the range is unhealthy. Unknown formats are skipped. */
-function readItem(text: string): readonly (readonly [range: string, why: string | undefined])[] {
+/** A range of `details`. It has a reason if it is unhealthy. */
+interface Item {
+  readonly range: string
+  readonly why: string | undefined
+  readonly isLost: boolean
+  readonly isStrict: boolean
+}
+
+/** Returns undefined for an unknown format. */
+function readItem(text: string): Item | undefined {
   try {
-    const [range, why] = JSON.parse(text)
-    return typeof range === 'string' ? [[range, typeof why === 'string' ? why : undefined]] : []
+    const item = JSON.parse(text)
+    const isLost = Array.isArray(item)
+    const [range, why, mark] = isLost ? item : [item.kept, item.why]
+    if (typeof range !== 'string') return undefined
+    return { range, why: typeof why === 'string' ? why : undefined, isLost, isStrict: mark === 'strict' }
   } catch {
-    return []
+    return undefined
   }
 }
 
 /** Reverses `compactRanges` with the `details` fetched from the peer. */
 export function expandRanges(conditions: NodeConditions, { items }: ElectionConfig): NodeConditions {
-  const all = items.flatMap(readItem)
+  const all = items.map(readItem).filter(item => item !== undefined)
+  const strict = all.filter(({ isStrict }) => isStrict).map(({ range }) => range)
+  const unserved = new Map<string, string>()
+  for (const { range, why } of all) if (why !== undefined) unserved.set(range, why)
   return {
     ...conditions,
-    lost: new Set(all.map(([range]) => range)),
-    unserved: new Map(all.flatMap(([range, why]) => (why === undefined ? [] : [[range, why]]))),
+    lost: new Set(all.filter(({ isLost }) => isLost).map(({ range }) => range)),
+    unserved,
+    ...(strict.length > 0 && { strict: new Set(strict) }),
   }
 }

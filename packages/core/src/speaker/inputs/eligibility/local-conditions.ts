@@ -5,6 +5,8 @@ import type { LinkStates } from '../links/link-states.ts'
 import type { Rejoin } from '../rejoin/rejoin.ts'
 import { announcerConditions, type CapabilitySource } from './announcer-conditions.ts'
 
+import type { UnhealthyRanges } from './unhealthy-addresses.ts'
+
 export interface LocalConditionsContext {
   readonly runners: readonly CapabilitySource[]
   readonly rejoin: Pick<Rejoin, 'policy' | 'hasJoined' | 'setCanAnswer'>
@@ -15,14 +17,15 @@ export interface LocalConditionsContext {
   readonly changed: () => void
 }
 
+const allHealthy: UnhealthyRanges = { reasons: new Map(), strict: new Set(), kept: new Set() }
+
 const drainedReason = 'it is drained'
 
 /** The restrictions that do not come from the announcers, the links or the rejoin state. */
 interface Restrictions {
   /** Address ranges for which peers get no ARP or NDP replies from this node. */
   readonly suppressed?: ReadonlySet<string>
-  /** Address ranges whose health check fails on this node, each with the reason. */
-  readonly unhealthy?: ReadonlyMap<string, string>
+  readonly unhealthy?: UnhealthyRanges
   /** This node is out of service, and must hold no address. */
   readonly drained?: boolean | undefined
   readonly cordoned?: boolean | undefined
@@ -107,7 +110,7 @@ export class LocalConditions {
       [...this.#context.links.bySubnet].filter(([, state]) => state !== 'lastResort' || !policy.isIsolated),
     )
     const fromAnnouncers = this.#fromAnnouncers ?? { unable: {}, without: {} }
-    const { suppressed = [], unhealthy = new Map<string, string>(), drained, cordoned } = this.#restrictions
+    const { suppressed = [], unhealthy = allHealthy, drained, cordoned } = this.#restrictions
     const unable = {
       ...(policy.ineligibleReason !== undefined && {
         ipv4: policy.ineligibleReason,
@@ -121,9 +124,12 @@ export class LocalConditions {
       ...links.keys(),
       ...this.#resolving,
       ...suppressed,
-      ...unhealthy.keys(),
       ...(cordoned ? everyAddress : []),
     ])
+    // In a sync group, keeping one member would hide that this node has lost the link of another.
+    const mayKeep = deprioritized.size === 0
+    for (const range of unhealthy.reasons.keys())
+      if (!mayKeep || !unhealthy.kept.has(range)) deprioritized.add(range)
     const subnets = [...(fromAnnouncers.subnets ?? [])].filter(
       prefix => !this.#resolving.has(prefix) && (links.get(prefix) ?? 'holdDown') === 'holdDown',
     )
@@ -132,7 +138,8 @@ export class LocalConditions {
       unable,
       ...(drained && { drained }),
       ...(deprioritized.size > 0 && { lost: deprioritized }),
-      ...(unhealthy.size > 0 && { unserved: unhealthy }),
+      ...(unhealthy.reasons.size > 0 && { unserved: unhealthy.reasons }),
+      ...(unhealthy.strict.size > 0 && { strict: unhealthy.strict }),
       ...(fromAnnouncers.subnets && { subnets: new Set(subnets) }),
       // Not before joining: with `last` set, this node would leave gossip in case there are MetalLB peers.
       ...(policy.lowestPriority && hasJoined && { last: true }),

@@ -30,9 +30,10 @@ function setup(texts: readonly string[], served: ReadonlySet<string>) {
 it('a range of unhealthy addresses ends at the next healthy address', () => {
   const texts = ['10.0.0.10', '10.0.0.2', '10.0.0.4', '10.0.0.5', '10.0.0.3', 'fd00::1', 'fd00::2']
   const { unserved, specs } = setup(texts, new Set(['10.0.0.4', 'fd00::1']))
-  const found = unserved.update(specs)
+  unserved.update(specs)
+  const found = unserved.ranges(specs).reasons
   expect([...found.keys()]).toEqual(['10.0.0.2-10.0.0.3', '10.0.0.5-10.0.0.10', 'fd00::2-fd00::2'])
-  expect(unserved.update(specs)).toBe(found)
+  expect(unserved.ranges(specs).reasons).toBe(found)
 })
 
 it('compacted ranges cover all unhealthy addresses, and expand to the exact ranges', () => {
@@ -43,7 +44,8 @@ it('compacted ranges cover all unhealthy addresses, and expand to the exact rang
     if (i % 50 > 0) served.add(`2001:db8::1:${i}`)
   }
   const { unserved, specs } = setup(texts, served)
-  const found = unserved.update(specs)
+  unserved.update(specs)
+  const found = unserved.ranges(specs).reasons
   expect([...found.keys()][0]).toBe('10.0.0.0-10.0.0.0')
   const lost = new Set(found.keys())
   const subnets = new Set(['10.0.0.0/24', '2001:db8::/64'])
@@ -56,4 +58,19 @@ it('compacted ranges cover all unhealthy addresses, and expand to the exact rang
   expect(expandRanges(compacted, { digest: '', items: ['{', '[]', '5', '["10.0.0.1"]'] }).lost).toEqual(
     new Set(['10.0.0.1']),
   )
+})
+
+it.each([3, 60])('peers learn which of %d unhealthy ranges are strict, and which are kept', count => {
+  const ranges = Array.from({ length: count }, (_, i) => `10.0.0.${2 * i}-10.0.0.${2 * i}`)
+  const own = {
+    unable: {},
+    without: {},
+    subnets: new Set<string>(),
+    unserved: new Map(ranges.map(range => [range, 'down'])),
+    lost: new Set(ranges.filter((_, i) => i % 3 > 0)),
+    strict: new Set(ranges.filter((_, i) => i % 3 === 1)),
+  }
+  const { compacted, details } = compactRanges(own)
+  const received = decodeNodeMetadata(encodeNodeMetadata({ ...compacted, knows: '0123456789abcdef' }))
+  expect(received && details ? expandRanges(received, details) : received).toMatchObject(own)
 })

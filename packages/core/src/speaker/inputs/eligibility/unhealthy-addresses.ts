@@ -1,11 +1,31 @@
 import { addressToNumber, type Service, type ServiceHealth } from '@carillon/model'
 import type { VipSpec, VipSpecs } from '@carillon/model/unstable'
 import { type Family, familyOf, parseAddress } from '@carillon/runtime'
-import { changedKeys, sameMap } from '@carillon/runtime/unstable'
+import { changedKeys, sameList } from '@carillon/runtime/unstable'
 
-interface Failure {
+/** The addresses whose health check fails on this node, as ranges (`a-b`). */
+export interface UnhealthyRanges {
+  /** All of them, each with the reason. */
+  readonly reasons: ReadonlyMap<string, string>
+  /** This node is ineligible for these. */
+  readonly strict: ReadonlySet<string>
+  /** This node keeps its priority for these; see `LastHealthyOwner`. */
+  readonly kept: ReadonlySet<string>
+}
+
+export const onlyStrict = ({ reasons, strict }: UnhealthyRanges): UnhealthyRanges => ({
+  reasons: new Map([...reasons].filter(([range]) => strict.has(range))),
+  strict,
+  kept: new Set(),
+})
+
+/** What a failure means for the election. */
+type Effect = 'lowestPriority' | 'strict' | 'kept'
+
+export interface Failure {
   readonly address: string
   readonly why: string
+  readonly isStrict: boolean
   /** See `ServiceHealth.isBusy`. */
   readonly isBusy: boolean
 }
@@ -27,9 +47,7 @@ export class UnhealthyAddresses implements Disposable {
   readonly #stale = new Set<string>()
   /** By `VipSpec.id`. */
   readonly #failures = new Map<string, readonly Failure[]>()
-  /** The inputs of `#ranges`. */
-  #failing: { readonly specs: VipSpecs; readonly reasons: ReadonlyMap<string, string> } | undefined
-  #ranges: ReadonlyMap<string, string> = new Map()
+  #last: { readonly inputs: readonly unknown[]; readonly ranges: UnhealthyRanges } | undefined
 
   /**
    * @param holdersOf the ids of the specifications that had an address in the last `update`, or undefined if they are unknown
@@ -53,31 +71,44 @@ export class UnhealthyAddresses implements Disposable {
     this.#changed()
   }
 
+  /** Reads the results that have changed. Returns the failures by `VipSpec.id`. */
+  update(specs: VipSpecs): ReadonlyMap<string, readonly Failure[]> {
+    this.#readResults(specs)
+    return this.#failures
+  }
+
   /**
-   * Returns the unhealthy addresses as ranges (`a-b`), each with the reason. The map changes only when its
-   * content does.
+   * The failures of the last `update`.
    *
+   * @param isKept whether this node keeps the addresses of a specification, by its id
    * @param toleratesBusy whether an address counts as healthy although its backend is busy
    */
-  update(
+  ranges(
     specs: VipSpecs,
+    isKept: (id: string) => boolean = () => false,
     toleratesBusy: (address: string) => boolean = () => false,
-  ): ReadonlyMap<string, string> {
-    this.#readResults(specs)
-    const reasons = new Map<string, string>()
-    for (const failures of this.#failures.values())
-      for (const { address, why, isBusy } of failures)
-        if (!(isBusy && toleratesBusy(address))) reasons.set(address, why)
-    if (specs === this.#failing?.specs && sameMap(reasons, this.#failing.reasons)) return this.#ranges
-    this.#failing = { specs, reasons }
+  ): UnhealthyRanges {
+    const failing = new Map<string, FailingAddress>()
+    for (const [id, failures] of this.#failures)
+      for (const { address, why, isStrict, isBusy } of failures) {
+        if (isBusy && toleratesBusy(address)) continue
+        const ordinary = isKept(id) ? 'kept' : 'lowestPriority'
+        // Of the Services that share an address, the strictest decides.
+        if (failing.get(address)?.effect !== 'strict')
+          failing.set(address, { why, effect: isStrict ? 'strict' : ordinary })
+      }
+    const inputs = [
+      specs,
+      ...Array.from(failing, ([address, { why, effect }]) => `${address} ${effect} ${why}`),
+    ]
+    if (this.#last && sameList(inputs, this.#last.inputs)) return this.#last.ranges
     // Healthy addresses matter only between two failing ones.
     const all =
-      reasons.size < 2
-        ? reasons.keys()
+      failing.size < 2
+        ? failing.keys()
         : [...specs.values()].flatMap(({ assignment }) => assignment.addresses)
-    const ranges = toRanges(reasons, new Set(all))
-    if (!sameMap(ranges, this.#ranges)) this.#ranges = ranges
-    return this.#ranges
+    this.#last = { inputs, ranges: toRanges(failing, new Set(all)) }
+    return this.#last.ranges
   }
 
   #readResults(specs: VipSpecs): void {
@@ -97,8 +128,10 @@ export class UnhealthyAddresses implements Disposable {
     const failures: Failure[] = []
     for (const address of assignment.addresses) {
       const why = this.#health?.failureOf(service, address)
-      if (why !== undefined)
-        failures.push({ address, why, isBusy: this.#health?.isBusy?.(service, address) === true })
+      if (why === undefined) continue
+      const isStrict = this.#health?.isStrict?.(service, address) === true
+      const isBusy = !isStrict && this.#health?.isBusy?.(service, address) === true
+      failures.push({ address, why, isStrict, isBusy })
     }
     return failures
   }
@@ -108,29 +141,40 @@ export class UnhealthyAddresses implements Disposable {
   }
 }
 
-interface FailingRange {
-  readonly first: string
-  last: string
+interface FailingAddress {
   readonly why: string
+  readonly effect: Effect
 }
 
-/** Groups failing addresses into ranges. A range spans unassigned addresses and ends before the next healthy address. */
+interface FailingRange extends FailingAddress {
+  readonly first: string
+  last: string
+}
+
+/** Groups failing addresses with the same effect into ranges. A range spans unassigned addresses and ends before the next healthy address. */
 function toRanges(
-  failures: ReadonlyMap<string, string>,
+  failures: ReadonlyMap<string, FailingAddress>,
   addresses: ReadonlySet<string>,
-): ReadonlyMap<string, string> {
+): UnhealthyRanges {
   const all = [...addresses]
     .map(address => ({ address, family: familyOf(address), value: addressToNumber(parseAddress(address)) }))
     .toSorted((a, b) => a.family - b.family || (a.value < b.value ? -1 : 1))
   const ranges: FailingRange[] = []
   let before: Family | undefined
   for (const { address, family } of all) {
-    const why = failures.get(address)
+    const failure = failures.get(address)
     const range = family === before ? ranges.at(-1) : undefined
-    before = why === undefined ? undefined : family
-    if (why === undefined) continue
-    if (range) range.last = address
-    else ranges.push({ first: address, last: address, why })
+    before = failure && family
+    if (!failure) continue
+    if (range?.effect === failure.effect) range.last = address
+    else ranges.push({ ...failure, first: address, last: address })
   }
-  return new Map(ranges.map(({ first, last, why }) => [`${first}-${last}`, why]))
+  const textOf = ({ first, last }: FailingRange): string => `${first}-${last}`
+  const withEffect = (wanted: Effect): ReadonlySet<string> =>
+    new Set(ranges.filter(({ effect }) => effect === wanted).map(textOf))
+  return {
+    reasons: new Map(ranges.map(range => [textOf(range), range.why])),
+    strict: withEffect('strict'),
+    kept: withEffect('kept'),
+  }
 }

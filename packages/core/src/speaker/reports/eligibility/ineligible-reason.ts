@@ -98,11 +98,15 @@ function* conditionReasons({
     return
   }
   for (const [addresses, why] of unhealthy ?? []) {
+    const ordinary = deprioritized?.has(addresses)
+      ? 'has the lowest priority for'
+      : 'is the last healthy owner of'
+    const effect = conditions.strict?.has(addresses) ? 'cannot be elected for' : ordinary
     yield {
       because: 'cannotAnnounce',
       addresses,
       healthCheck: why,
-      message: `has the lowest priority for ${formatRange(addresses, plan)}${why && `: ${why}`}`,
+      message: `${effect} ${formatRange(addresses, plan)}${why && `: ${why}`}`,
       advice: 'check the backend on that node: its health check is failing',
     }
   }

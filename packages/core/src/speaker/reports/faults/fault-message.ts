@@ -14,6 +14,7 @@ export interface AddressFault {
    * - `kernel`: the kernel of a node refuses rules, routes, addresses or sysctls that a feature needs.
    * - `dsrPath`: a path of direct server return fails, so new connections avoid it.
    * - `hook`: a move hook or release hook fails, or its script is missing.
+   * - `outdated`: a node withholds the address, because its address list has a lower revision than that of another node.
    */
   readonly code:
     | 'unannounced'
@@ -24,6 +25,7 @@ export interface AddressFault {
     | 'kernel'
     | 'dsrPath'
     | 'hook'
+    | 'outdated'
   /** The node that announces the address, or should announce it. */
   readonly node?: string
   /** For a `conflict`: the other node that uses the address. Absent if the device is not a known node. */
@@ -70,6 +72,7 @@ export const faultCodes: readonly AddressFault['code'][] = [
   'kernel',
   'dsrPath',
   'hook',
+  'outdated',
 ]
 
 /** Limits of a message: the number of faults, and the characters per text. */

@@ -61,6 +61,7 @@ const eventTypes = {
   kernel: 'kernelRefused',
   dsrPath: 'dsrPathFailed',
   hook: 'hookFailed',
+  outdated: 'configurationRefused',
 } as const
 
 const compareFaults = (a: AddressFault, b: AddressFault): number =>

@@ -129,7 +129,8 @@ export class UnannouncedAddresses {
       const why = isPlanned
         ? this.#withoutSession(address)
         : service && describeUnannounced(plan, service, address, messages.unannounced)
-      if (!why) continue
+      // A program that passes an empty `nodes` wants no node to announce the address.
+      if (!why || why.isIntended) continue
       const known = before?.get(address)
       const dueAt = clock.now() + (slowReasons.has(why.because) ? slowGraceMs : graceMs) - delayMs
       const wasReported = known?.isReported === true || known?.wasReported === true
