@@ -25,12 +25,17 @@ import { libraryMessages } from './messages.ts'
 import type { VipSpeaker } from './vip-speaker.ts'
 import type { Optional } from './virtual-address.ts'
 
+/** The empty tuple makes TypeScript check each item of an array literal, instead of their common supertype. */
+type AnnouncersFor<Data> = unknown extends Data
+  ? readonly AnnouncerFactory[]
+  : readonly (AnnouncerFactory & ReadsData<Data>)[] | readonly []
+
 /** Options of `createSpeaker`. */
 export interface CreateSpeakerOptions<Data = unknown>
   extends Omit<HostOptions, 'announcers'>,
     Optional<{
       /** An announcer from `defineAnnouncer<Data>` must accept the `Data` of the speaker. @default [arp(), ndp()] */
-      announcers: readonly (AnnouncerFactory & (unknown extends Data ? unknown : ReadsData<Data>))[]
+      announcers: AnnouncersFor<Data>
       /**
        * Other speakers: IPs, or a DNS name that resolves to all of them, each with an optional `:port`. One reachable peer is
        * enough, and the list may include this node.
