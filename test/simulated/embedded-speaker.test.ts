@@ -30,7 +30,10 @@ describe('the state of a key', () => {
       state: 'failed',
       message: 'a: provider cannot claim 10.9.1.1: quota',
     })
-    expect([speaker('a').held, speaker('c').explain('web')?.nodes[0]?.announces]).toEqual([[], false])
+    expect([speaker('a').held, speaker('c').explain('web')?.nodes[0]?.announces]).toEqual([
+      [{ key: 'web', address: web.address }],
+      false,
+    ])
     claim = () => {}
     await site.run(10_000)
     expect([states('web'), speaker('a').held.length]).toEqual([['Announced a'], 1])

@@ -1,4 +1,4 @@
-import type { AnnouncerFactory, SpeakerEvent } from '@carillon/core'
+import type { AnnouncerFactory, SpeakerEvent, VipVerdict } from '@carillon/core'
 import { HostHealth } from '@carillon/host'
 import { defaultTiming } from '@carillon/host/unstable'
 import { arp, bgp, defineAnnouncer, ndp, type VirtualAddress } from '@carillon/speaker'
@@ -36,6 +36,7 @@ export interface Deployment extends Instance {
   configure(): void
   /** The owner in the node's status. */
   owner(address: string): string | undefined
+  verdict(address: string): VipVerdict | undefined
   history(): readonly SpeakerEvent[]
 }
 
@@ -120,6 +121,7 @@ async function deployEmbedded(
     ...instance,
     configure,
     owner: address => speaker.owner(address),
+    verdict: address => speaker.state(address)?.verdict,
     history: () => speaker.status().events,
   }
 }
@@ -182,6 +184,7 @@ async function deployDaemon(
     ...instance,
     configure: () => source.set(manifestsOf(context, node)),
     owner: address => speaker.plan?.addresses.get(address)?.node,
+    verdict: address => speaker.verdicts.get(address),
     history: () => speaker.status().events,
   }
 }

@@ -54,6 +54,7 @@ export async function deployPrimary(
     close: () => group.leave(),
     configure() {},
     owner: () => group.leader('primary'),
+    verdict: () => undefined,
     history: () => [],
   }
 }

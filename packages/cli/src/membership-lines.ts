@@ -11,7 +11,7 @@ const livenessTexts = [
 
 /** Names the members that are not alive, and warns if gossip has no key. */
 export function membershipLines(
-  { members, unencrypted }: SpeakerStatus,
+  { node, members, unencrypted, cutOff }: SpeakerStatus,
   terminal: Printer,
 ): readonly string[] {
   const warning = paint(terminal, 'yellow', 'warning')
@@ -20,7 +20,10 @@ export function membershipLines(
     if (names.length === 0) return []
     const text = `${abbreviate(names, 8)} ${names.length === 1 ? singular : plural}`
     // Leaving is planned.
-    return state === 'left' ? text : `${warning}: ${text}`
+    if (state === 'left') return text
+    return cutOff
+      ? `${warning}: ${node} is isolated: either it is cut off itself, or ${text}`
+      : `${warning}: ${text}`
   })
   const noKey =
     'gossip has no key, so any host that reaches its port can take over addresses; use the same key on all nodes (--gossip-key-file, in Kubernetes --ml-secret-key-path)'

@@ -357,3 +357,4 @@ export {
   type SpeakerStatus,
   type TypedClaimContext,
 } from './speaker/index.ts'
+export type { VipVerdict } from './speaker/reports/verdicts/verdict.ts'

@@ -21,7 +21,7 @@ export const topics = {
   neighbourReplies: 4096,
   /** VIPs that the sender has released to the receiver: `speaker/announcers/overlaps.ts`. */
   released: 4096,
-  /** The addresses that an embedded speaker really announces. Handled in `@carillon/speaker`. */
+  /** The addresses that a speaker really announces: `speaker/reports/outcomes/outcome-message.ts`. */
   outcomes: 16 << 20,
   /** The hash buckets in which a node has connections, for direct server return. Handled in `@carillon/host`. */
   claims: 16 << 20,

@@ -167,7 +167,6 @@ export async function createSpeaker<Data = unknown>(
     discovered,
     messages: libraryMessages(!source, standalone),
     plain: addresses && { source: addresses, list: new AddressList(protocolsOf(own)) },
-    announcers: new Set(own.map(({ name }) => name)),
     failOverAfterMs: options.failOverAfterMs,
     readPeers: routers => withPeers(announcers, routers),
   })

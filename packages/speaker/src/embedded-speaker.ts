@@ -9,7 +9,7 @@ import type { AddressEvent } from './ownership.ts'
 import { plainStatus } from './plain-status.ts'
 import { readNodes } from './read-nodes.ts'
 import { SpeakerEmitter } from './speaker-emitter.ts'
-import type { AddressState } from './states/address-state.ts'
+import type { AddressState, DrainOutage } from './states/address-state.ts'
 import { Observer, type ObserverParts } from './states/observer.ts'
 import type { VipSpeaker, VipSpeakerEvents } from './vip-speaker.ts'
 import type { AddressEntry, InvalidAddress, ListOptions, NodeDescription } from './virtual-address.ts'
@@ -164,6 +164,17 @@ export class EmbeddedSpeaker extends SpeakerEmitter implements VipSpeaker {
   #status(of: string | undefined): SpeakerStatus {
     const { plain, node, messages } = this.#parts
     return plain ? plainStatus(node.speaker, plain, messages, of) : node.speaker.status(of)
+  }
+
+  previewDrain(): readonly DrainOutage[] {
+    const { verdicts } = this.#parts.node.speaker
+    const outages: DrainOutage[] = []
+    for (const { key, addresses } of this.states)
+      for (const address of addresses) {
+        const lastNode = verdicts.get(address)?.lastNode
+        if (lastNode?.node === this.name) outages.push({ key, address, message: lastNode.why })
+      }
+    return outages
   }
 
   drain(): Promise<void> {

@@ -23,6 +23,8 @@ export async function openGuestNode(options: NodeOptions & Environment): Promise
     const node = await openNode({
       ...options,
       messages: libraryMessages(source.addressList !== undefined, standalone),
+      // The state of a key needs the owner's report.
+      maxReportingMembers: Number.POSITIVE_INFINITY,
       metrics,
       ...(accept && { accept: { lifetimeSeconds, ...accept } }),
     })

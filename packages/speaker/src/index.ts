@@ -12,6 +12,7 @@ export {
   followInformer,
   informerSource,
   type SpeakerStatus,
+  type VipVerdict,
 } from '@carillon/core'
 export type { AnnouncerFactory } from '@carillon/model'
 export { type BgpAnnouncerOptions, type BgpPeerOptions, bgp } from './bgp.ts'
@@ -21,7 +22,7 @@ export type { AddressExplanation, NodeVerdict } from './explain-address.ts'
 export { type HeldAddress, type HoldAddressOptions, holdAddress } from './hold-address.ts'
 export type { HolderTerm } from './leased-holder.ts'
 export type { AddressEvent } from './ownership.ts'
-export type { AddressState } from './states/address-state.ts'
+export type { AddressState, DrainOutage } from './states/address-state.ts'
 export type { VipSpeaker, VipSpeakerEvents } from './vip-speaker.ts'
 export type {
   AddressEntry,

@@ -124,6 +124,9 @@ export function libraryMessages(hasList: boolean, standalone: boolean): Messages
       'no node can announce IPs, because all are labelled node.kubernetes.io/exclude-from-external-load-balancers: remove the label, or create the speakers with the option ignoreExcludeLb',
     advice: {
       ...operator.advice,
+      announcementFailed: 'see the log of that node',
+      isolated: 'ask another node, and check the link and the gossip key of this node',
+      notReported: 'ask that node itself if this lasts',
       configDiffers: 'give every node the same resources and options',
       noBgpSession: 'see the sessions in status() for the cause',
       announcerFailed: node => `see the log of ${node} for the cause`,

@@ -14,7 +14,7 @@ export interface OwnershipEvents {
    * another node may have announced it: publish the owner again.
    */
   acquired: (event: AddressEvent & { readonly again: boolean }) => void
-  /** This node has stopped announcing the address. */
+  /** This node has given the address up. A failed announcement alone does not cause this: see `stateChanged`. */
   released: (event: AddressEvent) => void
   /** The elected node has changed, as this node sees it. Undefined means no owner. */
   ownerChanged: (

@@ -33,6 +33,7 @@ export function plainStatus(
       name: key,
       pool: null,
       addresses: [...(before?.addresses ?? []), ...service.addresses],
+      verdicts: [...(before?.verdicts ?? []), ...(service.verdicts ?? [])],
       announcements: [...(before?.announcements ?? []), ...service.announcements],
     })
   }

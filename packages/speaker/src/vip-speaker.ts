@@ -5,7 +5,7 @@ import type { BgpPeerOptions } from './bgp.ts'
 import type { AddressExplanation } from './explain-address.ts'
 import type { HttpHandler } from './http-handler.ts'
 import type { AddressEvent, OwnershipEvents } from './ownership.ts'
-import type { AddressState } from './states/address-state.ts'
+import type { AddressState, DrainOutage } from './states/address-state.ts'
 import type { AddressEntry, InvalidAddress, ListOptions, NodeDescription } from './virtual-address.ts'
 
 /** Events of a `VipSpeaker`. */
@@ -72,6 +72,8 @@ export interface VipSpeaker<Data = unknown> extends AsyncDisposable, NodeEventEm
   explain(keyOrAddress: string): AddressExplanation | undefined
   /** Members, announcers, BGP sessions, faults and recent events, as `carillon status --json` shows them. */
   status(): SpeakerStatus
+  /** The VIPs that would go down with `drain`. Empty if another node can serve each VIP of this node. */
+  previewDrain(): readonly DrainOutage[]
   /** Makes this node ineligible, even for addresses that no other node can take. Resolves once it announces nothing, or is undrained. */
   drain(): Promise<void>
   /** Makes a drained node eligible again. */

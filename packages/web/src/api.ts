@@ -1,4 +1,4 @@
-import type { IneligibleReason } from '@carillon/core'
+import type { IneligibleReason, VipVerdict } from '@carillon/core'
 import type { NodeReport, SessionReport } from '@carillon/core/unstable'
 import type { PlanDocument, PlannedAnnouncement, SilenceReason } from '@carillon/model'
 import type { Member, MembershipState } from '@carillon/runtime'
@@ -17,6 +17,8 @@ export interface AddressRow {
   readonly interfaces?: string
   /** Protocols whose advertisements select the pool. */
   readonly protocols: readonly ('bgp' | 'layer2')[]
+  /** What clients get. */
+  readonly verdict?: VipVerdict
   /** The node elected to announce the address on layer 2; absent if no node is elected. */
   readonly owner?: string
   /** Time of the last change of owner, as observed by the queried node. */
@@ -106,6 +108,8 @@ export interface Totals {
   readonly addresses: number
   /** Addresses that some node announces, by any protocol. */
   readonly announced: number
+  /** The number of addresses with each verdict that occurs. */
+  readonly verdicts?: Readonly<Partial<Record<VipVerdict['state'], number>>>
 }
 
 /** The dashboard state other than the address list. Each part is sent when it changes. */

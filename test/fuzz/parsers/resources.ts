@@ -11,11 +11,11 @@ import {
 } from '../../../packages/core/src/speaker/inputs/eligibility/compact-ranges.ts'
 import { readMonitorMessage } from '../../../packages/core/src/speaker/inputs/owner-checks/monitor-message.ts'
 import { readFaults } from '../../../packages/core/src/speaker/reports/faults/fault-message.ts'
+import { readOutcomes } from '../../../packages/core/src/speaker/reports/outcomes/outcome-message.ts'
 import { decodeNodeMetadata } from '../../../packages/model/src/ownership/node-metadata.ts'
 import { segmentsOf } from '../../../packages/model/src/unstable.ts'
 import { readReportMessage } from '../../../packages/speaker/src/queries/report-message.ts'
 import { RouteFailures } from '../../../packages/speaker/src/queries/route-failures.ts'
-import { readOutcomes } from '../../../packages/speaker/src/states/outcome-message.ts'
 import { assertUnpolluted, kindsOf, type Parser, textOf } from '../parser.ts'
 
 /** Expands the input as a peer's exact ranges, one item per line, and compacts the result. */

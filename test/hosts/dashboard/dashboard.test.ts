@@ -130,11 +130,11 @@ describeLab('the dashboard of a three-node cluster', ['chromium', 'bird'], () =>
       await tab.getByText('view from node').waitFor()
       const expected = services.flatMap(({ state, name, addresses, owner, succession }) =>
         state === 'assigned'
-          ? addresses.map(address => [address, `default/${name}`, 'lan', owner, succession[1]])
+          ? addresses.map(address => [address, `default/${name}`, 'serving', 'lan', owner, succession[1]])
           : [],
       )
       await expect
-        .poll(async () => [...(await table(tab)).values()].map(([a, b, c, d, , e]) => [a, b, c, d, e]).sort())
+        .poll(async () => [...(await table(tab)).values()].map(row => row.slice(0, 7).toSpliced(5, 1)).sort())
         .toEqual(expected.sort())
       if (tab !== page) await tab.close()
     }

@@ -4,6 +4,7 @@ import type { Segment } from '../site/site.ts'
 import type { Deadlines } from './deadlines.ts'
 import type { Situation } from './situation.ts'
 import { StabilityChecker } from './stability-checker.ts'
+import { verdictChecker } from './verdict-checker.ts'
 
 /** The guarantee of the default profile. */
 const failoverMs = 2000
@@ -27,6 +28,7 @@ export class VipChecker {
   readonly #deadlines: Deadlines
   readonly #segment: Segment
   readonly #lasting: ReturnType<Deadlines['for']>
+  readonly #checkVerdicts: ReturnType<typeof verdictChecker>
   readonly #stability: StabilityChecker
   /** The node in the client's cache. */
   #cached: ClusterNode | undefined
@@ -48,6 +50,7 @@ export class VipChecker {
     this.#deadlines = deadlines
     this.#segment = segmentOf(address)
     this.#lasting = deadlines.for(address, () => this.#describe())
+    this.#checkVerdicts = verdictChecker(cluster, deadlines, address)
     this.#cached = cluster.nodes.find(({ name }) => name === cluster.client.cache.get(address))
     this.#stability = new StabilityChecker(
       { cluster, address, boundMs: deadlines.boundMs, lasting: this.#lasting },
@@ -167,6 +170,8 @@ export class VipChecker {
     const isSplit = scenario.syncGroup === true && !scenario.vips.every(vip => server?.holds(vip))
     this.#stability.check(situation, server, this.#cachedAt, holders.length > 1 || isSplit)
     this.#checkAgreement(situation, server, limitMs)
+    // No node can see the client's cache, whose errors are `staleCache`.
+    this.#checkVerdicts(situation, server ?? holders.find(node => this.#serves(node, situation)))
   }
 
   #measure(isLost: boolean): void {

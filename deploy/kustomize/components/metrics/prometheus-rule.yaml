@@ -14,35 +14,35 @@ spec:
           labels:
             severity: warning
           annotations:
-            summary: "{{ $labels.pod }} found invalid configuration objects and uses their last valid version, if any"
+            summary: "{{ or $labels.pod $labels.instance }} found invalid configuration objects and uses their last valid version, if any"
         - alert: MetalLBConfigNotLoaded
           expr: metallb_k8s_client_config_loaded_bool == 0
           for: 1m
           labels:
             severity: warning
           annotations:
-            summary: "{{ $labels.pod }} has not loaded a configuration"
+            summary: "{{ or $labels.pod $labels.instance }} has not loaded a configuration"
         - alert: MetalLBAddressPoolExhausted
-          expr: max by (pool) (metallb_allocator_addresses_in_use_total) >= max by (pool) (metallb_allocator_addresses_total)
+          expr: max by (pool) (metallb_allocator_addresses_in_use_total) >= max by (pool) (metallb_allocator_addresses_total{pool!~"host-addresses(-.*)?"})
           for: 1m
           labels:
             severity: critical
           annotations:
             summary: "address pool {{ $labels.pool }} is exhausted"
         - alert: MetalLBAddressPoolUsage75Percent
-          expr: 100 * max by (pool) (metallb_allocator_addresses_in_use_total) / max by (pool) (metallb_allocator_addresses_total) > 75
+          expr: 100 * max by (pool) (metallb_allocator_addresses_in_use_total) / max by (pool) (metallb_allocator_addresses_total{pool!~"host-addresses(-.*)?"}) > 75
           labels:
             severity: warning
           annotations:
             summary: "address pool {{ $labels.pool }} is over 75% used"
         - alert: MetalLBAddressPoolUsage85Percent
-          expr: 100 * max by (pool) (metallb_allocator_addresses_in_use_total) / max by (pool) (metallb_allocator_addresses_total) > 85
+          expr: 100 * max by (pool) (metallb_allocator_addresses_in_use_total) / max by (pool) (metallb_allocator_addresses_total{pool!~"host-addresses(-.*)?"}) > 85
           labels:
             severity: warning
           annotations:
             summary: "address pool {{ $labels.pool }} is over 85% used"
         - alert: MetalLBAddressPoolUsage95Percent
-          expr: 100 * max by (pool) (metallb_allocator_addresses_in_use_total) / max by (pool) (metallb_allocator_addresses_total) > 95
+          expr: 100 * max by (pool) (metallb_allocator_addresses_in_use_total) / max by (pool) (metallb_allocator_addresses_total{pool!~"host-addresses(-.*)?"}) > 95
           labels:
             severity: critical
           annotations:
@@ -53,9 +53,30 @@ spec:
           labels:
             severity: critical
           annotations:
-            summary: "BGP session from {{ $labels.pod }} to {{ $labels.peer }} is down"
+            summary: "BGP session from {{ or $labels.pod $labels.instance }} to {{ $labels.peer }} is down"
     - name: carillon.rules
       rules:
+        - alert: CarillonVIPDown
+          expr: max by (ip, service, cause) (carillon_vip_problem{verdict="down"}) == 1
+          for: 30s
+          labels:
+            severity: critical
+          annotations:
+            summary: "no node serves {{ $labels.ip }} of {{ $labels.service }} ({{ $labels.cause }}): see carillon explain {{ $labels.ip }}"
+        - alert: CarillonVIPDegraded
+          expr: max by (ip, service, cause) (carillon_vip_problem{verdict="degraded"}) == 1
+          for: 5m
+          labels:
+            severity: warning
+          annotations:
+            summary: "{{ $labels.ip }} of {{ $labels.service }} is degraded ({{ $labels.cause }}): see carillon explain {{ $labels.ip }}"
+        - alert: CarillonHookFailing
+          expr: carillon_address_faults{code="hook"} > 0
+          for: 30s
+          labels:
+            severity: critical
+          annotations:
+            summary: "a failover hook for {{ $value }} addresses fails on {{ or $labels.pod $labels.instance }}: see carillon status"
         - alert: CarillonNodeLost
           expr: max(max_over_time(carillon_gossip_members[10m])) > max(carillon_gossip_members)
           labels:
@@ -128,36 +149,36 @@ spec:
           labels:
             severity: warning
           annotations:
-            summary: "{{ $labels.pod }} is ineligible to own addresses ({{ $labels.duty }}): see carillon members for the reason"
+            summary: "{{ or $labels.pod $labels.instance }} is ineligible to own addresses ({{ $labels.duty }}): see carillon members for the reason"
         - alert: CarillonApiServerAway
           expr: carillon_k8s_source_stale_bool == 1
           for: 5m
           labels:
             severity: warning
           annotations:
-            summary: "{{ $labels.pod }} cannot watch the API server and is using its last known state"
+            summary: "{{ or $labels.pod $labels.instance }} cannot watch the API server and is using its last known state"
         - alert: CarillonIpamAway
           expr: carillon_ipam_reachable == 0
           for: 5m
           labels:
             severity: warning
           annotations:
-            summary: "{{ $labels.pod }} cannot reach the IPAM: existing Services keep their IPs, and new Services stay pending"
+            summary: "{{ or $labels.pod $labels.instance }} cannot reach the IPAM: existing Services keep their IPs, and new Services stay pending"
         - alert: CarillonWritesPending
           expr: carillon_k8s_writes_pending{writer!="events"} > 0
           for: 10m
           labels:
             severity: warning
           annotations:
-            summary: "{{ $labels.pod }} has API writes pending for ten minutes ({{ $labels.writer }}): see /readyz for the reason"
+            summary: "{{ or $labels.pod $labels.instance }} has API writes pending for ten minutes ({{ $labels.writer }}): see /readyz for the reason"
         # increase() misses the first conflict, which creates the series, and a device may claim an IP only once. The gauge covers this
         # case.
         - alert: CarillonAddressConflict
-          expr: increase(carillon_layer2_conflicts[5m]) > 0 or on (pod) carillon_address_faults{code="conflict"} > 0
+          expr: increase(carillon_layer2_conflicts[5m]) > 0 or on (instance) carillon_address_faults{code="conflict"} > 0
           labels:
             severity: critical
           annotations:
-            summary: "IP conflict: another device uses an address that {{ $labels.pod }} announces"
+            summary: "IP conflict: another device uses an address that {{ or $labels.pod $labels.instance }} announces"
         # Unannounced addresses and conflicts have separate alerts.
         - alert: CarillonAddressUnreachable
           expr: sum by (code) (carillon_address_faults{code=~"failed|silent|misdirected"}) > 0
@@ -172,11 +193,11 @@ spec:
           labels:
             severity: warning
           annotations:
-            summary: "Direct server return fails for {{ $value }} addresses on {{ $labels.pod }}: see carillon status"
+            summary: "Direct server return fails for {{ $value }} addresses on {{ or $labels.pod $labels.instance }}: see carillon status"
         - alert: CarillonKernelRefused
           expr: carillon_address_faults{code="kernel"} > 0
           for: 1m
           labels:
             severity: warning
           annotations:
-            summary: "the kernel refuses what {{ $value }} addresses need on {{ $labels.pod }}: see carillon status"
+            summary: "the kernel refuses what {{ $value }} addresses need on {{ or $labels.pod $labels.instance }}: see carillon status"

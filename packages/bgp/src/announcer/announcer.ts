@@ -125,9 +125,18 @@ export class BgpPeersAnnouncer implements BgpAnnouncer {
       const entry = this.#entries.get(address)
       if (!entry || (this.#hasDuplicates && seen.has(address))) continue
       if (this.#hasDuplicates) seen.add(address)
-      status.push(entry.status && !this.#pending.has(entry) ? entry.status : this.#describe(entry))
+      status.push(this.#statusOf(entry))
     }
     return status
+  }
+
+  statusOf(address: string): AnnouncementStatus | undefined {
+    const entry = this.#entries.get(address)
+    return entry && this.#statusOf(entry)
+  }
+
+  #statusOf(entry: Entry): AnnouncementStatus {
+    return entry.status && !this.#pending.has(entry) ? entry.status : this.#describe(entry)
   }
 
   sessions(): readonly SessionStatus[] {

@@ -3,7 +3,7 @@ import type { FollowEvents } from '../follow-events.ts'
 import type { Printer } from '../terminal.ts'
 import type { Command } from './command.ts'
 import type { Flags, Options } from './flags/flag.ts'
-import { drainFlags, followFlag, peerFlag, type QueryOptions } from './flags/queries.ts'
+import { checkFlag, drainFlags, followFlag, peerFlag, type QueryOptions } from './flags/queries.ts'
 import { jsonFlag } from './flags/shared.ts'
 
 /** How the commands that query a running speaker reach it. */
@@ -44,7 +44,7 @@ export function queryCommands<F extends Flags>(access: SpeakerAccess<F>): readon
     ),
     query(
       { name: 'status', summary: 'Show which node announces each IP, and any problems' },
-      {},
+      checkFlag,
       async (options, terminal) => (await import('../commands/status.ts')).status(options, terminal),
     ),
     query(

@@ -29,7 +29,7 @@ it('reports why the drain marker file cannot be written', async () => {
   writeFileSync(file, '')
   vi.stubEnv('STATE_DIRECTORY', join(file, 'state'))
   const getStatus = async (): Promise<SpeakerStatus> =>
-    ({ node: 'a', members: [] }) as unknown as SpeakerStatus
+    ({ node: 'a', members: [], services: [] }) as unknown as SpeakerStatus
   const terminal = new Printer({ print: () => {}, warn: () => {}, colour: false })
   const options = {
     getStatus,
@@ -51,6 +51,7 @@ async function withMarker(
   isMarked: boolean,
   hold: boolean,
   status: () => object,
+  ifSafe = false,
 ): Promise<{ readonly outcome: unknown; readonly isMarked: boolean }> {
   const folder = mkdtempSync(join(tmpdir(), 'carillon-'))
   const marker = join(folder, 'a.drained')
@@ -60,13 +61,13 @@ async function withMarker(
   const clock = vi.spyOn(performance, 'now').mockImplementation(() => now)
   const getStatus = async (): Promise<SpeakerStatus> => {
     now += 100_000
-    return { node: 'a', sessions: [], ...status() } as unknown as SpeakerStatus
+    return { node: 'a', sessions: [], services: [], ...status() } as unknown as SpeakerStatus
   }
   const terminal = new Printer({ print: () => {}, warn: () => {}, colour: false })
   const flags = { json: false, recursive: false, standalone: false, ignoreExcludeLb: false, dryRun: false }
   const outcome = await drain(
     'a',
-    { ...flags, getStatus, onHost: true, hold, release: !hold },
+    { ...flags, getStatus, onHost: true, hold, ifSafe, release: !hold },
     terminal,
   ).catch((error: Error) => error.message)
   clock.mockRestore()
@@ -76,6 +77,23 @@ async function withMarker(
 }
 
 const drainedMembers = [{ name: 'a', obstacles: [{ because: 'drained' }] }]
+
+it.each([
+  { ifSafe: false, outcome: 0, isMarked: true },
+  { ifSafe: true, outcome: 1, isMarked: false },
+])('a script drains the last node of a VIP unless it has --if-safe: %j', async ({ ifSafe, ...expected }) => {
+  const verdict = {
+    state: 'noStandby',
+    message: '',
+    advice: '',
+    nodes: ['a'],
+    lastNode: { node: 'a', why: '' },
+  } as const
+  const services = [service('web', '192.0.2.1', { verdicts: [{ address: '192.0.2.1', ...verdict }] })]
+  expect(await withMarker(false, true, () => ({ members: drainedMembers, services }), ifSafe)).toEqual(
+    expected,
+  )
+})
 
 it.each([
   { isMarked: true, hold: true },

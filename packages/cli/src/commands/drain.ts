@@ -1,3 +1,5 @@
+import { once } from 'node:events'
+import { createInterface } from 'node:readline/promises'
 import { setTimeout as pause } from 'node:timers/promises'
 import type { ServiceStatus, SpeakerStatus } from '@carillon/core'
 import { locate } from '@carillon/core/internal'
@@ -9,7 +11,14 @@ import { abbreviate } from '../announcement-lines.ts'
 import type { GetStatus } from '../client.ts'
 import type { ValidateOptions } from '../command-line/flags/plan.ts'
 import type { DrainOptions } from '../command-line/flags/queries.ts'
-import { type DrainDocument, type Drained, describeDrain, withoutNode } from '../shutdown/drain.ts'
+import {
+  type DrainDocument,
+  type Drained,
+  describeDrain,
+  type Outage,
+  outagesWithout,
+  withoutNode,
+} from '../shutdown/drain.ts'
 import { type Printer, paint, table } from '../terminal.ts'
 import { readManifests } from './manifests.ts'
 import { planOf } from './plan.ts'
@@ -21,13 +30,14 @@ const concurrency = 8
 const howToDrain =
   "to move the node's IPs, use --hold on that host; in Kubernetes, label the node node.kubernetes.io/exclude-from-external-load-balancers"
 
-/** `carillon drain`: 0 if every address has a next owner, 1 otherwise. */
+/** `carillon drain`: 0 if every address would still be served, 1 otherwise. */
 export async function drain(
   node: string,
   options: DrainOptions & { readonly onHost: boolean },
   terminal: Printer,
 ): Promise<number> {
   const { manifests, onHost } = options
+  if (options.ifSafe && !options.hold) throw new CarillonError('USAGE', '--if-safe needs --hold')
   if (options.hold || options.release) {
     if (!onHost)
       throw new CarillonError('USAGE', `--hold and --release only work on the host itself: ${howToDrain}`)
@@ -43,7 +53,7 @@ export async function drain(
   else show(document, terminal)
   // Without --dry-run, users may expect the command to move addresses.
   if (!options.dryRun) terminal.warn(`nothing was changed: ${howToDrain}`)
-  return document.orphans.length === 0 ? 0 : 1
+  return document.orphans.length === 0 && !document.outages ? 0 : 1
 }
 
 /** Timeout for the speaker to apply the drain marker, in milliseconds. */
@@ -52,12 +62,17 @@ const applyTimeoutMs = 5000
 /** Creates or removes the drain marker file, and waits until the speaker on this host has applied it. */
 async function holdOrRelease(
   node: string,
-  { getStatus, hold = false }: DrainOptions,
+  { getStatus, hold = false, ifSafe = false }: DrainOptions,
   terminal: Printer,
 ): Promise<number> {
   const status = await getStatus()
   if (status.node !== node)
     throw new CarillonError('USAGE', `the speaker on this host is ${status.node}: run this on ${node}`)
+  const outages = hold ? outagesWithout(node, status.services) : []
+  if (outages.length > 0 && !(await mayCause(outages, ifSafe, terminal))) {
+    terminal.warn(`${node} is not drained`)
+    return 1
+  }
   const wasDrained = isDrained(node)
   const path = setDrained(node, hold)
   const from = performance.now()
@@ -80,6 +95,30 @@ async function holdOrRelease(
       : `${node} is eligible again`,
   )
   return 0
+}
+
+/** Warns of the outages. Scripts without `--if-safe` continue, and a user on a terminal is asked. */
+async function mayCause(outages: readonly Outage[], ifSafe: boolean, terminal: Printer): Promise<boolean> {
+  for (const line of outageLines(outages)) terminal.warn(`warning: ${line}`)
+  if (ifSafe) return false
+  if (!process.stdin.isTTY || !process.stderr.isTTY) return true
+  const prompt = createInterface({ input: process.stdin, output: process.stderr })
+  // Ctrl-D closes the input without an answer.
+  const closed = once(prompt, 'close').then(() => '')
+  const answer = await Promise.race([prompt.question('Drain anyway? [y/N] ').catch(() => ''), closed])
+  prompt.close()
+  return /^y(es)?$/i.test(answer.trim())
+}
+
+/** One line for each cause. */
+function outageLines(outages: readonly Outage[]): readonly string[] {
+  const byCause = new Map<string, Set<string>>()
+  for (const { address, message } of outages)
+    byCause.set(message, (byCause.get(message) ?? new Set<string>()).add(address))
+  return Array.from(
+    byCause,
+    ([message, addresses]) => `${abbreviate([...addresses])} would go down: ${message}`,
+  )
 }
 
 const hasRoutes = ({ sessions }: SpeakerStatus): boolean =>
@@ -174,7 +213,7 @@ function isComplete({ announcements, silent }: ServiceStatus, aliveNodes: readon
   return aliveNodes.every(name => listed.has(name))
 }
 
-function show({ node, addresses, routes, orphans }: DrainDocument, terminal: Printer): void {
+function show({ node, addresses, routes, orphans, outages = [] }: DrainDocument, terminal: Printer): void {
   if (addresses.length + routes.length === 0) {
     terminal.print(`${node} announces nothing: nothing would move`)
     return
@@ -204,5 +243,8 @@ function show({ node, addresses, routes, orphans }: DrainDocument, terminal: Pri
     terminal.print(
       `${paint(terminal, 'red', `${service} (${address}) would not be announced`)}; "carillon explain ${service}" shows why the other nodes are ineligible`,
     )
-  if (orphans.length === 0) terminal.print('every address would still be announced')
+  const orphaned = new Set(orphans.map(({ address }) => address))
+  for (const line of outageLines(outages.filter(({ address }) => !orphaned.has(address))))
+    terminal.print(paint(terminal, 'red', line))
+  if (orphans.length + outages.length === 0) terminal.print('every address would still be announced')
 }

@@ -1,5 +1,5 @@
 import type { SpeakerEvent } from '@carillon/core'
-import { describeFailure } from '@carillon/core/unstable'
+import { describeFailure, mergeMoves } from '@carillon/core/unstable'
 import { CarillonError, type Clock } from '@carillon/runtime'
 import { backOffMs, within } from '@carillon/runtime/unstable'
 import { noService } from '../client.ts'
@@ -21,6 +21,9 @@ const reconnectBackOff = { firstMs: 250, maxMs: 5000 }
 /** Idle timeout of the stream, in milliseconds. A speaker sends a keepalive every 5 s. */
 const idleTimeoutMs = 15_000
 
+/** Up to this many VIPs of one failover get a line each, such as a dual-stack pair or a small sync group. */
+const maxSingleLines = 3
+
 const alarming: readonly SpeakerEvent['type'][] = [
   'addressConflict',
   'addressMisdirected',
@@ -41,6 +44,7 @@ const alarming: readonly SpeakerEvent['type'][] = [
 
 function line(event: SpeakerEvent, terminal: Printer): string {
   const { at, type, syncGroup } = event
+  // Older speakers name the Services that `--address` generates.
   const subject = event.message.replace(/^default\/address-[\da-f-]+ \((\S+)\)/, '$1')
   const message = [subject, syncGroup && `sync group ${groupName(syncGroup)}`, describeFailure(event)]
     .filter(Boolean)
@@ -61,7 +65,7 @@ export async function events(
   if (options.follow) return await new Follower(options, terminal, context).run()
   const { events: latest } = await options.getStatus(noService)
   if (options.json) terminal.json(latest)
-  else for (const event of latest) terminal.print(line(event, terminal))
+  else for (const event of mergeMoves(latest, maxSingleLines)) terminal.print(line(event, terminal))
   return 0
 }
 

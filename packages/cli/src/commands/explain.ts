@@ -10,6 +10,7 @@ import { byOwner } from '../placements.ts'
 import { groupName, serviceName } from '../service-name.ts'
 import { sessionLine } from '../sessions.ts'
 import { type Printer, paint } from '../terminal.ts'
+import { paintedVerdict } from '../verdict-lines.ts'
 import { findServices } from './where.ts'
 
 /** `carillon explain`: 0 if a node announces the Service, 1 otherwise. */
@@ -36,7 +37,16 @@ export async function explain(what: string, options: QueryOptions, terminal: Pri
     return announced ? 0 : 1
   }
   const line = (label: string, text: string): void => terminal.print(`${label.padEnd(12)}${text}`)
-  line(service.namespace === '' ? 'Key' : 'Service', paint(terminal, 'bold', key))
+  if (isGeneratedPool(service.pool)) line('VIP', paint(terminal, 'bold', service.addresses.join(', ')))
+  else line(service.namespace === '' ? 'Key' : 'Service', paint(terminal, 'bold', key))
+  for (const verdict of service.verdicts ?? []) {
+    const which = service.addresses.length > 1 ? `${verdict.address}: ` : ''
+    const detail =
+      verdict.state === 'serving'
+        ? `, by ${abbreviate(verdict.nodes)}`
+        : `: ${verdict.message}; ${verdict.advice}`
+    line('Verdict', `${which}${paintedVerdict(verdict, terminal)}${detail}`)
+  }
   line(
     'State',
     service.reason ? `${service.state}, ${service.reason.code}: ${service.reason.message}` : service.state,

@@ -11,13 +11,18 @@ import { groupName, serviceName } from '../service-name.ts'
 import { sessionTable } from '../sessions.ts'
 import { type Printer, paint, table } from '../terminal.ts'
 import { ago, duration } from '../time.ts'
+import { isProblem, paintedVerdict, verdictLines, verdictOf, verdictsIn } from '../verdict-lines.ts'
 import { problemLines } from './problems.ts'
 
-/** `carillon status`: 0 if a configuration is active, 1 otherwise. */
-export async function status(options: QueryOptions, terminal: Printer): Promise<number> {
+/** `carillon status`: 0 if a configuration is active, 1 otherwise. With `check`, also 1 if a VIP has a problem. */
+export async function status(
+  options: QueryOptions & { readonly check?: boolean },
+  terminal: Printer,
+): Promise<number> {
   const current = await options.getStatus()
   if (options.json) terminal.json(current)
   else show(current, terminal)
+  if (options.check && verdictsIn(current.services).some(isProblem)) return 1
   return current.configuration === 'valid' || current.configuration === 'stale' ? 0 : 1
 }
 
@@ -27,6 +32,8 @@ function show(current: SpeakerStatus, terminal: Printer): void {
     `${paint(terminal, 'bold', current.node)}  carillon ${current.version}, up ${current.upMs === undefined ? ago(current.startedAt, current.now) : duration(current.upMs)}, ` +
       `configuration ${current.configuration}, ${alive} of ${current.members.length} members alive`,
   )
+  for (const line of verdictLines(current.services, current, terminal)) terminal.print(line)
+  for (const line of faultLines(current, terminal)) terminal.print(line)
   for (const line of membershipLines(current, terminal)) terminal.print(line)
   for (const line of problemLines(current.problems, terminal)) terminal.print(line)
   if (current.unanswered)
@@ -34,7 +41,6 @@ function show(current: SpeakerStatus, terminal: Printer): void {
       `${paint(terminal, 'yellow', 'warning')}: cannot reach the expected members at ${abbreviate(current.unanswered)}; "carillon doctor" shows why`,
     )
   for (const line of eligibilityLines(current, terminal)) terminal.print(line)
-  for (const line of faultLines(current, terminal)) terminal.print(line)
   for (const line of leaseLines(current, terminal)) terminal.print(line)
   for (const { what, by, times, at } of current.restored ?? [])
     terminal.print(
@@ -55,12 +61,14 @@ function show(current: SpeakerStatus, terminal: Printer): void {
         .slice(0, 2)
         .join(', ') || '-',
       service.syncGroup === undefined ? '-' : groupName(service.syncGroup),
+      verdictCell(service, terminal),
       service.reason ? `${service.reason.code}: ${service.reason.message}` : '',
     ])
-    const titles = ['SERVICE', 'ADDRESSES', 'OWNER', 'FOR', 'NEXT', 'SYNC GROUP', 'REASON']
+    const titles = ['SERVICE', 'ADDRESSES', 'OWNER', 'FOR', 'NEXT', 'SYNC GROUP', 'VERDICT', 'REASON']
     const hidden = [
       services.every(({ pool }) => isGeneratedPool(pool)) && 'SERVICE',
       services.every(({ syncGroup }) => !syncGroup) && 'SYNC GROUP',
+      services.every(({ verdicts }) => !verdicts) && 'VERDICT',
     ]
     const shown = (row: readonly string[]): string[] =>
       row.filter((_, i) => !hidden.includes(titles[i] ?? ''))
@@ -85,14 +93,24 @@ function show(current: SpeakerStatus, terminal: Printer): void {
   for (const line of failing) terminal.print(paint(terminal, 'red', line))
 }
 
+function verdictCell(service: SpeakerStatus['services'][number], terminal: Printer): string {
+  const verdict = verdictOf(service)
+  return verdict ? paintedVerdict(verdict, terminal) : '-'
+}
+
 /** The layer 2 owner and the nodes that announce by BGP, as far as the status lists them. */
 function announcersOf(
-  { owner, announcements }: SpeakerStatus['services'][number],
+  { owner, announcements, verdicts = [] }: SpeakerStatus['services'][number],
   self: string,
   terminal: Printer,
 ): string {
   const name = (node: string): string => (node === self ? paint(terminal, 'green', node) : node)
-  const nodes = new Set(groupRoutes(announcements).flatMap(group => group.nodes))
+  const serving = verdicts.flatMap(verdict => verdict.nodes)
+  const hasFailures = verdicts.some(({ cause }) => cause === 'announcementFailed')
+  // A planned announcer without a session does not count.
+  const nodes = new Set(
+    hasFailures && owner === null ? serving : groupRoutes(announcements).flatMap(group => group.nodes),
+  )
   const bgp = nodes.size === 0 ? [] : [`bgp ${abbreviate([...nodes].map(name))}`]
   return [...(owner === null ? [] : [name(owner)]), ...bgp].join('; ')
 }

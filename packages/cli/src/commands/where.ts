@@ -6,9 +6,10 @@ import type { GetStatus } from '../client.ts'
 import type { QueryOptions } from '../command-line/flags/queries.ts'
 import { faultLines, leftTo } from '../faults.ts'
 import { byOwner } from '../placements.ts'
-import { serviceName } from '../service-name.ts'
+import { displayName, serviceName } from '../service-name.ts'
 import type { Printer } from '../terminal.ts'
 import { ago } from '../time.ts'
+import { verdictLines, verdictName, verdictsIn } from '../verdict-lines.ts'
 
 type ServiceStatus = SpeakerStatus['services'][number]
 
@@ -71,11 +72,14 @@ export async function where(what: string, options: QueryOptions, terminal: Print
         placements: service.placements.map(item => ({ addresses: item.addresses, ...ownerOf(item) })),
       }),
       announcements: service.announcements,
+      verdicts: service.verdicts,
       reason: service.reason,
     }))
     terminal.json({ services: found, faults })
   } else {
     const address = canonicalAddress(what)
+    for (const line of verdictLines(services, status, terminal)) terminal.print(line)
+    for (const line of faultLines(status, terminal)) terminal.print(line)
     for (const service of services) {
       const held = service.addresses.join(', ') || 'no address'
       for (const { prefix, nodes, peers } of groupRoutes(service.announcements))
@@ -86,7 +90,9 @@ export async function where(what: string, options: QueryOptions, terminal: Print
         if (address === undefined || part.addresses.includes(address))
           for (const line of placeLine(part, status)) terminal.print(line)
     }
-    for (const line of faultLines(status, terminal)) terminal.print(line)
+    for (const verdict of verdictsIn(services))
+      if (verdict.state === 'noStandby')
+        terminal.print(`${verdict.address} has ${verdictName(verdict.state)}: ${verdict.lastNode?.why}`)
   }
   return services.some(item => item.announcements.length > 0) ? 0 : 1
 }
@@ -94,8 +100,11 @@ export async function where(what: string, options: QueryOptions, terminal: Print
 /** Describes which node holds the addresses on layer 2. Yields nothing if they are only announced by BGP. */
 function* placeLine(part: ServiceStatus, { faults, now }: SpeakerStatus): Iterable<string> {
   const { addresses, owner, since, announcements, reason } = part
-  const service = serviceName(part)
-  const held = `${service} (${addresses.join(', ') || 'no address'})`
+  const service = displayName(part)
+  const held =
+    displayName(part) === addresses[0]
+      ? addresses.join(', ')
+      : `${service} (${addresses.join(', ') || 'no address'})`
   const other = leftTo(part, faults)
   if (owner === null) {
     if (announcements.some(({ protocol }) => protocol === 'bgp')) return

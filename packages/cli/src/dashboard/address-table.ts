@@ -1,3 +1,4 @@
+import type { VipVerdict } from '@carillon/core'
 import type { Plan, ServicePlan, SilenceReason } from '@carillon/model'
 import { isGeneratedPool } from '@carillon/model/unstable'
 import type { Link } from '@carillon/runtime'
@@ -23,6 +24,7 @@ export interface Unserved {
 const maxVerdicts = 20
 
 const same = (a: AddressRow, b: AddressRow): boolean =>
+  a.verdict === b.verdict &&
   a.owner === b.owner &&
   a.since === b.since &&
   a.longer === b.longer &&
@@ -88,6 +90,7 @@ export class AddressTable {
     sinceOf: SinceOf,
     startedAt: Date,
     links: readonly Link[] = [],
+    verdicts: ReadonlyMap<string, VipVerdict> = new Map(),
   ): Pick<RowsEvent, 'rows' | 'gone'> {
     const rows = new Map<string, AddressRow>()
     const changed: AddressRow[] = []
@@ -95,6 +98,7 @@ export class AddressTable {
     const unserved = this.#findUnserved(plan)
     const silent = new Set(unserved.map(({ service }) => service))
     let announced = 0
+    const counts: Partial<Record<VipVerdict['state'], number>> = {}
     for (const { address, services, node, decidedBy, advertisement } of plan.addresses.values()) {
       const [first = ''] = services
       const service = plan.services.get(decidedBy ?? first)
@@ -102,9 +106,12 @@ export class AddressTable {
       const since = node === undefined || decidedBy === undefined ? undefined : sinceOf(decidedBy, place)
       // An owner that was seen at startup may have held the address for longer.
       const longer = since !== undefined && since.getTime() - startedAt.getTime() < 5000
+      const verdict = verdicts.get(address)
+      if (verdict) counts[verdict.state] = (counts[verdict.state] ?? 0) + 1
       const row: AddressRow = {
         address,
         services,
+        ...(verdict && { verdict }),
         pool: service?.pool ?? '',
         ...(service?.syncGroup !== undefined && { syncGroup: groupName(service.syncGroup) }),
         ...(isGeneratedPool(service?.pool) && {
@@ -128,7 +135,13 @@ export class AddressTable {
     this.#unserved = unserved
     this.#owned = owned
     const services = [...plan.services.values()].filter(({ state }) => state !== 'ignored').length
-    this.#totals = { services, pending, addresses: rows.size, announced }
+    this.#totals = {
+      services,
+      pending,
+      addresses: rows.size,
+      announced,
+      ...(verdicts.size > 0 && { verdicts: counts }),
+    }
     return { rows: changed, gone }
   }
 

@@ -2,6 +2,7 @@ import type { AddressFault, IneligibleReason, SpeakerEvent, SpeakerStatus } from
 import { type Problem, reasonText } from '@carillon/model'
 import type { Alert, NodeRow, PoolRow, SessionRow } from '@carillon/web'
 import { abbreviate } from '../announcement-lines.ts'
+import type { ProblemGroup } from '../verdict-lines.ts'
 import type { Unserved } from './address-table.ts'
 
 /** Why the source is out of date, and since when. */
@@ -18,6 +19,9 @@ export interface AlertContext {
   readonly problems: readonly Problem[]
   readonly source: SourceFailure | undefined
   readonly unserved: readonly Unserved[]
+  readonly vipProblems?: readonly ProblemGroup[]
+  /** See `SpeakerStatus.cutOff`. */
+  readonly isCutOff?: boolean
   readonly faults?: SpeakerStatus['faults']
   readonly nodes: readonly NodeRow[]
   readonly sessions: readonly SessionRow[]
@@ -56,6 +60,24 @@ function grouped<Item>(
 }
 
 const names = (all: readonly string[]): string => abbreviate(all, 8)
+
+/** Unannounced addresses are skipped: `serviceAlerts` reports them with their Services. So are causes that `faultAlerts` reports. */
+function* verdictAlerts({ vipProblems = [], faults = [] }: AlertContext): Iterable<Alert> {
+  const reported = new Set(faults.map(({ message }) => message))
+  for (const { verdict, subject, addresses } of vipProblems.slice(0, maxListed)) {
+    const { state, cause, message, advice } = verdict
+    if (cause === 'noEligibleNode' || reported.has(message)) continue
+    yield {
+      id: `verdict ${state} ${message}`,
+      severity: state === 'degraded' ? 'warning' : 'error',
+      title: subject,
+      detail: message,
+      advice,
+      search: addresses.length === 1 ? (addresses[0] as string) : state,
+      count: addresses.length,
+    }
+  }
+}
 
 function* sourceAlerts({ source }: AlertContext): Iterable<Alert> {
   if (!source) return
@@ -117,7 +139,7 @@ function unreachableAlert(name: string, isDead: boolean, context: AlertContext):
     const title = `${name} is not responding`
     return single({ id: `suspect ${name}`, severity: 'warning', title, detail, advice, search: name })
   }
-  if (isolationCause(context)) {
+  if (context.isCutOff || isolationCause(context)) {
     const detail = `${node} is isolated; the other nodes may be up and hold its addresses`
     return single({
       id: `dead ${name}`,
@@ -409,6 +431,7 @@ export function findAlerts(context: AlertContext): readonly Alert[] {
   const all = [
     sourceAlerts,
     isolationAlerts,
+    verdictAlerts,
     problemAlerts,
     faultAlerts,
     conflictAlerts,

@@ -32,7 +32,7 @@ class Stage {
   happen(times = 1): void {
     for (let i = 0; i < times; i++) {
       const event: SpeakerEvent = { at: 'then', type: 'announced', message: `${++this.#count}` }
-      this.speaker.events.emit('speaker:event', event)
+      this.speaker.events.emit('history:added', event)
     }
   }
 }

@@ -49,7 +49,7 @@ export class EventStream implements Disposable {
     this.#options = options
     this.#capacity = options.capacity ?? 5000
     this.#events = [...options.speaker.overview().events]
-    options.speaker.events.on('speaker:event', this.#onEvent)
+    options.speaker.events.on('history:added', this.#onEvent)
   }
 
   readonly #onEvent = (event: SpeakerEvent): void => {
@@ -117,6 +117,6 @@ export class EventStream implements Disposable {
 
   [Symbol.dispose](): void {
     this.#cancel?.()
-    this.#options.speaker.events.off('speaker:event', this.#onEvent)
+    this.#options.speaker.events.off('history:added', this.#onEvent)
   }
 }

@@ -10,6 +10,7 @@ import type {
   Parts,
   PartsEvent,
 } from '@carillon/web'
+import { problemGroups } from '../verdict-lines.ts'
 import { AddressTable } from './address-table.ts'
 import { findAlerts, type SourceFailure } from './alerts.ts'
 import { EventLog, eventText } from './event-log.ts'
@@ -69,6 +70,7 @@ export class Feed implements Disposable {
   /** Version of the newest plan. It starts at the wall-clock time, so that it keeps growing across restarts. */
   #plans: number
   #plan: Plan | undefined
+  #verdicts: Speaker['verdicts'] | undefined
   #changed = true
   #cancel: (() => void) | undefined
   #next = { tick: 0, parts: 0, beat: 0, poll: 0, sleep: 0 }
@@ -140,20 +142,22 @@ export class Feed implements Disposable {
   /** Takes the newest plan, and returns the differences. */
   #updateTable(): { readonly rows: readonly AddressRow[]; readonly gone: readonly string[] } {
     const { speaker } = this.#options
-    const { plan } = speaker
-    if (!plan || plan === this.#plan) return { rows: [], gone: [] }
+    const { plan, verdicts } = speaker
+    if (!plan || (plan === this.#plan && verdicts === this.#verdicts)) return { rows: [], gone: [] }
     this.#plan = plan
+    this.#verdicts = verdicts
     return this.#table.update(
       plan,
       (service, place) => speaker.placedSince(service, place),
       speaker.startedAt,
       speaker.links,
+      verdicts,
     )
   }
 
   #collectParts(): Parts {
     const { speaker, gossip, reports, timeline, trouble, clock } = this.#options
-    const { node, version, startedAt, configuration, members, pools, problems, events, faults } =
+    const { node, version, startedAt, configuration, members, pools, problems, events, faults, cutOff } =
       speaker.overview()
     const standing = gossip?.standing() ?? 'confirmed'
     const { owned, totals, unserved } = this.#table
@@ -165,6 +169,10 @@ export class Feed implements Disposable {
       problems,
       source: trouble?.(),
       unserved,
+      vipProblems: problemGroups(
+        Array.from(this.#verdicts ?? [], ([address, verdict]) => ({ address, ...verdict })),
+      ),
+      isCutOff: cutOff === true,
       faults,
       nodes,
       sessions,

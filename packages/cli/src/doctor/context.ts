@@ -18,6 +18,7 @@ import { planOf } from '../commands/plan.ts'
 import { parseAddressFlag, parseEndpoint } from '../endpoint.ts'
 import { resolveJoinTargets } from '../join-targets.ts'
 import type { Printer } from '../terminal.ts'
+import { verdictsIn } from '../verdict-lines.ts'
 import { probeSpeakerFlags } from './probe/gossip.ts'
 
 /** An address and its owner, if known. */
@@ -71,6 +72,9 @@ export async function collectContext(options: DoctorOptions, terminal: Printer):
     ...addressesOf(status?.services ?? []),
   ])
     known.set(entry.address, entry)
+  // An isolated node is elected for every VIP, although another host may hold it.
+  for (const { address, cause } of verdictsIn(status?.services ?? []))
+    if (cause === 'isolated') known.set(address, { address })
   return {
     node,
     status,

@@ -449,7 +449,7 @@ it('warns if replies leave through a tunnel', () => {
 
 describe('speaker', () => {
   const status = (more: object): SpeakerStatus =>
-    ({ node: 'a', members: [], ...more }) as unknown as SpeakerStatus
+    ({ node: 'a', members: [], services: [], ...more }) as unknown as SpeakerStatus
 
   it('does not warn about a node that is excluded on purpose, such as a control plane node', () => {
     const results = (because: string): readonly string[] => {

@@ -1,6 +1,7 @@
 import type { SpeakerStatus } from '@carillon/core'
 import { oftenRemoved } from '@carillon/host/unstable'
 import { expectedReasons } from '../eligibility-lines.ts'
+import { problemGroups, verdictsIn } from '../verdict-lines.ts'
 import { type Finding, findingsOf, type Result } from './finding.ts'
 
 const finding = findingsOf('speaker')
@@ -22,7 +23,14 @@ export function checkSpeaker(status: SpeakerStatus | undefined): readonly Findin
       .filter(({ code, node }) => (code === 'hook' || code === 'kernel') && node === status.node)
       .map(fault => [fault.message, fault]),
   )
+  // The faults of this node have findings of their own.
+  const problems = problemGroups(verdictsIn(status.services)).filter(
+    ({ verdict }) => !local.has(verdict.message),
+  )
   return [
+    ...problems.map(({ subject, verdict: { state, message, advice } }) =>
+      finding('', state === 'down' ? 'error' : 'warning', `${subject}: ${message}`, advice),
+    ),
     ...(obstacles.length === 0
       ? [finding('', 'ok', 'eligible for all of its roles')]
       : obstacles.map(({ because, duty = '', message, advice }) =>

@@ -256,6 +256,7 @@ it('starts the stream with a full snapshot', async () => {
     owner: expect.stringMatching(/^node-[abc]$/),
     since: expect.any(String),
     longer: true,
+    verdict: expect.objectContaining({ state: 'unknown', cause: 'notReported' }),
   })
   expect(await reader.next()).toMatchObject({ event: 'beat', id: expect.stringMatching(/^e-\d+$/) })
 })
@@ -432,12 +433,12 @@ it('streams recent and new events with only=events, and resumes after the last i
   expect(await reader.next()).toMatchObject({ event: 'speaker', id: '', data: { node: 'node-a' } })
   const first = await reader.next()
   expect(first).toMatchObject({ event: 'happened', data: { type: 'started' } })
-  speaker.events.emit('speaker:event', { at: 'now', type: 'peerUp', message: 'one' })
+  speaker.events.emit('history:added', { at: 'now', type: 'peerUp', message: 'one' })
   clock.advance(50)
   let last = first
   while ((last.data as { message: string }).message !== 'one') last = await reader.next()
   reader.close()
-  speaker.events.emit('speaker:event', { at: 'now', type: 'peerUp', message: 'two' })
+  speaker.events.emit('history:added', { at: 'now', type: 'peerUp', message: 'two' })
   for (const again of [await listen('', last.id), await listen(`&since=${last.id}`)]) {
     await again.until('speaker')
     expect(await again.next()).toMatchObject({ data: { message: 'two' } })

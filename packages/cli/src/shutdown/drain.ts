@@ -1,10 +1,12 @@
+import type { SpeakerStatus } from '@carillon/core'
 import type { PlannedAnnouncement, ServiceDocument } from '@carillon/model'
 import { familyOf, formatAddress, maskAddress, parseAddress } from '@carillon/runtime'
 import { compareText } from '@carillon/runtime/unstable'
+import { serviceName } from '../service-name.ts'
 
 /** A Service before a node is drained, and its announcements afterwards. */
 export interface Drained {
-  readonly service: ServiceDocument
+  readonly service: ServiceDocument & Pick<SpeakerStatus['services'][number], 'verdicts'>
   readonly after: readonly PlannedAnnouncement[]
 }
 
@@ -35,6 +37,12 @@ export interface Orphan {
   readonly address: string
 }
 
+/** A VIP that would go down, whether or not a node would still announce it. */
+export interface Outage extends Orphan {
+  /** What keeps the other nodes from serving it. */
+  readonly message: string
+}
+
 /** The effect of stopping the speaker of a node; the output of `carillon drain --dry-run --json`. */
 export interface DrainDocument {
   readonly node: string
@@ -44,9 +52,11 @@ export interface DrainDocument {
   readonly routes: readonly RouteLoss[]
   /** By Service and address. */
   readonly orphans: readonly Orphan[]
+  /** From the verdicts of a running speaker. Absent if there are none. */
+  readonly outages?: readonly Outage[]
 }
 
-const keyOf = ({ namespace, name }: ServiceDocument): string => `${namespace}/${name}`
+const keyOf = serviceName
 
 /** The announced address or prefix. */
 const subjectOf = (announcement: PlannedAnnouncement): string =>
@@ -64,6 +74,15 @@ const isAnnounced = (announcements: readonly PlannedAnnouncement[], address: str
   announcements.some(announcement =>
     announcement.protocol === 'bgp' ? holds(announcement.prefix, address) : announcement.address === address,
   )
+
+/** The VIPs that only this node can serve. */
+export function outagesWithout(node: string, services: readonly Drained['service'][]): readonly Outage[] {
+  const outages: Outage[] = []
+  for (const service of services)
+    for (const { address, lastNode } of service.verdicts ?? [])
+      if (lastNode?.node === node) outages.push({ service: keyOf(service), address, message: lastNode.why })
+  return outages
+}
 
 /** Describes the effect of draining `node`. Pure. */
 export function describeDrain(node: string, drained: readonly Drained[]): DrainDocument {
@@ -97,8 +116,13 @@ export function describeDrain(node: string, drained: readonly Drained[]): DrainD
         orphans.push({ service: key, address })
     }
   }
+  const outages = outagesWithout(
+    node,
+    drained.map(({ service }) => service),
+  )
   return {
     node,
+    ...(outages.length > 0 && { outages }),
     addresses: [...addresses.values()].sort((a, b) => compareText(a.address, b.address)),
     routes: [...routes.values()].sort((a, b) => compareText(a.prefix, b.prefix)),
     orphans: orphans.sort((a, b) => compareText(a.service, b.service) || compareText(a.address, b.address)),

@@ -118,12 +118,20 @@ export interface SpeakerOptions {
    * @default those of the `carillon` program
    */
   readonly messages?: Messages
+  /**
+   * Up to this number of members, each node reports to all others what it announces. In a larger cluster, the verdict of a VIP on
+   * another node is `unknown` unless it has a fault.
+   * @default 64
+   */
+  readonly maxReportingMembers?: number
 }
 
 /** Events of a `Speaker`. */
 export interface SpeakerEvents {
   /** An entry for the event history. */
   'speaker:event': (event: SpeakerEvent) => void
+  /** An entry of the status. It is a `speaker:event`, or stands for the many `ownerChanged` events of one failover. */
+  'history:added': (event: SpeakerEvent) => void
   /** A new plan was applied. */
   'plan:changed': (plan: Plan) => void
   /**
@@ -141,6 +149,8 @@ export interface SpeakerEvents {
    * @param addresses the only VIPs that are affected, if they are known
    */
   'announcements:changed': (addresses?: readonly string[]) => void
+  /** What some node really announces for these VIPs may have changed, and with it their `Speaker.verdicts`. */
+  'outcomes:changed': (addresses: readonly string[]) => void
   /** `Speaker.faults` has changed. */
   'faults:changed': () => void
   /** The configuration problems that affect this node have changed. The list is empty when all are fixed. */

@@ -25,6 +25,7 @@ import type { IneligibleReason } from './reports/eligibility/ineligible-reason.t
 import type { Faults } from './reports/faults/faults.ts'
 import { Journal } from './reports/journal.ts'
 import { operatorMessages } from './reports/messages.ts'
+import type { SpeakerOutcomes } from './reports/outcomes/cluster-outcomes.ts'
 import { Reports } from './reports/reports.ts'
 import {
   configurationOf,
@@ -33,6 +34,7 @@ import {
   type SpeakerOverview,
   type SpeakerStatus,
 } from './reports/status.ts'
+import type { VipVerdict } from './reports/verdicts/verdict.ts'
 
 const noLabels: LabelMap = {}
 
@@ -99,12 +101,15 @@ export class Speaker implements AsyncDisposable {
     this.startedAt = startedAt
     this.#plans = new Debounce(clock, replan)
 
-    const journal = new Journal(options, startedAt, event => events.emit('speaker:event', event))
+    const journal = new Journal(options, startedAt, events)
     const { report, failoverLog } = journal
     const announcers = new AnnouncerSet(options, {
       failoverLog,
       report,
-      changed: addresses => events.emit('announcements:changed', addresses),
+      changed: addresses => {
+        this.#reports.outcomes.invalidate(addresses)
+        events.emit('announcements:changed', addresses)
+      },
       replan,
       schedule: () => {
         if (!this.#closed) this.#plans.within(0)
@@ -151,6 +156,7 @@ export class Speaker implements AsyncDisposable {
       inputs,
       reconciler,
       announcers,
+      finderFor: protocol => this.announcementFinder(protocol),
     })
     const { faults, diagnoser } = this.#reports.faultMonitor
     this.faults = faults
@@ -300,6 +306,16 @@ export class Speaker implements AsyncDisposable {
     return this.#plan
   }
 
+  /** What clients get from each VIP, by address. A new map after each change. */
+  get verdicts(): ReadonlyMap<string, VipVerdict> {
+    return this.#reports.verdicts.all
+  }
+
+  /** Unstable: what each node really announces. */
+  get outcomes(): SpeakerOutcomes {
+    return this.#reports.outcomes
+  }
+
   /** The interfaces of this node. Empty until they have been read. */
   get links(): readonly Link[] {
     return this.#inputs.links ?? []
@@ -415,6 +431,7 @@ export class Speaker implements AsyncDisposable {
     this.#isShuttingDown = true
     this.#ownerChecks.prepareShutdown()
     this.#reports.faultMonitor.prepareShutdown()
+    this.#reports.outcomes[Symbol.dispose]()
     this.#standbyNotifier[Symbol.dispose]()
     this.#announcers.prepareShutdown(shutdown)
   }

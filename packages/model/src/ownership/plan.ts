@@ -9,6 +9,7 @@ import { bgpChecks, bgpIneligibleReason, canServeFrom, prefixesWith } from './bg
 import type { BgpAdvertisement, RoutePlan } from './bgp/route-plan.ts'
 import type { Cluster, NodeFacts } from './cluster.ts'
 import type { AddressPlan, Layer2Advertisement } from './layer2/address-plan.ts'
+import { canHold, electionFor } from './layer2/elect-owner.ts'
 import { type Interfaces, layer2Checks, layer2IneligibleReason, layer2Interfaces } from './layer2/intent.ts'
 import type { PreferredOwners } from './layer2/preferred-owner.ts'
 import { isInSubnet } from './layer2/subnet-index.ts'
@@ -416,6 +417,17 @@ export class Plan {
       return speakers === 'one' ? this.#ownedAddresses(node) : this.#eligibleAddresses(node)
     const prefixes = this.#prefixes(node)
     return speakers === 'each' ? prefixes : prefixes.filter(({ address }) => this.#ownerOf(address) === node)
+  }
+
+  /**
+   * One of the candidates with the highest score after the owner of an address. Unlike the failover order, this costs no hashes.
+   * Undefined if no other node could take over.
+   */
+  standbyFor(address: string): string | undefined {
+    const planned = this.addresses.get(address)
+    const record = this.#state.records.get(planned?.decidedBy ?? '')
+    const election = record && electionFor(address, record.elections, record.assignment)
+    return election?.group.electorate.bestWithout(planned?.node ?? '').find(node => canHold(election, node))
   }
 
   #ownedAddresses(node: string): readonly Layer2Advertisement[] {

@@ -1,8 +1,7 @@
-import type { AddressFault } from '@carillon/core'
-import type { Messages } from '@carillon/core/unstable'
+import type { AddressFault, VipVerdict } from '@carillon/core'
+import { type Messages, type Outcome, severity } from '@carillon/core/unstable'
 import type { Plan } from '@carillon/model'
 import { describeUnannounced } from '@carillon/model/unstable'
-import { type Outcomes, severity } from './outcome.ts'
 
 /** The state of a key, which is the same on all connected nodes. A Kubernetes condition takes `reason` and `message` as they are. */
 export interface AddressState {
@@ -31,6 +30,16 @@ export interface AddressState {
     | 'Unreachable'
   /** Empty if the state is `announced`. */
   readonly message: string
+  /** What clients get. Unlike `state`, it covers health checks, standbys and this node's isolation. With several addresses, the worst. */
+  readonly verdict: VipVerdict
+}
+
+/** A VIP that would go down if this node were drained. */
+export interface DrainOutage {
+  readonly key: string
+  readonly address: string
+  /** What keeps the other nodes from serving it. */
+  readonly message: string
 }
 
 export type Condition = Pick<AddressState, 'state' | 'reason' | 'message'>
@@ -39,7 +48,7 @@ export type Condition = Pick<AddressState, 'state' | 'reason' | 'message'>
 export interface Observations {
   readonly plan: Plan
   readonly messages: Messages
-  readonly outcomesOf: (node: string) => Outcomes | undefined
+  readonly outcomeOf: (node: string, address: string) => Outcome | undefined
   /** By address: the faults that probes have found, and those of this node's outdated list. */
   readonly faults: ReadonlyMap<string, AddressFault>
 }
@@ -85,14 +94,14 @@ export function conditionOf(address: string, serviceKey: string, observations: O
 /** One node with a route is enough. Undefined if no node has tried. */
 function routedCondition(address: string, observations: Observations): Condition | undefined {
   return [...observations.plan.nodes.keys()]
-    .filter(node => observations.outcomesOf(node)?.has(address))
+    .filter(node => observations.outcomeOf(node, address))
     .sort()
     .map(node => reportedBy(node, address, observations))
     .sort((a, b) => severity[a.state] - severity[b.state])[0]
 }
 
-function reportedBy(node: string, address: string, { outcomesOf }: Observations): Condition {
-  const outcome = outcomesOf(node)?.get(address)
+function reportedBy(node: string, address: string, { outcomeOf }: Observations): Condition {
+  const outcome = outcomeOf(node, address)
   if (outcome?.state === 'announced') return announced
   const message = outcome ? `${node}: ${outcome.message}` : `${node} has not confirmed ${address} yet`
   return outcome?.state === 'failed'

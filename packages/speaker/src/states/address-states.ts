@@ -1,4 +1,5 @@
-import type { AddressFault, Speaker } from '@carillon/core'
+import type { AddressFault, Speaker, VipVerdict } from '@carillon/core'
+import { severity, worstVerdict } from '@carillon/core/unstable'
 import type { Plan } from '@carillon/model'
 import { changedKeys, sameList } from '@carillon/runtime/unstable'
 import type { AddressList } from '../addresses/address-list.ts'
@@ -11,9 +12,8 @@ import {
   failed,
   type Observations,
 } from './address-state.ts'
-import { severity } from './outcome.ts'
 
-interface AddressStatesContext extends Pick<Observations, 'outcomesOf' | 'messages'> {
+interface AddressStatesContext extends Pick<Observations, 'outcomeOf' | 'messages'> {
   readonly speaker: Speaker
   /** Absent if the keys are the Services of the program's `source`. */
   readonly plain: { readonly list: AddressList; readonly source: AddressSource } | undefined
@@ -26,9 +26,28 @@ interface Inputs {
   readonly entries: AddressList['entries'] | undefined
   readonly errors: AddressList['errors'] | undefined
   readonly faults: Observations['faults']
+  readonly verdicts: Speaker['verdicts']
 }
 
 const probedFaults: readonly AddressFault['code'][] = ['conflict', 'silent', 'misdirected']
+
+/** The verdict of a key whose addresses are in no plan. Returns `before` if that is equal. */
+function withoutPlan(
+  state: AddressState['state'],
+  message: string,
+  before: VipVerdict | undefined,
+): VipVerdict {
+  if (before?.message === message) return before
+  if (state === 'failed')
+    return { state: 'down', cause: 'noEligibleNode', message, advice: 'correct the entry', nodes: [] }
+  return {
+    state: 'unknown',
+    cause: 'notReported',
+    message,
+    advice: 'ask another node if this lasts',
+    nodes: [],
+  }
+}
 
 /** The state of each key. A state keeps its identity until it changes, and is derived again only if one of its inputs has changed. */
 export class AddressStates {
@@ -48,7 +67,7 @@ export class AddressStates {
   }
 
   update(): void {
-    const { speaker, plain, outcomesOf, messages } = this.#context
+    const { speaker, plain, outcomeOf, messages } = this.#context
     const { plan } = speaker
     const probed = speaker.faults
       .all()
@@ -56,15 +75,24 @@ export class AddressStates {
         ({ code, node }) => probedFaults.includes(code) || (code === 'outdated' && node === speaker.node),
       )
     const faults = new Map(probed.map(fault => [fault.address, fault]))
-    const inputs = { plan, faults, entries: plain?.list.entries, errors: plain?.list.errors }
+    const inputs = {
+      plan,
+      faults,
+      verdicts: speaker.verdicts,
+      entries: plain?.list.entries,
+      errors: plain?.list.errors,
+    }
     const keys = this.#staleKeys(this.#inputs, inputs)
     this.#inputs = inputs
     this.#reported.clear()
-    const observations = plan && { plan, outcomesOf, faults, messages }
+    const observations = plan && { plan, outcomeOf, faults, messages }
     for (const key of keys) this.#update(key, observations)
   }
 
-  #staleKeys(before: Inputs | undefined, { plan, entries, errors, faults }: Inputs): ReadonlySet<string> {
+  #staleKeys(
+    before: Inputs | undefined,
+    { plan, entries, errors, faults, verdicts }: Inputs,
+  ): ReadonlySet<string> {
     const keys = new Set(entries && changedKeys(before?.entries, entries))
     for (const key of errors ? changedKeys(before?.errors, errors) : []) keys.add(key)
     if (!plan) return keys
@@ -72,7 +100,8 @@ export class AddressStates {
       keys.add((plan.services.get(id) ?? before?.plan?.services.get(id))?.entryKey ?? id)
     // The owner of a shared address may change with another Service.
     const replanned = entries ? [] : changedKeys(before?.plan?.addresses, plan.addresses)
-    for (const addresses of [this.#reported, changedKeys(before?.faults, faults), replanned])
+    const judged = changedKeys(before?.verdicts, verdicts)
+    for (const addresses of [this.#reported, changedKeys(before?.faults, faults), judged, replanned])
       for (const address of addresses) for (const key of this.#keysOf(address, plan)) keys.add(key)
     // The reason for a missing owner depends on all nodes.
     if (before?.plan?.nodes !== plan.nodes)
@@ -124,14 +153,18 @@ export class AddressStates {
     const before = this.byKey.get(key)
     let owner: string | undefined
     for (const address of addresses) owner ??= speaker.plan?.addresses.get(address)?.node
+    const verdict =
+      worstVerdict(addresses.map(address => this.#inputs?.verdicts.get(address))) ??
+      withoutPlan(state, message, before?.verdict)
     if (
-      before?.reason === reason &&
+      before?.verdict === verdict &&
+      before.reason === reason &&
       before.message === message &&
       before.owner === owner &&
       sameList(before.addresses, addresses)
     )
       return
-    const next = { key, addresses, state, owner, reason, message }
+    const next = { key, addresses, state, owner, reason, message, verdict }
     this.byKey.set(key, next)
     changed(next)
   }

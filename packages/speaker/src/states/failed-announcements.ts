@@ -1,6 +1,6 @@
+import type { Outcomes } from '@carillon/core/unstable'
 import type { Clock } from '@carillon/runtime'
 import { changedKeys, Debounce } from '@carillon/runtime/unstable'
-import type { Outcomes } from './outcome.ts'
 
 /** Only an owner announces, so a node can test its recovery only by becoming eligible again. Each failed test costs clients. */
 const retryMs = 600_000

@@ -1,10 +1,11 @@
 import type { JSX } from 'preact'
 import { useMemo } from 'preact/hooks'
 import type { FailoverOrderCache } from './failover-order-cache.ts'
-import { duration } from './format.ts'
+import { duration, truncatedList } from './format.ts'
 import { type AddressOrder, type IndexedAddress, sortAddresses } from './indexed-address.ts'
 import type { Store } from './store.ts'
 import { type Column, type Sorting, Table } from './table.tsx'
+import { VerdictLabel } from './verdict-label.tsx'
 
 export interface AddressesProps {
   readonly store: Store
@@ -39,13 +40,13 @@ export function useAddresses(
   )
 }
 
-/** Renders `namespace/name` with the namespace dimmed. */
+/** Renders `namespace/name` with the namespace dimmed. In a narrow column, the namespace is cut first. */
 function ServiceName({ of }: { of: string }): JSX.Element {
   const [namespace, name] = of.split('/')
   return (
-    <span title={of}>
+    <span class="service-name" title={of}>
       <span class="quiet">{namespace}/</span>
-      {name}
+      <span>{name}</span>
     </span>
   )
 }
@@ -101,6 +102,7 @@ export function AddressesView(
         </>
       ),
     },
+    { name: 'verdict', title: 'Verdict', sortable: true, cell: ({ row }) => <VerdictLabel {...row} /> },
     { name: 'pool', title: 'Pool', sortable: true, cell: ({ row }) => row.pool },
     { name: 'interfaces', title: 'Interface', cell: ({ row }) => row.interfaces ?? '' },
     {
@@ -123,7 +125,9 @@ export function AddressesView(
             {row.owner}
           </button>
         ) : row.protocols.includes('bgp') ? (
-          <span class="quiet two-lines">all nodes (BGP)</span>
+          <span class="quiet two-lines">
+            {row.verdict?.nodes.length ? truncatedList(row.verdict.nodes, 2) : 'all nodes'} (BGP)
+          </span>
         ) : (
           <span class="bad">none</span>
         ),

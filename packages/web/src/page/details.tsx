@@ -3,6 +3,7 @@ import { useEffect, useRef, useState } from 'preact/hooks'
 import type { Candidate, ExplanationResponse } from '../api.ts'
 import { duration, number, truncatedList } from './format.ts'
 import type { Store } from './store.ts'
+import { VerdictLabel } from './verdict-label.tsx'
 
 type ExplanationState = ExplanationResponse | 'gone' | 'unreachable' | undefined
 
@@ -157,6 +158,12 @@ export function Details({ store, address, close }: DetailsProps): JSX.Element {
               {duration(store.now() - Date.parse(row.since))}
             </>
           )}
+        </p>
+      )}
+      {row?.verdict && (
+        <p>
+          <VerdictLabel verdict={row.verdict} />
+          {row.verdict.message && `: ${row.verdict.message}; ${row.verdict.advice}`}
         </p>
       )}
       {explanation === 'gone' || (explanation !== undefined && !row) ? (

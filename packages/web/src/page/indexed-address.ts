@@ -21,13 +21,15 @@ export function indexAddress(
   return {
     row,
     key: previous?.key ?? addressKey(row.address),
-    text: [row.address, ...row.services, row.pool, row.owner ?? ''].join(' ').toLowerCase(),
+    text: [row.address, ...row.services, row.pool, row.owner ?? '', row.verdict?.state ?? '']
+      .join(' ')
+      .toLowerCase(),
     movedAt: moved ? now : previous?.movedAt,
   }
 }
 
 /** Keys by which addresses can be sorted. */
-export type AddressOrder = 'address' | 'service' | 'pool' | 'owner' | 'since'
+export type AddressOrder = 'address' | 'service' | 'verdict' | 'pool' | 'owner' | 'since'
 
 const compareText = (a: string, b: string): number => (a < b ? -1 : a > b ? 1 : 0)
 const names = new Intl.Collator('en', { numeric: true })
@@ -35,9 +37,12 @@ const names = new Intl.Collator('en', { numeric: true })
 /** Compares names in natural order: `node-2` before `node-10`. */
 export const byName = (a: string, b: string): number => names.compare(a, b)
 
+const worstFirst = ['down', 'degraded', 'unknown', 'noStandby', 'serving', undefined]
+
 const orders: Readonly<Record<AddressOrder, (a: IndexedAddress, b: IndexedAddress) => number>> = {
   address: (a, b) => compareText(a.key, b.key),
   service: (a, b) => byName(a.row.services[0] ?? '', b.row.services[0] ?? ''),
+  verdict: (a, b) => worstFirst.indexOf(a.row.verdict?.state) - worstFirst.indexOf(b.row.verdict?.state),
   pool: (a, b) => byName(a.row.pool, b.row.pool),
   owner: (a, b) => byName(a.row.owner ?? '', b.row.owner ?? ''),
   // Most recently moved first.

@@ -24,6 +24,18 @@ function Tile({
   )
 }
 
+/** The worst verdict of any address, with its count. */
+function verdictSummary({ verdicts = {} }: Parts['totals']): {
+  readonly note: string
+  readonly tone: string
+} {
+  const { down, degraded, unknown, noStandby } = verdicts
+  if (down) return { note: `${number(down)} down`, tone: 'bad' }
+  if (degraded) return { note: `${number(degraded)} degraded`, tone: 'warn' }
+  if (unknown) return { note: `${number(unknown)} unknown`, tone: 'warn' }
+  return { note: noStandby ? `${number(noStandby)} without standby` : 'all serving', tone: '' }
+}
+
 /** Five tiles that summarize the state of the cluster. */
 export function Summary({ parts, now }: { parts: Parts; now: number }): JSX.Element {
   const { totals, nodes, sessions, timeline, pools } = parts
@@ -31,23 +43,12 @@ export function Summary({ parts, now }: { parts: Parts; now: number }): JSX.Elem
   const absent = nodes.filter(({ liveness }) => liveness === 'absent').length
   const down = nodes.length - alive - absent
   const up = sessions.filter(({ state }) => state === 'Established').length
-  const allSessionsDown = sessions.length > 0 && up === 0
   const moved = timeline.find(({ type, from }) => type === 'moved' && from !== undefined)
-  const unannounced = totals.addresses - totals.announced
+  const addresses = verdictSummary(totals)
   const free = pools.reduce((sum, pool) => sum + pool.availableIPv4, 0)
   return (
     <dl class="summary">
-      <Tile
-        title="Addresses"
-        tone={unannounced > 0 || allSessionsDown ? 'bad' : ''}
-        note={
-          unannounced > 0
-            ? `${number(unannounced)} not announced`
-            : allSessionsDown
-              ? 'not advertised over BGP'
-              : 'all announced'
-        }
-      >
+      <Tile title="Addresses" {...addresses}>
         {number(totals.addresses)}
       </Tile>
       <Tile

@@ -83,8 +83,9 @@ function Entry({ entry, now }: { entry: TimelineEntry; now: number }): JSX.Eleme
       )}
       {count > 1 && addresses.length > 1 && !(type === 'moved' && from === undefined) && (
         <p class="which">
-          {truncatedList(addresses, 3)}
-          {count > addresses.length ? ' …' : ''}
+          {type === 'moved' && count > 4
+            ? `${addresses.slice(0, 3).join(', ')} and ${number(count - 3)} more`
+            : truncatedList(addresses, 3)}
         </p>
       )}
     </li>

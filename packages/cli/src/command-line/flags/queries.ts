@@ -6,11 +6,15 @@ export const peerFlag = { peer: { value: '<name>', description: 'show only this 
 export const followFlag = {
   follow: { description: 'stream new events until Ctrl-C', default: false },
 } as const
+export const checkFlag = {
+  check: { description: 'exit with 1 if a VIP is down or degraded, or this node is cut off', default: false },
+} as const
 const ownDrainFlags = {
   dryRun: { description: 'omit the reminder that nothing was changed', default: false },
   hold: {
     description: 'drain the speaker on this host: hand its IPs over to other nodes until --release',
   },
+  ifSafe: { description: 'with --hold: refuse, and exit with 1, if a VIP would go down' },
   release: { description: 'undo --hold, so that the node is eligible again' },
   manifests: { value: '<path>', description: 'use manifests instead of a running speaker', type: 'many' },
 } as const

@@ -125,6 +125,11 @@ export class AnnouncerSet implements AsyncDisposable {
     })
   }
 
+  /** Whether an announcer only makes this host accept traffic. */
+  isDelivery(name: string): boolean {
+    return this.#delivering.some(({ announcer }) => announcer.name === name)
+  }
+
   /** Resolves when every announcer has started or failed to start. */
   async start(): Promise<void> {
     await Promise.all(this.runners.map(runner => runner.start()))

@@ -59,6 +59,12 @@ export class HeldVips {
     })
   }
 
+  /** Returns a function that finds the state of one VIP. Use it before the announcers change again. */
+  stateFinder(): (address: string) => VipStatus | undefined {
+    const finders = this.probers.map(runner => runner.statusFinder())
+    return address => finders.map(statusOf => statusOf(address)?.vip).find(state => state !== undefined)
+  }
+
   /** The state of each VIP, while this node probes first. */
   states(): readonly (readonly [address: string, state: VipStatus])[] {
     return this.probers.flatMap(runner =>

@@ -149,6 +149,11 @@ export class Reconciler implements Disposable {
     return this.#conditions.own
   }
 
+  /** See `Engine.candidatesVersion`. */
+  get candidatesVersion(): number {
+    return this.#engine.candidatesVersion
+  }
+
   /** Set while a newer address list outdates addresses of this node. */
   get outdated(): OutdatedList | undefined {
     return this.#outdated
@@ -235,8 +240,9 @@ export class Reconciler implements Disposable {
     const failures = this.#unhealthy.update(specs)
     const find = (applied: AppliedPlan): ReadonlySet<string> =>
       keptAsLastHealthyOwner(node, failures, specs, applied)
-    const kept = this.#applied ? find(this.#applied) : noNames
-    this.#kept = { find, ids: kept }
+    // A sticky owner stays anyway, and its peers need to see its failure: see `#toleratesBusy`.
+    const kept = this.#applied && !this.#stickyOwners ? find(this.#applied) : noNames
+    this.#kept = this.#stickyOwners ? undefined : { find, ids: kept }
     const unhealthy = this.#unhealthy.ranges(specs, id => kept.has(id), this.#toleratesBusy())
     // MetalLB's election has no priorities, so in compatibility mode only strict health checks count.
     const priorities = this.#context.peers.isCompatibilityMode

@@ -62,6 +62,8 @@ export interface SpeakerEvent {
   readonly detail?: string
   /** For `ownerChanged`: the sync group, as `namespace/name`. `failure` may concern any of its members. */
   readonly syncGroup?: string
+  /** For `ownerChanged`: the number of moves, if the event stands for a whole failover. `services` then has only the first ten. */
+  readonly count?: number
 }
 
 /**

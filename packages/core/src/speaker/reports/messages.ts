@@ -34,6 +34,10 @@ export interface Messages {
   /** Every node has the exclusion label. */
   readonly allExcluded: string
   readonly advice: {
+    /** For the verdicts with these causes. */
+    readonly announcementFailed: string
+    readonly isolated: string
+    readonly notReported: string
     readonly lacksConfig: string
     readonly configDiffers: string
     readonly noBgpSession: string
@@ -80,6 +84,9 @@ export const operatorMessages = (standalone: boolean): Messages => ({
   allExcluded:
     'no node can announce IPs, because all are labelled node.kubernetes.io/exclude-from-external-load-balancers: remove the label, or start the speakers with --ignore-exclude-lb',
   advice: {
+    announcementFailed: 'run "carillon doctor" on that node',
+    isolated: 'ask another node, and run "carillon doctor" on this node',
+    notReported: 'ask that node itself; older versions and clusters of more than 64 members send no reports',
     lacksConfig: standalone
       ? 'copy the manifests of the other hosts to it'
       : 'check that it can read from the API server',

@@ -1,4 +1,4 @@
-import type { ClassOptions, Plan, Problem, Reason } from '@carillon/model'
+import type { ClassOptions, Plan, Problem, Reason, SessionStatus } from '@carillon/model'
 import type { EventEmitter } from 'eventemitter3'
 import type { AnnouncerSet } from '../announcers/announcer-set.ts'
 import type { Reconciler } from '../election/reconciler.ts'
@@ -14,11 +14,13 @@ import { HealthReport } from './health-report.ts'
 import type { Journal } from './journal.ts'
 import type { Messages } from './messages.ts'
 import { NodeReport } from './node-report.ts'
+import { ClusterOutcomes, type ClusterOutcomesOptions } from './outcomes/cluster-outcomes.ts'
 import { OwnerTracker } from './owner-tracker.ts'
 import { pendingReason } from './pending-reason.ts'
 import { PreferredHosts } from './preferred-hosts.ts'
 import { SpeakerMetrics } from './speaker-metrics.ts'
 import type { StatusParts } from './status.ts'
+import { Verdicts } from './verdicts/verdicts.ts'
 
 interface ReportsContext {
   readonly startedAt: Date
@@ -29,6 +31,8 @@ interface ReportsContext {
   readonly inputs: NodeInputs
   readonly reconciler: Reconciler
   readonly announcers: AnnouncerSet
+  /** See `Speaker.announcementFinder`. */
+  readonly finderFor: ClusterOutcomesOptions['finderFor']
 }
 
 /** Everything that a speaker tells its user about its plans: logs, events, metrics, faults and the status. No election depends on it. */
@@ -38,6 +42,8 @@ export class Reports implements Disposable {
   readonly faultMonitor: FaultMonitor
   readonly metrics: SpeakerMetrics
   readonly owners: OwnerTracker
+  readonly outcomes: ClusterOutcomes
+  readonly verdicts: Verdicts
   readonly #options: SpeakerOptions
   readonly #context: ReportsContext
   /** `startedAt` on the monotonic clock. */
@@ -71,10 +77,40 @@ export class Reports implements Disposable {
       report,
       changed: () => {
         journal.failoverMetrics.setFaults(this.faultMonitor.faults.all())
+        this.verdicts.invalidate()
         events.emit('faults:changed')
       },
     })
     this.#outdated = new OutdatedAddresses(node, this.faultMonitor.faults, log)
+    const sessions = (): readonly SessionStatus[] => announcers.runners.flatMap(runner => runner.sessions())
+    this.outcomes = new ClusterOutcomes({
+      node,
+      clock,
+      membership,
+      maxMembers: options.maxReportingMembers ?? 64,
+      finderFor: context.finderFor,
+      isDelivery: name => announcers.isDelivery(name),
+      sessions,
+      changed: addresses => {
+        this.verdicts.invalidate(addresses)
+        events.emit('outcomes:changed', addresses)
+      },
+    })
+    this.verdicts = new Verdicts({
+      node,
+      clock,
+      metrics,
+      messages,
+      outcomes: this.outcomes,
+      faults: () => this.faultMonitor.faults.all(),
+      isUnconfirmed: () => inputs.rejoin.policy.isIsolated || inputs.rejoin.policy.isPaused,
+      probes: () => announcers.vips.stateFinder(),
+      // Labels also select the nodes of BGP advertisements, for which the engine has no version.
+      selection: () =>
+        this.#active?.vips.config.peers.length
+          ? this.#active.plan.nodes
+          : context.reconciler.candidatesVersion,
+    })
     const links = (): NodeInputs['links'] => inputs.links
     this.eligibility = new EligibilityReport({
       node,
@@ -109,6 +145,9 @@ export class Reports implements Disposable {
     this.#nodes.update(alive, plan)
     this.#health.update(plan, alive)
     this.owners.update(plan)
+    journal.flush()
+    this.outcomes.setPlan(plan)
+    this.verdicts.setPlan(plan)
     journal.failoverMetrics.endPlan()
     this.#preferredHosts?.update(vips, alive ?? [this.#options.node])
     this.faultMonitor.update(plan)
@@ -170,6 +209,8 @@ export class Reports implements Disposable {
       problems: this.#problems(),
       faults: this.faultMonitor.faults,
       owners: this.owners,
+      verdicts: () => this.verdicts.all,
+      isCutOff: inputs.rejoin.policy.isIsolated && !announcers.vips.isAnyVerified,
       events: journal.history.list(),
       ineligibleReasonsOf: (name, member) => this.eligibility.reasonsFor(name, member),
       whyPending: assignments === 'adopt' ? whyPending : undefined,
@@ -179,6 +220,8 @@ export class Reports implements Disposable {
 
   [Symbol.dispose](): void {
     this.eligibility[Symbol.dispose]()
+    this.outcomes[Symbol.dispose]()
+    this.verdicts[Symbol.dispose]()
     this.faultMonitor[Symbol.dispose]()
     this.#nodes[Symbol.dispose]()
     this.#preferredHosts?.[Symbol.dispose]()

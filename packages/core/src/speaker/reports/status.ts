@@ -18,6 +18,7 @@ import { type AddressFault, type FaultReport, faultReport } from './faults/fault
 import type { Faults } from './faults/faults.ts'
 import type { SpeakerEvent } from './history.ts'
 import type { OwnerTracker } from './owner-tracker.ts'
+import type { VipVerdict } from './verdicts/verdict.ts'
 
 /** The status of a speaker and its cluster; `carillon status --json`, `/api/v1/status`. Dates are ISO 8601. */
 export interface SpeakerStatus {
@@ -37,6 +38,8 @@ export interface SpeakerStatus {
   readonly unanswered?: readonly string[]
   /** Present if gossip has no key, and so is neither encrypted nor authenticated. */
   readonly unencrypted?: true
+  /** Present if this node reaches no peer and no neighbour, so that it may be cut off itself. */
+  readonly cutOff?: true
   readonly services: readonly ServiceStatus[]
   readonly pools: PlanDocument['pools']
   readonly problems: readonly Problem[]
@@ -124,6 +127,8 @@ export interface SilentStatus extends SilentNode {
 export type ServiceStatus = Omit<PlanDocument['services'][number], 'silent'> &
   OwnerStatus & {
     readonly silent: readonly SilentStatus[]
+    /** What clients get, for each of `addresses`. Absent in the status of older speakers. */
+    readonly verdicts?: readonly (VipVerdict & { readonly address: string })[]
     /** The nodes in `announcements` that did not report what they really announce. Only in the status of selected Services. */
     readonly unconfirmed?: readonly string[]
     /**
@@ -199,6 +204,8 @@ export interface StatusParts {
   readonly problems: readonly Problem[]
   readonly faults: Faults
   readonly owners: OwnerTracker
+  readonly verdicts: () => ReadonlyMap<string, VipVerdict>
+  readonly isCutOff: boolean
   readonly events: readonly SpeakerEvent[]
   /** Returns why a node is ineligible. */
   readonly ineligibleReasonsOf: (name: string, member?: Member) => readonly IneligibleReason[]
@@ -271,6 +278,11 @@ function servicesOf(parts: StatusParts): readonly ServiceStatus[] {
   if (!plan) return []
   const detail = detailAdder(parts)
   const selected = select(plan, of)
+  const verdicts = selected.length > 0 ? parts.verdicts() : undefined
+  const verdictOf = (address: string): NonNullable<ServiceStatus['verdicts']> => {
+    const verdict = verdicts?.get(address)
+    return verdict ? [{ address, ...verdict }] : []
+  }
   const all = [...plan.nodes.keys()].sort(compareText)
   const complete = of !== undefined || selected.length * all.length <= maxVerdicts
   const nodes = complete ? all : [node]
@@ -298,6 +310,7 @@ function servicesOf(parts: StatusParts): readonly ServiceStatus[] {
       ...(service.syncGroup !== undefined && { syncGroup: service.syncGroup }),
       reason,
       silent: described.silent.map(entry => detail(entry, described.addresses)),
+      verdicts: service.addresses.flatMap(verdictOf),
       ...first,
       ...(placements.length > 1 && { placements }),
     }
@@ -362,6 +375,7 @@ export function describeOverview(parts: StatusParts): SpeakerOverview {
     }),
     ...(unanswered.length > 0 && { unanswered }),
     ...(parts.unencrypted && { unencrypted: true }),
+    ...(parts.isCutOff && { cutOff: true }),
     pools: plan?.pools ?? [],
     problems,
     faults,

@@ -198,6 +198,11 @@ export class Engine {
     }
   }
 
+  /** Changes whenever the candidates of any layer 2 election do. */
+  get candidatesVersion(): number {
+    return this.#candidatesVersion
+  }
+
   /** The winner of each address in the latest plan, for nodes with a divergent election config. */
   winners(): ReadonlyMap<string, Winner> {
     const { rivals: _, ...overrides } = this.#overrides

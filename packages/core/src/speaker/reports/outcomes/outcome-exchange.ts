@@ -1,7 +1,7 @@
-import { SpeakerMessages } from '@carillon/core/internal'
-import { type Outgoing, PeerDelivery } from '@carillon/core/unstable'
 import type { Clock, Membership } from '@carillon/runtime'
 import { changedKeys, compareText, Debounce } from '@carillon/runtime/unstable'
+import { type Outgoing, PeerDelivery } from '../../../peer-delivery.ts'
+import { SpeakerMessages } from '../../../speaker-messages.ts'
 import { type Outcome, type Outcomes, sameOutcome } from './outcome.ts'
 import { encodeOutcomes, type OutcomeMessage, readOutcomes } from './outcome-message.ts'
 
@@ -17,9 +17,20 @@ interface PeerReport extends Report, Pick<OutcomeMessage, 'readsChanges'> {
   hasGap: boolean
 }
 
+interface OutcomeExchangeOptions {
+  readonly from: string
+  readonly membership: Membership
+  readonly clock: Clock
+  /** The peers with which this node exchanges outcomes. */
+  readonly recipients: () => ReadonlySet<string>
+  /** Called with the addresses for which a peer's outcome has changed. */
+  readonly changed: (addresses: Iterable<string>) => void
+}
+
 /** Sends the outcomes of this node to all peers, first complete and then their changes, and keeps theirs. No election depends on outcomes. */
 export class OutcomeExchange implements Disposable {
   readonly #membership: Membership
+  readonly #recipients: OutcomeExchangeOptions['recipients']
   readonly #changed: (addresses: Iterable<string>) => void
   readonly #delivery: PeerDelivery<Report>
   readonly #sending: Debounce
@@ -29,13 +40,8 @@ export class OutcomeExchange implements Disposable {
   #own: Report
   #isClosed = false
 
-  /** @param changed called with the addresses for which a peer's outcome has changed */
-  constructor(
-    from: string,
-    membership: Membership,
-    clock: Clock,
-    changed: (addresses: Iterable<string>) => void,
-  ) {
+  constructor({ from, membership, clock, recipients, changed }: OutcomeExchangeOptions) {
+    this.#recipients = recipients
     this.#own = {
       from,
       startedAt: clock.date().getTime(),
@@ -82,8 +88,7 @@ export class OutcomeExchange implements Disposable {
   }
 
   #updatePeers(): void {
-    const peers = new Set(this.#membership.alive())
-    peers.delete(this.#own.from)
+    const peers = this.#recipients()
     this.#delivery.setPeers(peers)
     for (const [name, { outcomes }] of this.#received) {
       if (peers.has(name)) continue
@@ -112,7 +117,7 @@ export class OutcomeExchange implements Disposable {
 
   #receive(message: OutcomeMessage | undefined): void {
     // A peer that this node considers dead is asked again when it joins.
-    if (!message || this.#isClosed || !this.#membership.alive()?.has(message.from)) return
+    if (!message || this.#isClosed || !this.#recipients().has(message.from)) return
     const { from, startedAt, sequence, base, wantsReply } = message
     const known = this.#received.get(from)
     const isSameProcess = known?.startedAt === startedAt

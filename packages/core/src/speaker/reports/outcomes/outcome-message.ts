@@ -1,5 +1,5 @@
-import { encodeMessage } from '@carillon/core/internal'
 import { isCount, truncate, type UnknownRecord } from '@carillon/runtime/unstable'
+import { encodeMessage } from '../../../speaker-messages.ts'
 import { announced, type Outcome, type Outcomes } from './outcome.ts'
 
 /** The outcomes of a node. A complete message replaces those with a lower `sequence`, and those of an earlier process. */

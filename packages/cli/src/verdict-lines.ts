@@ -1,0 +1,85 @@
+import type { SpeakerStatus, VipVerdict } from '@carillon/core'
+import { verdictSeverity, worstVerdict } from '@carillon/core/unstable'
+import { abbreviate } from './announcement-lines.ts'
+import { type Printer, paint } from './terminal.ts'
+
+type ServiceStatus = SpeakerStatus['services'][number]
+export type AddressVerdict = VipVerdict & { readonly address: string }
+
+/** Each VIP once, although Services may share it. */
+export function verdictsIn(
+  services: readonly Pick<ServiceStatus, 'addresses' | 'verdicts'>[],
+): readonly AddressVerdict[] {
+  const all = services.flatMap(({ addresses, verdicts = [] }) =>
+    verdicts.filter(({ address }) => addresses.includes(address)),
+  )
+  return [...new Map(all.map(verdict => [verdict.address, verdict])).values()]
+}
+
+/** Undefined for a Service without an address, and in the status of an older speaker. */
+export const verdictOf = (service: ServiceStatus): VipVerdict | undefined =>
+  worstVerdict(verdictsIn([service]))
+
+/** Whether a verdict needs attention. A peer that sends no reports does not, and neither does an empty `nodes`. */
+export const isProblem = ({ state, cause }: VipVerdict): boolean =>
+  verdictSeverity[state] >= verdictSeverity.unknown && cause !== 'notReported' && cause !== 'noNodes'
+
+export const verdictName = (state: VipVerdict['state']): string =>
+  state === 'noStandby' ? 'no standby' : state
+
+const colours = {
+  serving: 'green',
+  noStandby: 'yellow',
+  unknown: 'yellow',
+  degraded: 'yellow',
+  down: 'red',
+} as const
+
+export const paintedVerdict = ({ state }: VipVerdict, terminal: Printer): string =>
+  paint(terminal, colours[state], verdictName(state))
+
+/** VIPs with the same problem. */
+export interface ProblemGroup {
+  readonly verdict: VipVerdict
+  readonly addresses: readonly string[]
+  /** Such as `192.0.2.1, 192.0.2.2 are down`. */
+  readonly subject: string
+}
+
+/** The problems, worst first. Messages that differ only in the VIP count as the same. */
+export function problemGroups(verdicts: Iterable<AddressVerdict>): readonly ProblemGroup[] {
+  const groups = new Map<string, { readonly verdict: VipVerdict; readonly addresses: string[] }>()
+  for (const verdict of verdicts) {
+    if (!isProblem(verdict)) continue
+    const key = `${verdict.state} ${verdict.message.replaceAll(verdict.address, '')}`
+    const group = groups.get(key) ?? { verdict, addresses: [] }
+    group.addresses.push(verdict.address)
+    groups.set(key, group)
+  }
+  return [...groups.values()]
+    .sort((a, b) => verdictSeverity[b.verdict.state] - verdictSeverity[a.verdict.state])
+    .map(({ verdict, addresses }) => {
+      const verb = addresses.length === 1 ? 'is' : 'are'
+      const state = verdict.state === 'unknown' ? 'in an unknown state' : verdict.state
+      return { verdict, addresses, subject: `${abbreviate(addresses)} ${verb} ${state}` }
+    })
+}
+
+const maxLines = 20
+
+/** One line for each problem of these Services, with its cause and what to do. */
+export function verdictLines(
+  services: readonly ServiceStatus[],
+  { faults = [] }: Pick<SpeakerStatus, 'faults'>,
+  terminal: Printer,
+): readonly string[] {
+  const printedFaults = new Set(faults.map(({ message }) => message))
+  const groups = problemGroups(verdictsIn(services))
+  const lines = groups.slice(0, maxLines).map(({ verdict: { state, message, advice }, subject }) => {
+    const label = state === 'down' ? paint(terminal, 'red', 'error') : paint(terminal, 'yellow', 'warning')
+    // The line of the fault follows.
+    if (printedFaults.has(message)) return `${label}: ${subject}`
+    return `${label}: ${subject}: ${message}; ${advice}`
+  })
+  return groups.length > maxLines ? [...lines, `and ${groups.length - maxLines} more problems`] : lines
+}

@@ -1,0 +1,187 @@
+import type { Plan, SessionStatus } from '@carillon/model'
+import type { Clock, Membership } from '@carillon/runtime'
+import {
+  changedKeys,
+  cooldownFactor,
+  Debounce,
+  sameList,
+  sameMap,
+  VersionedMap,
+} from '@carillon/runtime/unstable'
+import { type LocalOutcome, localOutcomeReader, type OutcomeSources } from './local-outcome.ts'
+import { type Outcome, sameOutcome } from './outcome.ts'
+import { OutcomeExchange } from './outcome-exchange.ts'
+
+export interface ClusterOutcomesOptions extends Pick<OutcomeSources, 'finderFor' | 'isDelivery'> {
+  readonly node: string
+  readonly clock: Clock
+  readonly membership: Membership | undefined
+  /** Each node sends its outcomes to all others, so a larger cluster exchanges none. */
+  readonly maxMembers: number
+  readonly sessions: () => readonly SessionStatus[]
+  /** Called with the addresses whose outcome may have changed, on any node. */
+  readonly changed: (addresses: readonly string[]) => void
+}
+
+/** The part of `ClusterOutcomes` from which an embedded speaker derives its events and states. */
+export interface SpeakerOutcomes {
+  readonly own: ReadonlyMap<string, LocalOutcome>
+  of(node: string, address: string): Outcome | undefined
+  readonly userOf: (address: string) => string | undefined
+  setContested(contested: ReadonlyMap<string, string>): void
+}
+
+/** Announcers report one address at a time, so their reports are collected for at least this long. */
+const collectMs = 10
+
+/** A failed connection attempt has no event, so sessions are polled while one is down. */
+const sessionPollMs = 1000
+
+/** A session without an error counts as failed after this time. It may be waiting for a router that never connects. */
+const sessionStartMs = 10_000
+
+const noPeers: ReadonlySet<string> = new Set()
+
+/** What each node really announces: this node reads its announcers, and the peers report theirs. */
+export class ClusterOutcomes implements SpeakerOutcomes, Disposable {
+  readonly #options: ClusterOutcomesOptions
+  readonly #exchange: OutcomeExchange | undefined
+  readonly #publishing: Debounce
+  readonly #sessionPolls: Debounce
+  #plan: Plan | undefined
+  #own = VersionedMap.empty<LocalOutcome>()
+  #contested: ReadonlyMap<string, string> = new Map()
+  #sessionFailures: ReadonlyMap<string, string> = new Map()
+  /** The addresses for which the announcers must be read again. */
+  readonly #unread = new Set<string>()
+  #delayMs = collectMs
+  #isClosed = false
+
+  constructor(options: ClusterOutcomesOptions) {
+    const { node, clock, membership, changed } = options
+    this.#options = options
+    this.#publishing = new Debounce(clock, () => this.#publish())
+    this.#sessionPolls = new Debounce(clock, () => this.#pollSessions())
+    const recipients = (): ReadonlySet<string> =>
+      this.areExchanged ? new Set([...(membership?.alive() ?? [])].filter(name => name !== node)) : noPeers
+    this.#exchange =
+      membership &&
+      new OutcomeExchange({
+        from: node,
+        membership,
+        clock,
+        recipients,
+        changed: addresses => changed([...addresses]),
+      })
+  }
+
+  /** False in a cluster that is too large. */
+  get areExchanged(): boolean {
+    return (this.#options.membership?.alive()?.size ?? 1) <= this.#options.maxMembers
+  }
+
+  /** The outcomes of this node, by address. A new version after each change. */
+  get own(): ReadonlyMap<string, LocalOutcome> {
+    this.#read()
+    return this.#own
+  }
+
+  /** Undefined if the node has not reported on the address. */
+  of(node: string, address: string): Outcome | undefined {
+    return (node === this.#options.node ? this.own : this.#exchange?.outcomesOf(node))?.get(address)
+  }
+
+  /** The key of a contested address on the node that has run longest. */
+  readonly userOf = (address: string): string | undefined => this.#exchange?.userOf(address)
+
+  /** @param contested the key of each address that several entries of this node's list request */
+  setContested(contested: ReadonlyMap<string, string>): void {
+    if (contested === this.#contested) return
+    this.#contested = contested
+    if (!this.#isClosed) this.#publishing.within(0)
+  }
+
+  /** Call with each plan, once the announcers have it. */
+  setPlan(plan: Plan): void {
+    const before = this.#plan
+    this.#plan = plan
+    // Which routes count for an address, and under which key, follows from the plan.
+    const mayBeAnnounced = (address: string): boolean =>
+      this.#own.has(address) || plan.addresses.get(address)?.node === undefined
+    this.invalidate([...changedKeys(before?.addresses, plan.addresses)].filter(mayBeAnnounced))
+  }
+
+  /** Call when the announcers have changed these addresses. */
+  invalidate(addresses: readonly string[]): void {
+    if (addresses.length === 0) return
+    for (const address of addresses) this.#unread.add(address)
+    if (!this.#isClosed) this.#publishing.within(this.#delayMs)
+    this.#options.changed(addresses)
+  }
+
+  #read(): void {
+    if (this.#unread.size === 0) return
+    const affected = this.#readSessions()
+    const read = localOutcomeReader({
+      ...this.#options,
+      plan: this.#plan,
+      sessionFailures: this.#sessionFailures,
+    })
+    const changes = new Map<string, LocalOutcome | undefined>()
+    for (const address of this.#unread) {
+      const before = this.#own.get(address)
+      const after = read(address, before)
+      if (!sameOutcome(before, after) || !sameList(before?.keys ?? [], after?.keys ?? []))
+        changes.set(address, after)
+    }
+    this.#unread.clear()
+    this.#own = this.#own.with(changes)
+    if (affected.length > 0) this.#options.changed(affected)
+  }
+
+  /** If the failures have changed, marks all addresses that are not announced as unread. Returns these addresses. */
+  #readSessions(): readonly string[] {
+    const { clock, sessions } = this.#options
+    const failures = new Map<string, string>()
+    for (const {
+      peer,
+      address = peer,
+      downSince,
+      lastError,
+      waiting = 'the router does not respond',
+    } of sessions()) {
+      if (!downSince) continue
+      if (!this.#isClosed) this.#sessionPolls.within(sessionPollMs)
+      const isStarting = !lastError && clock.date().getTime() - downSince.getTime() < sessionStartMs
+      if (!isStarting)
+        failures.set(peer, `the BGP session with ${address} is down: ${lastError?.message ?? waiting}`)
+    }
+    if (sameMap(failures, this.#sessionFailures)) return []
+    this.#sessionFailures = failures
+    const affected = [...this.#own]
+      .filter(([, { state }]) => state !== 'announced')
+      .map(([address]) => address)
+    for (const address of affected) this.#unread.add(address)
+    return affected
+  }
+
+  #pollSessions(): void {
+    this.invalidate(this.#readSessions())
+  }
+
+  #publish(): void {
+    const { clock } = this.#options
+    const startedAt = clock.now()
+    const { own } = this
+    this.#exchange?.publish(own, this.#contested)
+    this.#delayMs = Math.max(collectMs, cooldownFactor * (clock.now() - startedAt))
+  }
+
+  /** Stops the exchange. `own` still follows the announcers. */
+  [Symbol.dispose](): void {
+    this.#isClosed = true
+    this.#publishing.cancel()
+    this.#sessionPolls.cancel()
+    this.#exchange?.[Symbol.dispose]()
+  }
+}

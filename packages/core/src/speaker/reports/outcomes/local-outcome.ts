@@ -1,0 +1,82 @@
+import type { PeerRoute, Plan, Protocol, ServicePlan } from '@carillon/model'
+import type { Announcement } from '../../announcers/announcement.ts'
+import { announced, type Outcome, severity } from './outcome.ts'
+
+/** What this node does for an address: the worst result of any announcer. */
+export interface LocalOutcome extends Outcome {
+  /** The keys for which this node has acquired the address. A later failure does not end that, because the node still has the address. */
+  readonly keys: readonly string[]
+}
+
+export interface OutcomeSources {
+  readonly plan: Plan | undefined
+  /** See `Speaker.announcementFinder`. */
+  readonly finderFor: (protocol: Protocol) => (address: string) => readonly Announcement[]
+  /** Whether an announcer only makes this host accept traffic. */
+  readonly isDelivery: (announcer: string) => boolean
+  /** By BGP peer, why its session is down. A session that is only starting is absent. */
+  readonly sessionFailures: ReadonlyMap<string, string>
+}
+
+const noKeys: readonly string[] = []
+
+/**
+ * Returns a function that reads the announcers for one address, and returns undefined if this node does not announce it. The plan would
+ * not do, because a paused node is elected but silent. An address without a layer 2 owner counts on every node that announces it by BGP.
+ */
+export function localOutcomeReader({
+  plan,
+  finderFor,
+  isDelivery,
+  sessionFailures,
+}: OutcomeSources): (address: string, before: LocalOutcome | undefined) => LocalOutcome | undefined {
+  const findLayer2 = finderFor('layer2')
+  const findRoutes = finderFor('bgp')
+
+  function outcomeOf(address: string, { advertisement, status, announcer }: Announcement): Outcome {
+    const { state, error } = status
+    if (state === 'announced') return announced
+    const peers = (advertisement.options.peers ?? []) as readonly PeerRoute[]
+    const causes = peers.map(({ peer }) => sessionFailures.get(peer))
+    // A route stays pending for as long as its sessions are retried.
+    if (state === 'pending' && causes.length > 0 && !causes.includes(undefined))
+      return { state: 'failed', message: causes.join('; ') }
+    return { state, message: error?.message ?? `${announcer} has not announced ${address} yet` }
+  }
+
+  return (address, before) => {
+    let worst: Outcome | undefined
+    let keys = noKeys
+
+    /** The announcers of local delivery come last. */
+    function add(found: Announcement, ownKeys: readonly string[]): void {
+      const outcome = outcomeOf(address, found)
+      const isOwn = !isDelivery(found.announcer ?? '')
+      // A route counts only once a router has it.
+      const acquires =
+        outcome.state === 'announced' || (outcome.state === 'pending' && !found.advertisement.options.peers)
+      const acquired = acquires ? ownKeys : ownKeys.filter(key => before?.keys.includes(key))
+      if (isOwn && acquired.length > 0)
+        keys = keys === noKeys ? acquired : [...new Set([...keys, ...acquired])]
+      if (worst && severity[outcome.state] <= severity[worst.state]) return
+      // Local delivery alone announces nothing, so only its failure counts.
+      if (worst || isOwn || outcome.state === 'failed') worst = outcome
+    }
+
+    for (const found of findLayer2(address)) {
+      const { key, services } = found.advertisement
+      add(found, key === undefined ? services : [key])
+    }
+    for (const id of plan?.addresses.get(address)?.services ?? []) {
+      const service = plan?.services.get(id) as ServicePlan
+      for (const prefix of service.prefixesWith(address))
+        for (const found of findRoutes(prefix)) {
+          if (!found.advertisement.services.includes(id)) continue
+          if (!service.protocols.includes('layer2')) add(found, [service.entryKey ?? id])
+          // With a layer 2 owner, only that node reports on the address.
+          else if (worst || service.owner === undefined) add(found, noKeys)
+        }
+    }
+    return worst && { state: worst.state, message: worst.message, keys }
+  }
+}

@@ -1,0 +1,101 @@
+import { type Plan, rangesHave, type ServicePlan } from '@carillon/model'
+import { describeUnannounced, everyAddress, HealthCheckFailures, segmentsOf } from '@carillon/model/unstable'
+import { describeVip, type VipStatus } from '@carillon/runtime/unstable'
+import type { AddressFault } from '../faults/fault-message.ts'
+import type { Messages } from '../messages.ts'
+import type { ClusterOutcomes } from '../outcomes/cluster-outcomes.ts'
+import type { NodeFindings, VipFindings } from './verdict.ts'
+
+/** What this node knows about the whole cluster at one moment. */
+export interface Observations {
+  readonly node: string
+  readonly plan: Plan
+  readonly messages: Messages
+  readonly outcomes: Pick<ClusterOutcomes, 'of' | 'areExchanged'>
+  /** By address. */
+  readonly faults: ReadonlyMap<string, readonly AddressFault[]>
+  /** This node is isolated, or was paused. */
+  readonly isUnconfirmed: boolean
+  /** The result of this node's probes for a VIP. */
+  readonly probeOf: (address: string) => VipStatus | undefined
+}
+
+/** Without reports, further nodes would change no verdict. */
+const maxUnreportedAnnouncers = 3
+
+/** Collects the inputs of `verdictOf`. Undefined if no Service has the address. */
+export function findingsFor(address: string, observations: Observations): VipFindings | undefined {
+  const { plan, outcomes, messages } = observations
+  const planned = plan.addresses.get(address)
+  const services = planned?.services.map(id => plan.services.get(id) as ServicePlan) ?? []
+  const [first] = services
+  if (!planned || !first) return undefined
+  const checks = HealthCheckFailures.in(plan.nodes).of(address)
+  const owner = planned.node
+  const findingsOf = (node: string): NodeFindings => ({
+    node,
+    failingCheck: checks.find(check => check.node === node)?.why,
+    hasLinkProblem: owner !== undefined && hasLinkProblem(plan, node, address),
+    outcome: outcomes.of(node, address),
+  })
+  const names = owner === undefined ? routersOf(address, services, observations) : [owner]
+  const standby = owner === undefined ? undefined : plan.standbyFor(address)
+  const announcers = names.map(findingsOf)
+  return {
+    announcers,
+    standby: standby === undefined ? undefined : findingsOf(standby),
+    unhealthy: checks.filter(({ node }) => !names.includes(node)).map(({ node }) => findingsOf(node)),
+    unannounced:
+      names.length === 0 ? describeUnannounced(plan, first, address, messages.unannounced) : undefined,
+    faults: observations.faults.get(address) ?? [],
+    isolation: isolationFor(address, owner, observations),
+    advice: messages.advice,
+  }
+}
+
+/** The nodes that should announce an address by BGP. */
+function routersOf(
+  address: string,
+  services: readonly ServicePlan[],
+  { node, plan, outcomes }: Observations,
+): string[] {
+  const routed = services.filter(service => !service.unannounced.includes(address))
+  const limit = outcomes.areExchanged ? Number.POSITIVE_INFINITY : maxUnreportedAnnouncers
+  const found = new Set<string>()
+  for (const service of routed) {
+    const { endpointNodes } = service
+    if (service.verdict(node, 'bgp').speak) found.add(node)
+    for (const name of endpointNodes.length > 0 ? endpointNodes : plan.nodes.keys()) {
+      if (found.size >= limit) break
+      if (service.verdict(name, 'bgp').speak) found.add(name)
+    }
+  }
+  // All nodes should name the same failure first.
+  return [...found].sort()
+}
+
+/** Whether a node has the lowest priority for an address because of its link, or because peers get no replies from it. */
+function hasLinkProblem(plan: Plan, node: string, address: string): boolean {
+  const { lost, unserved, subnets } = plan.nodes.get(node)?.inability ?? {}
+  if (!lost) return false
+  // A subnet that is in both sets is only in its hold-down.
+  const ranges = [...lost].filter(
+    text => !unserved?.has(text) && !subnets?.has(text) && !everyAddress.includes(text),
+  )
+  return rangesHave(segmentsOf(ranges), address)
+}
+
+/** An isolated node knows only what it serves itself, and only if a neighbour or a router confirms that it is connected. */
+function isolationFor(
+  address: string,
+  owner: string | undefined,
+  observations: Observations,
+): string | undefined {
+  const { node, isUnconfirmed, outcomes, probeOf } = observations
+  const probe = owner === node ? probeOf(address) : undefined
+  if (probe?.name === 'deferring')
+    return `${node} reaches no peer, and leaves the VIP to another host that answers for it`
+  if (!isUnconfirmed || probe?.cause === 'verified') return undefined
+  if (owner === undefined && outcomes.of(node, address)?.state === 'announced') return undefined
+  return `${node} reaches no peer, and may be cut off itself${probe ? `; its VIP is ${describeVip(probe)}` : ''}`
+}
