@@ -156,6 +156,8 @@ describeLab('Prometheus', ['prometheus'], () => {
         labels: { alertname: 'CarillonNodeLost' },
         annotations: { summary: expect.any(String) },
       },
+      // Layer 2 serves the VIP, but its route has no router.
+      { state: 'pending', labels: { alertname: 'CarillonVIPDegraded', ip: vip } },
     ])
     await lab.start([owner], flags)
     await eventually('the alert to resolve', async () => (await alerts()).length === 0 || undefined)

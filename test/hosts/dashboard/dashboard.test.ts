@@ -196,6 +196,7 @@ describeLab('the dashboard of a three-node cluster', ['chromium', 'bird'], () =>
     expect(await addresses.getByRole('columnheader').allTextContents()).toEqual([
       'Address',
       'Service',
+      'Verdict',
       'Pool',
       'Owner',
       'Held for',
@@ -218,7 +219,7 @@ describeLab('the dashboard of a three-node cluster', ['chromium', 'bird'], () =>
     await page.keyboard.press('Shift+Tab')
     expect(await search.evaluate(element => element === document.activeElement)).toBe(false)
     const walked: string[] = []
-    for (let i = 0; i < 15; i++) {
+    for (let i = 0; i < 16; i++) {
       await page.keyboard.press('Tab')
       const at = page.locator(':focus')
       const [name, outline] = await at.evaluate(element => [
@@ -240,6 +241,7 @@ describeLab('the dashboard of a three-node cluster', ['chromium', 'bird'], () =>
       'Addresses',
       'Address',
       'Service',
+      'Verdict',
       'Pool',
       'Owner',
       'Held for',
@@ -364,7 +366,7 @@ describeLab('the dashboard of a three-node cluster', ['chromium', 'bird'], () =>
       await show('Addresses')
       await expect
         .poll(() => table(page).then(rows => rows.get('10.99.0.1')?.slice(1)))
-        .toEqual(['default/shop', 'routed', 'all nodes (BGP)', '–', '–', 'BGP'])
+        .toEqual(['default/shop', 'serving', 'routed', 'node-a, node-b, node-c (BGP)', '–', '–', 'BGP'])
       await page.getByRole('button', { name: '10.99.0.1', exact: true }).click()
       const details = page.getByRole('region', { name: '10.99.0.1' })
       await details.getByText('10.99.0.1/32 to tor-1 by node-a, node-b, node-c').waitFor()
@@ -441,7 +443,7 @@ describeLab('the dashboard of a three-node cluster', ['chromium', 'bird'], () =>
       await expect
         .poll(() => page.locator('.tile', { hasText: 'BGP sessions' }).textContent(), soon)
         .toBe('BGP sessions0 of 33 down')
-      await page.getByText('not advertised over BGP').waitFor()
+      await page.locator('.tile', { hasText: 'Addresses' }).getByText('1 down').waitFor()
       await page
         .getByRole('region', { name: 'Events' })
         .getByText(/^the session with tor-1 is down: /)

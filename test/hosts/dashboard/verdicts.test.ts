@@ -7,6 +7,7 @@ import { SpeakerLab } from '../../lab/support/speaker-lab.ts'
 
 const vip = '10.77.0.100'
 const nodes = ['node-a', 'node-b']
+const joining = ['--gossip-join', '10.77.0.11', '--gossip-join', '10.77.0.12']
 const poll = { timeout: 30_000, interval: 300 }
 
 describeLab('the verdict of a VIP on a pair of hosts', ['chromium', 'arping'], () => {
@@ -16,7 +17,15 @@ describeLab('the verdict of a VIP on a pair of hosts', ['chromium', 'arping'], (
   const start = (node: string) =>
     lab.start(
       [node],
-      ['--address', vip, '--prefer', `${vip}=node-a`, '--check', `/usr/bin/test ! -e ${marker(node)}`],
+      [
+        ...joining,
+        '--address',
+        vip,
+        '--prefer',
+        `${vip}=node-a`,
+        '--check',
+        `/usr/bin/test ! -e ${marker(node)}`,
+      ],
     )
   const verdictOn = async (node: string) => (await lab.status(node))?.services[0]?.verdicts?.[0]
 
@@ -47,6 +56,7 @@ describeLab('the verdict of a VIP on a pair of hosts', ['chromium', 'arping'], (
       await lab.net.ipIn(node, 'route', 'replace', 'default', 'via', '10.77.0.1')
       await start(node)
     }
+    await lab.waitForCluster(nodes)
     browser = await LabBrowser.start(lab.net.namespace('node-a'))
   })
   afterAll(async () => {

@@ -127,6 +127,20 @@ describe('Prometheus alerts', () => {
     fires('CarillonSplitBrain', 8, false, [{ series: 'carillon_split_brain_addresses', values: '0x10' }])
   })
 
+  it('the verdict alerts fire for a VIP that stays down or degraded, and for a failing hook', () => {
+    const problem = (verdict: string): string =>
+      `carillon_vip_problem{ip="10.0.0.1",service="default/web",verdict="${verdict}",cause="healthCheck"}`
+    for (const [alert, series] of [
+      ['CarillonVIPDown', problem('down')],
+      ['CarillonVIPDegraded', problem('degraded')],
+      ['CarillonHookFailing', 'carillon_address_faults{code="hook"}'],
+    ] as const) {
+      fires(alert, 8, true, [{ series, values: '1x10' }])
+      fires(alert, 8, false, [{ series, values: '1x6 stale' }])
+    }
+    fires('CarillonVIPDown', 8, false, [{ series: problem('degraded'), values: '1x10' }])
+  })
+
   it('CarillonFailover and CarillonFailoverFlapping ignore planned handovers', () => {
     const failovers = (reason: string, values: string): readonly Series[] => [
       { series: `carillon_failovers_total{reason="${reason}"}`, values },

@@ -45,11 +45,11 @@ export function localOutcomeReader({
   }
 
   return (address, before) => {
-    let worst: Outcome | undefined
+    const worst: { [protocol in Protocol]?: Outcome } = {}
     let keys = noKeys
 
     /** The announcers of local delivery come last. */
-    function add(found: Announcement, ownKeys: readonly string[]): void {
+    function add(protocol: Protocol, found: Announcement, ownKeys: readonly string[]): void {
       const outcome = outcomeOf(address, found)
       const isOwn = !isDelivery(found.announcer ?? '')
       // A route counts only once a router has it.
@@ -58,25 +58,34 @@ export function localOutcomeReader({
       const acquired = acquires ? ownKeys : ownKeys.filter(key => before?.keys.includes(key))
       if (isOwn && acquired.length > 0)
         keys = keys === noKeys ? acquired : [...new Set([...keys, ...acquired])]
-      if (worst && severity[outcome.state] <= severity[worst.state]) return
+      const known = worst[protocol]
+      if (known && severity[outcome.state] <= severity[known.state]) return
       // Local delivery alone announces nothing, so only its failure counts.
-      if (worst || isOwn || outcome.state === 'failed') worst = outcome
+      if (known || isOwn || outcome.state === 'failed') worst[protocol] = outcome
     }
 
     for (const found of findLayer2(address)) {
       const { key, services } = found.advertisement
-      add(found, key === undefined ? services : [key])
+      add('layer2', found, key === undefined ? services : [key])
     }
     for (const id of plan?.addresses.get(address)?.services ?? []) {
       const service = plan?.services.get(id) as ServicePlan
       for (const prefix of service.prefixesWith(address))
         for (const found of findRoutes(prefix)) {
           if (!found.advertisement.services.includes(id)) continue
-          if (!service.protocols.includes('layer2')) add(found, [service.entryKey ?? id])
+          if (!service.protocols.includes('layer2')) add('bgp', found, [service.entryKey ?? id])
           // With a layer 2 owner, only that node reports on the address.
-          else if (worst || service.owner === undefined) add(found, noKeys)
+          else if (worst.layer2 || service.owner === undefined) add('bgp', found, noKeys)
         }
     }
-    return worst && { state: worst.state, message: worst.message, keys }
+    const outcome = combine(worst.layer2, worst.bgp)
+    return outcome && { ...outcome, keys }
   }
+}
+
+/** The worse outcome of the two protocols. */
+function combine(layer2: Outcome | undefined, bgp: Outcome | undefined): Outcome | undefined {
+  if (!layer2 || !bgp) return layer2 ?? bgp
+  const [better, worse] = severity[bgp.state] > severity[layer2.state] ? [layer2, bgp] : [bgp, layer2]
+  return better.state === 'announced' && worse.state !== 'announced' ? { ...worse, isPartial: true } : worse
 }

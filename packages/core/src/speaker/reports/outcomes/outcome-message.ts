@@ -24,8 +24,10 @@ export interface OutcomeMessage {
 const maxMessageLength = 500
 
 export function encodeOutcomes({ outcomes, contested, ...header }: OutcomeMessage): Uint8Array {
-  const rows = Array.from(outcomes, ([address, { state, message }]) =>
-    state === 'announced' ? [address] : [address, state, truncate(message, maxMessageLength)],
+  const rows = Array.from(outcomes, ([address, { state, message, isPartial }]) =>
+    state === 'announced'
+      ? [address]
+      : [address, state, truncate(message, maxMessageLength), ...(isPartial ? ['partial'] : [])],
   )
   return encodeMessage({ says: 'outcomes', ...header, outcomes: rows, contested: [...contested] })
 }
@@ -36,8 +38,14 @@ const areTexts = (texts: unknown): texts is readonly string[] =>
 const areRows = (rows: unknown): rows is readonly (readonly string[])[] =>
   Array.isArray(rows) && rows.every(areTexts)
 
-const outcomeOf = ([, state, message = '']: readonly string[]): Outcome =>
-  state === undefined ? announced : { state: state === 'failed' ? state : 'pending', message }
+const outcomeOf = ([, state, message = '', extent]: readonly string[]): Outcome =>
+  state === undefined
+    ? announced
+    : {
+        state: state === 'failed' ? state : 'pending',
+        message,
+        ...(extent === 'partial' && { isPartial: true }),
+      }
 
 /** Returns undefined for a malformed message. */
 export function readOutcomes({

@@ -54,6 +54,11 @@ it.each<[string, Partial<VipFindings>, string]>([
     { announcers: [node('a', noSession), node('b')], standby: undefined },
     'degraded announcementFailed, last b',
   ],
+  [
+    'layer 2 without its route',
+    { announcers: [node('a', { outcome: { ...noSession.outcome, isPartial: true } })] },
+    'degraded announcementFailed',
+  ],
   ['no route', { announcers: [node('a', noSession)], standby: undefined }, 'down announcementFailed'],
   [
     'no eligible node',

@@ -81,14 +81,18 @@ const linkProblem = ({ node }: NodeFindings): Problem => ({
   advice: `check the cable and the switch port of ${node}`,
 })
 
+const announcementProblem = ({ node, outcome }: NodeFindings, advice: VipFindings['advice']): Problem => ({
+  cause: 'announcementFailed',
+  message: `${node}: ${outcome?.message}`,
+  advice: advice.announcementFailed,
+})
+
 /** A known failure outweighs a missing report, and both outweigh a report of success. */
 function serviceOf(findings: NodeFindings, { faults, advice }: VipFindings): Service {
   const { node, outcome, failingCheck, hasLinkProblem } = findings
   if (failingCheck !== undefined) return { serves: 'no', ...checkProblem(findings) }
-  if (outcome?.state === 'failed') {
-    const message = `${node}: ${outcome.message}`
-    return { serves: 'no', cause: 'announcementFailed', message, advice: advice.announcementFailed }
-  }
+  if (outcome?.state === 'failed' && !outcome.isPartial)
+    return { serves: 'no', ...announcementProblem(findings, advice) }
   const lost = faults.find(
     fault => fault.node === node && ['failed', 'silent', 'misdirected'].includes(fault.code),
   )
@@ -98,7 +102,7 @@ function serviceOf(findings: NodeFindings, { faults, advice }: VipFindings): Ser
     return { serves: 'no', cause, message: lost.message, advice: lost.advice }
   }
   if (hasLinkProblem) return { serves: 'unknown', ...linkProblem(findings) }
-  if (outcome?.state === 'announced') return { serves: 'yes' }
+  if (outcome?.state === 'announced' || outcome?.isPartial) return { serves: 'yes' }
   const message = outcome ? `${node}: ${outcome.message}` : `${node} has not reported what it announces`
   return { serves: 'unknown', cause: 'notReported', message, advice: advice.notReported }
 }
@@ -115,12 +119,13 @@ function whyNoStandby({ standby, unhealthy }: VipFindings, failed: readonly Prob
 
 const degradingCodes = ['conflict', 'hook', 'kernel', 'dsrPath'] as const
 
-function degradingFault({ faults }: VipFindings): Problem | undefined {
+function degradingFault({ faults, announcers, advice }: VipFindings): Problem | undefined {
   for (const cause of degradingCodes) {
     const fault = faults.find(({ code }) => code === cause)
     if (fault) return { cause, message: fault.message, advice: fault.advice }
   }
-  return undefined
+  const partial = announcers.find(({ outcome }) => outcome?.isPartial && outcome.state === 'failed')
+  return partial && announcementProblem(partial, advice)
 }
 
 function withoutAnnouncer({ unannounced, advice }: VipFindings): VipVerdict {
