@@ -9,6 +9,7 @@ const faults = { cut: 'link cut', killed: 'kill -9', stopped: 'SIGTERM' } satisf
   Record<Fault, string>
 >
 type Measured = keyof typeof faults
+const blockMs = 200
 
 /**
  * Compares the failover time of `createSpeaker` with that of `carillon run`: the outage that a client, probing every 5 ms, sees
@@ -24,14 +25,23 @@ export async function run(): Promise<BenchResult[]> {
     unit: 'ms',
     peer: { name: 'carillon run', ...summary(program[fault]) },
   }))
-  return [...failovers, ...(await measureLoad())]
+  const blocked = {
+    name: `link cut, the program blocks for ${blockMs} ms at a time`,
+    product: 'createSpeaker',
+    ...summary((await measure(embedded(blockMs), ['cut'])).cut),
+    unit: 'ms',
+  }
+  return [...failovers, blocked, ...(await measureLoad())]
 }
 
-async function measure(kind: SpeakerKind): Promise<Record<Measured, number[]>> {
+async function measure(
+  kind: SpeakerKind,
+  selected = Object.keys(faults) as Measured[],
+): Promise<Record<Measured, number[]>> {
   const outages: Record<Measured, number[]> = { cut: [], killed: [], stopped: [] }
   await using lab = await FailoverLab.build(kind, 3, [4])
   for (let i = 0; i < count('CARILLON_BENCH_RUNS', 5); i++)
-    for (const fault of Object.keys(faults) as Measured[])
+    for (const fault of selected)
       for (const { gapMs } of (await lab.run(fault)).values()) outages[fault].push(gapMs)
   return outages
 }

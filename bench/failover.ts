@@ -127,8 +127,8 @@ async function measure(kind: SpeakerKind, nodes: number): Promise<Cell[]> {
   return cells
 }
 
-function productOf({ name, announcesOnly }: SpeakerKind): string {
-  if (!announcesOnly) return name
+function productOf({ name, isCarillon }: SpeakerKind): string {
+  if (!isCarillon) return name
   return name === 'fast' || name === 'fast busy' ? 'Carillon' : `Carillon ${name}`
 }
 

@@ -70,7 +70,6 @@ export class FailoverLab implements AsyncDisposable {
     return setUp(new FailoverLab(segment, kind, families), async lab => {
       lab.#program = segment.compile('answers.cc')
       for (const { name } of segment.nodes) {
-        if (kind.announcesOnly) await segment.net.serve(name, [vip[4], vip[6]])
         const server = segment.spawn(name, [...realTime, lab.#program, 'serve', name])
         lab.#servers.set(name, server.pid as number)
       }
@@ -232,7 +231,7 @@ export class FailoverLab implements AsyncDisposable {
   /** Kills the node's speaker and removes any VIPs that it configured. */
   async #clear(node: SegmentNode): Promise<void> {
     for (const pid of await this.#speaker(node)) kill(pid, 'SIGKILL')
-    if (this.#kind.announcesOnly) return
+    if (this.#kind.isCarillon) return
     const text = await this.#segment.net.ipIn(node.name, '-o', 'addr', 'show', 'dev', 'eth0')
     const left = text.matchAll(/inet6? ((?:10\.77\.0\.100|fd77::100|fe80::56)\/\d+)/g)
     for (const [, address = ''] of left)

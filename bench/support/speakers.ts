@@ -24,8 +24,8 @@ export interface Placement extends Peer {
 /** A VIP failover implementation under test. */
 export interface SpeakerKind {
   readonly name: string
-  /** True if the speaker only answers ARP and NDP, so the VIPs must be on every node's loopback. keepalived adds them itself. */
-  readonly announcesOnly: boolean
+  /** False for keepalived, which leaves its VIPs on the interface when it is killed. */
+  readonly isCarillon: boolean
   /** Maximum time to wait for a failover, in milliseconds. */
   readonly timeoutMs: number
   /** Maximum time between the first and the last speaker becoming ready, in milliseconds. */
@@ -56,25 +56,32 @@ metadata:
 spec: { type: LoadBalancer, ports: [{ port: 7000, protocol: UDP }] }
 `
 
-/** `carillon run` with a gossip profile. */
-export function carillon(profile: 'fastest' | 'fast' | 'lan'): SpeakerKind {
+/**
+ * `carillon run --address` with a gossip profile.
+ *
+ * @param hasManifests uses `--manifests` and `--accept local` instead
+ */
+export function carillon(profile: 'fastest' | 'fast' | 'lan', hasManifests = false): SpeakerKind {
   return {
     name: profile,
-    announcesOnly: true,
+    isCarillon: true,
     timeoutMs: profile === 'lan' ? 15_000 : 4000,
     phaseMs: profile === 'lan' ? 1000 : 250,
     prepare({ name, address, others, folder }) {
       const path = join(folder, 'cluster.yaml')
       writeFileSync(path, manifests)
       const where = ['--gossip-bind', address, ...others.flatMap(peer => ['--gossip-join', peer.address])]
-      const what = ['--node', name, '--manifests', path, '--gossip-profile', profile]
+      const vips = hasManifests
+        ? ['--manifests', path, '--accept', 'local', '--check-ports', 'off']
+        : ['--address', vip[4], '--address', vip[6]]
+      const what = ['--node', name, ...vips, '--gossip-profile', profile]
       return [execPath, bin, 'run', ...what, ...where, '--http', 'off', '--log-level', 'warn']
     },
   }
 }
 
-/** A program that calls `createSpeaker` for the IPv4 VIP. */
-export function embedded(): SpeakerKind {
+/** A program that calls `createSpeaker` for the IPv4 VIP, and blocks its main thread for `blockMs` at a time. */
+export function embedded(blockMs = 0): SpeakerKind {
   const program = fileURLToPath(new URL('./embedded-speaker.js', import.meta.url))
   return {
     ...carillon('fast'),
@@ -86,6 +93,7 @@ export function embedded(): SpeakerKind {
       address,
       others.map(peer => peer.address).join(),
       vip[4],
+      String(blockMs),
     ],
   }
 }
@@ -95,7 +103,7 @@ const manyServices = 10_000
 
 /** Like `carillon('fast')`, but reloads 10,000 Services continuously, so that its main thread is never idle. */
 export function busyCarillon(): SpeakerKind {
-  const base = carillon('fast')
+  const base = carillon('fast', true)
   return {
     ...base,
     name: 'fast busy',
@@ -162,7 +170,7 @@ export function keepalived(
   }
   return {
     name: `keepalived ${seconds}`,
-    announcesOnly: false,
+    isCarillon: false,
     timeoutMs: 4000 + 4000 * seconds,
     phaseMs: 1000 * seconds,
     prepare({ name, number, folder }) {

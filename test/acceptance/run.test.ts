@@ -114,7 +114,7 @@ it('the status of a running speaker matches carillon plan after any sequence of 
         const status = speaker.status()
         // With errors, the speaker keeps applying the last valid configuration, so it differs from the plan.
         if (!broken) {
-          const said = status.services.map(({ owner, since, succession, ...rest }) => rest)
+          const said = status.services.map(({ owner, since, succession, verdicts, ...rest }) => rest)
           expect({ services: said, pools: status.pools }).toEqual({
             services: plan.services,
             pools: plan.pools,

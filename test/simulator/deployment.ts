@@ -49,6 +49,13 @@ interface Context {
 
 const asn = 65001
 
+/** The Service of `extraVip`, whose nftables rules have to load before any host accepts the VIP. */
+const limitedService = {
+  type: 'LoadBalancer',
+  ports: [{ port: 80 }],
+  loadBalancerSourceRanges: ['10.0.0.0/8'],
+}
+
 const vipsOf = ({ vips }: Scenario, { edited }: NodeInputs): readonly string[] =>
   edited > 0 ? [...vips, extraVip] : vips
 const preferredOf = ({ preferredNode }: Scenario): readonly string[] =>
@@ -139,9 +146,14 @@ function manifestsOf({ scenario, router }: Context, node: NodeInputs): readonly 
       ...(scenario.syncGroup && scenario.vips.includes(address) && { syncGroup: 'all' }),
     })),
   )
+  const isExtra = (resource: object): boolean =>
+    'kind' in resource && resource.kind === 'Service' && JSON.stringify(resource).includes(extraVip)
+  const limited = resources.map(resource =>
+    isExtra(resource) ? { ...resource, spec: limitedService } : resource,
+  )
   const spec = { myASN: asn, peerASN: routerAs, peerAddress: router.address }
   const peer = { apiVersion: 'metallb.io/v1beta2', kind: 'BGPPeer', metadata: { name: 'router' }, spec }
-  return scenario.bgp ? [...resources, peer] : resources
+  return scenario.bgp ? [...limited, peer] : limited
 }
 
 function daemonOptions(context: Context, node: NodeInputs, { name, clock }: Environment): DaemonOptions {

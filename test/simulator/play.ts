@@ -1,5 +1,6 @@
 import { Deadlines } from './checkers/deadlines.ts'
 import { addFaultTime, type FaultTime, recoveryMs } from './checkers/fault-time.ts'
+import { orderChecker } from './checkers/order-checker.ts'
 import { checkPlans } from './checkers/plan-checker.ts'
 import { routeChecker } from './checkers/route-checker.ts'
 import { Situation } from './checkers/situation.ts'
@@ -34,6 +35,7 @@ async function runFaults(cluster: Cluster): Promise<readonly number[]> {
   const checkMs = deadlines.boundMs > 10_000 ? probeMs : 100
   const vips = scenario.vips.map(address => new VipChecker(cluster, deadlines, address))
   const routes = scenario.bgp ? nodes.map(node => routeChecker(cluster, deadlines, node)) : []
+  const order = orderChecker(cluster)
   const active = new Set<Fault>()
   const ended = new Set<Fault>()
   let situation = new Situation(cluster, active)
@@ -46,6 +48,7 @@ async function runFaults(cluster: Cluster): Promise<readonly number[]> {
       phases = nodes.map(({ phase }) => phase)
     }
     for (const vip of vips) vip.check(situation)
+    order.check()
     for (const checkRoute of routes) checkRoute(situation)
   }
 
@@ -80,6 +83,8 @@ async function runFaults(cluster: Cluster): Promise<readonly number[]> {
 
   const checkerOf = (address: string): VipChecker | undefined => vips.find(vip => vip.address === address)
   client.onClaim = ({ address, host }) => {
+    // A frame that was delayed or replayed says nothing about the present state of its sender.
+    if (!situation.has('delay') && !situation.has('replay')) order.onClaim(host, address)
     checkerOf(address)?.onClaim(cluster.node(host), situation)
     // The main thread reports a takeover a moment later.
     if (deadlines.isPending) clock.after(3, check)

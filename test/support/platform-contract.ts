@@ -118,6 +118,18 @@ export const platformContract: Readonly<Record<string, (platform: PlatformUnderT
     await until(platform, async () => (await loopback.list()).length === 0)
   },
 
+  async 'local routes are listed, and expire with their anchor'(platform) {
+    const routes = platform.loopback.routes(7)
+    const [add, remove] = [true, false].map(isAdded => ({ add: isAdded, address: '192.0.2.3' }))
+    assert.ok(add && remove)
+    assert.deepEqual([await routes.anchor(2), await routes.anchor(2)], [true, false])
+    assert.deepEqual(await routes.change([add, remove, remove, add, add]), Array(5).fill(undefined))
+    assert.deepEqual(await platform.loopback.routes(7).list(), ['192.0.2.3'])
+    await until(platform, async () => (await routes.list()).length === 0)
+    assert.equal(await routes.anchor(2), true)
+    await routes.remove()
+  },
+
   async 'the ARP settings are written only if they differ'({ loopback: { arp } }) {
     const settings = { ignore: (arp.read().ignore + 1) % 2, announce: 2 }
     assert.deepEqual(

@@ -23,6 +23,7 @@ import { unusable } from './eligibility.ts'
 import { FollowUps } from './follow-ups.ts'
 import { HostRouting } from './host-routing.ts'
 import {
+  type AcceptanceCheck,
   type InterfaceAddress,
   InterfaceResponder,
   type InterfaceResponderContext,
@@ -39,6 +40,7 @@ import { SharedSegments } from './shared-segments.ts'
 import { outranks } from './stacked-links.ts'
 import { isOnSubnet, Subnets } from './subnets.ts'
 import { UnusableInterfaces } from './unusable-interfaces.ts'
+import { EarlyProbes } from './vip/early-probes.ts'
 import { timeouts } from './vip/timeouts.ts'
 import { VipMachines } from './vip/vip-machines.ts'
 
@@ -46,6 +48,8 @@ import { VipMachines } from './vip/vip-machines.ts'
 const lateReplyMs = 1000
 /** Consecutive calls of the main thread arrive within this time. */
 const sameCallMs = 10
+/** Further VIPs are probed for only after the verdict of gossip, so that a false alarm costs few frames. */
+const maxEarlyProbes = 32
 
 /**
  * The announcer for both ARP and NDP. Runs one `InterfaceResponder` per usable interface, assigns addresses
@@ -69,6 +73,9 @@ export class Layer2Announcer implements ClosableAnnouncer {
   readonly #runQueueDelayMs: () => number
   /** Present while this node probes before it announces. */
   #machines: VipMachines | undefined
+  /** Emptied a second after the probes began, which limits their rate. */
+  readonly #earlyProbes = new Map<InterfaceResponder, EarlyProbes>()
+  #cancelEarlyProbes: (() => void) | undefined
   readonly #responders = new Map<number, InterfaceResponder>()
   readonly #conflictLog: LimitedLog
   readonly #stateLog: LimitedLog
@@ -98,6 +105,7 @@ export class Layer2Announcer implements ClosableAnnouncer {
     context: AnnouncerContext,
     isSilent: (address: string) => boolean = () => false,
     runQueueDelayMs: () => number = () => 0,
+    acceptance?: AcceptanceCheck,
   ) {
     this.name = protocol.name
     this.families = [protocol.family]
@@ -153,6 +161,7 @@ export class Layer2Announcer implements ClosableAnnouncer {
       log: this.#log,
       counters: this.#counters,
       settings,
+      acceptance,
       routing: new HostRouting(context.network, context.clock),
       isCurrent: entry => !this.#isShuttingDown && !isSilent(entry.owned.text) && this.#holds(entry),
       isOwnMac: (frame, at) => this.#ownMacs.has(frame, at),
@@ -294,9 +303,18 @@ export class Layer2Announcer implements ClosableAnnouncer {
     if (isNeeded === (this.#machines !== undefined) || this.#disposed) return
     const heldBack = this.#machines?.close() ?? []
     const held = [...this.#responders.values()].flatMap(({ entries }) => [...entries.values()])
+    this.#machines = isNeeded ? new VipMachines(this.#probeContext(), held, this.#earlyProbes) : undefined
+    this.#machines?.start()
+    this.#sender.trigger(heldBack.flatMap(([entry, { state }]) => (state.owesAnnouncement ? entry : [])))
+    for (const [{ responder }, { requests }] of heldBack)
+      for (const request of requests) responder.receive(request)
+    this.#updateStatus(this.#desired.keys())
+  }
+
+  #probeContext() {
     // The link checks of an isolation measure kernels, which reply faster than a speaker does, so they can only raise this.
     const { roundTripMs = timeouts.unknownRoundTripMs } = this.#addresses
-    const context = {
+    return {
       ...this.#responderContext,
       sender: this.#sender,
       runQueueDelayMs: this.#runQueueDelayMs,
@@ -304,11 +322,32 @@ export class Layer2Announcer implements ClosableAnnouncer {
       roundTripMs: () => Math.max(roundTripMs, this.#addresses.roundTripMs ?? 0),
       resolve: (query: AddressQuery) => this.resolve(query),
     }
-    this.#machines = isNeeded ? new VipMachines(context, held) : undefined
-    this.#sender.trigger(heldBack.flatMap(([entry, { state }]) => (state.owesAnnouncement ? entry : [])))
-    for (const [{ responder }, { requests }] of heldBack)
-      for (const request of requests) responder.receive(request)
-    this.#updateStatus(this.#desired.keys())
+  }
+
+  /** Starts to probe for the VIPs of the only peer, which gossip is about to declare dead; see `EarlyProbes`. */
+  probeEarly(advertisements: Iterable<Advertisement>): void {
+    const isBusy = this.#machines !== undefined || this.#earlyProbes.size > 0
+    // A frame budget is too small to spend on what may be a false alarm.
+    if (isBusy || this.#settings.frameBudget > 0 || this.#disposed) return
+    const addresses: OwnedAddress[] = []
+    for (const advertisement of advertisements) {
+      const { owned } = readAdvertisement(this.#protocol, advertisement, undefined)
+      if (owned && !this.#desired.has(owned.text)) addresses.push(owned)
+      if (addresses.length === maxEarlyProbes) break
+    }
+    const context = { ...this.#probeContext(), changed: () => {} }
+    for (const responder of this.#responders.values()) {
+      const own = addresses.filter(owned => responder.ready && this.#shouldAnnounce(owned, responder))
+      if (own.length > 0) this.#earlyProbes.set(responder, new EarlyProbes(context, responder, own))
+    }
+    if (this.#earlyProbes.size > 0)
+      this.#cancelEarlyProbes = this.#context.clock.after(timeouts.burstMs, () => this.#endEarlyProbes())
+  }
+
+  #endEarlyProbes(): void {
+    this.#cancelEarlyProbes?.()
+    for (const probes of this.#earlyProbes.values()) probes.close()
+    this.#earlyProbes.clear()
   }
 
   readonly #vipChanged = (entry: InterfaceAddress, { name, cause }: VipStatus): void => {
@@ -385,6 +424,7 @@ export class Layer2Announcer implements ClosableAnnouncer {
     this.#sender.stop()
     this.#followUps.stop()
     this.#machines?.close()
+    this.#endEarlyProbes()
     this.#conflictLog[Symbol.dispose]()
     this.#stateLog[Symbol.dispose]()
     for (const { owned } of this.#desired.values()) if (owned) this.#conflicts.release(owned)

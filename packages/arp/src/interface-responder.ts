@@ -20,6 +20,13 @@ export interface InterfaceAddress {
   probedAt?: number
 }
 
+/** Keeps frames from attracting traffic that this host does not accept yet. */
+export interface AcceptanceCheck {
+  isAccepted(address: string): boolean
+  /** Calls `retry` once the address is accepted. Of several calls with the same key, only the first counts. */
+  whenAccepted(address: string, key: unknown, retry: () => void): void
+}
+
 /** Dependencies and callbacks of an `InterfaceResponder`. */
 export interface InterfaceResponderContext {
   readonly protocol: Protocol
@@ -29,7 +36,8 @@ export interface InterfaceResponderContext {
   readonly counters: Counters
   readonly settings: Pick<Layer2Settings, 'frameBudget' | 'hostAddresses' | 'rounds'>
   readonly routing: HostRouting
-  /** Whether an announcement that has waited for the frame budget is still valid. */
+  readonly acceptance: AcceptanceCheck | undefined
+  /** Whether an announcement that has waited for the frame budget or for acceptance is still valid. */
   readonly isCurrent: (entry: InterfaceAddress) => boolean
   readonly isOwnMac: (frame: Uint8Array, at: number) => boolean
   /** Another host claims an owned address. Its MAC address is at offset `at` of the frame. */
@@ -147,9 +155,16 @@ export class InterfaceResponder {
 
   #announce(kind: FrameKind, entry: InterfaceAddress, isBrief: boolean): void {
     const { owned } = entry
+    const { acceptance } = this.#context
+    const isCurrent = (): boolean => this.entries.get(owned) === entry && this.#context.isCurrent(entry)
     this.#whenDue(kind, entry, () => {
-      const isCurrent = !this.#budget || (this.entries.get(owned) === entry && this.#context.isCurrent(entry))
-      if (!this.ready || !isCurrent) return
+      if (!this.ready || (this.#budget && !isCurrent())) return
+      if (acceptance?.isAccepted(owned.text) === false)
+        return acceptance.whenAccepted(
+          owned.text,
+          entry,
+          () => isCurrent() && this.#announce(kind, entry, isBrief),
+        )
       entry.announcedAt = this.#context.clock.now()
       const hasProbed = entry.probedAt !== undefined && entry.announcedAt - entry.probedAt < timeouts.burstMs
       this.#responder?.announce(owned, isBrief ? 1 : hasProbed ? 2 : 3)
@@ -252,7 +267,8 @@ export class InterfaceResponder {
   }
 
   #createResponder(): Responder {
-    const { claimed, counters, isOwnMac, maySend, probed, protocol, routing, settings } = this.#context
+    const { acceptance, claimed, counters, isOwnMac, maySend, probed, protocol, routing, settings } =
+      this.#context
     return protocol.responder({
       mac: this.#link.mac,
       table: this.#table,
@@ -266,9 +282,12 @@ export class InterfaceResponder {
       mayAnswer: (owned, request) => {
         const entry = this.entries.get(owned)
         if (entry === undefined || !maySend(entry, request)) return false
-        if (this.#budget?.mayReply !== false) return true
+        const isAccepted = acceptance?.isAccepted(owned.text) ?? true
+        if (isAccepted && this.#budget?.mayReply !== false) return true
         const copy = Uint8Array.from(request)
-        this.#budget.run('reply', String(copy), () => this.receive(copy))
+        const retry = (): void => this.receive(copy)
+        if (isAccepted) this.#budget?.run('reply', String(copy), retry)
+        else acceptance?.whenAccepted(owned.text, String(copy), retry)
         return false
       },
       probed: (owned, frame, at) => {

@@ -29,6 +29,7 @@ const threadModules = [
   'arp/dist/thread/serve.js',
   'cli/dist/http/thread/serve.js',
   'gossip/dist/thread/serve.js',
+  'host/dist/accept/accept-thread.js',
   'sockets/dist/index.js',
 ]
 const thread = `

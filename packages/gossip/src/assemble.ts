@@ -168,7 +168,17 @@ export function assemble(
     },
   })
   const failureDetector =
-    watch && new FastFailureDetector({ swim, prober, selfStatus, port, clock, lag, settings: watch })
+    watch &&
+    new FastFailureDetector({
+      swim,
+      prober,
+      selfStatus,
+      port,
+      clock,
+      lag,
+      settings: watch,
+      onPeerSilent: options.onPeerSilent,
+    })
   const isolationDetector = watch ? undefined : new IsolationDetector({ swim, prober, selfStatus, check })
   swim.setListener({
     suspected: message => failureDetector?.suspected(message),

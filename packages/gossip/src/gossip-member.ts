@@ -47,6 +47,8 @@ export interface MemberOptions extends Omit<AdaptedOptions, 'keyring'> {
   readonly pingMainThread?: () => Promise<void>
   /** Returns `RunQueueDelay.ms`. Absent if the member runs in the main thread, whose timers show that delay. */
   readonly runQueueDelayMs?: () => number
+  /** Called repeatedly in the last moments before the only peer is declared dead. */
+  readonly onPeerSilent?: (peer: string) => void
   /** Called when a received message is dropped. */
   readonly messageDropped?: () => void
   /** Called when the record of a member changes. */

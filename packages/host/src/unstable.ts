@@ -4,6 +4,7 @@
  * @packageDocumentation
  */
 
+export { acceptInThread } from './accept/accept-thread.ts'
 export { usualGossipPort } from './accept/delivery-backend.ts'
 export { firewallsIn, isOpen, isUnknown } from './accept/firewall.ts'
 export { unreadableMatch } from './accept/iptables-matches.ts'
@@ -13,7 +14,6 @@ export {
   openKernelDelivery,
   openSimulatedDelivery,
 } from './accept/open-local-delivery.ts'
-export { renewalInThread } from './accept/renewal-thread.ts'
 export { expireDirectRules } from './direct-return/rules/expiry.ts'
 export { directDevices } from './direct-return/tunnels.ts'
 export { defaultTiming } from './health/check.ts'

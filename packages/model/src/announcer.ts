@@ -271,6 +271,12 @@ export interface BuiltInFactory<A extends Announcer = ClosableAnnouncer> {
   <Result extends A = A>(context: AnnouncerContext): Result
 }
 
+/** An announcer of Carillon that runs in the network thread, and can have the local delivery there accept each VIP before it announces. */
+export interface AcceptsInThread {
+  /** Call before `start`, with the `acceptanceId` of the delivery. */
+  acceptWith(acceptanceId: number): void
+}
+
 /** An announcer of Carillon that can report on one of its advertisements, without listing all of them as `status` does. */
 export interface StatusLookup {
   statusOf(address: string): AnnouncementStatus | undefined

@@ -11,7 +11,14 @@ export { type LostAddresses, lostAddresses } from './allocation/lost-addresses.t
 export { nodeAddressProblems } from './allocation/node-address-problems.ts'
 export { prefixesInUse } from './allocation/prefixes-in-use.ts'
 export { notOurs } from './allocation/service-request.ts'
-export { answersLocally, isForThisNode, isStandingBy, roleOf, type StatusLookup } from './announcer.ts'
+export {
+  type AcceptsInThread,
+  answersLocally,
+  isForThisNode,
+  isStandingBy,
+  roleOf,
+  type StatusLookup,
+} from './announcer.ts'
 export { collectFromFiles, identityOf, keyOf, listOf } from './collect.ts'
 export { canServe, chosenEndpoints, isReadyEndpoint, serviceOf } from './compile/endpoints.ts'
 export { entryLabel, ResourceCompiler } from './compile/resource-compiler.ts'

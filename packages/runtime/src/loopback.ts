@@ -32,12 +32,30 @@ export interface ArpSettingsFile {
   write(settings: ArpSettings): Promise<boolean>
 }
 
+/**
+ * IPv4 routes of type `local`, which make the host accept an address as lo does. The kernel keeps routes in a tree, and the addresses
+ * of an interface in a list. Routes have no lifetime, so they depend on an anchor that has one, and the kernel removes them with it.
+ */
+export interface LocalRoutes {
+  /** Creates the anchor, or restarts its lifetime. Resolves to whether the anchor is new, and so has no routes. */
+  anchor(lifetimeSeconds: number | undefined): Promise<boolean>
+  list(): Promise<readonly string[]>
+  /** Resolves to one result per change. Adding an existing route, or removing a missing one, is no error. */
+  change(
+    changes: readonly Pick<LoopbackChange, 'add' | 'address'>[],
+  ): Promise<readonly (CarillonError | undefined)[]>
+  /** Removes the anchor and its routes. */
+  remove(): Promise<void>
+}
+
 /** The loopback interface. */
 export interface Loopback {
   list(): Promise<readonly MarkedAddress[]>
   /** Resolves to one result per change: undefined, or an error such as `EEXIST` or `EADDRNOTAVAIL`. */
   change(changes: readonly LoopbackChange[]): Promise<readonly (CarillonError | undefined)[]>
   readonly arp: ArpSettingsFile
+  /** The routes of the speaker with this mark. */
+  routes(mark: number): LocalRoutes
   /** Returns the fence of consecutive addresses. It has no effect until its first deadline. `mark` identifies the holder. */
   fence(addresses: readonly string[], mark: number): Fence
 }

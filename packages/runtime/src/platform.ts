@@ -9,6 +9,8 @@ export interface Platform {
   /** The content of /proc/self/schedstat. */
   readonly schedstat: () => string
   readonly loopback: Loopback
+  /** Stands in for `nft -f -`. */
+  runNft(script: string): Promise<string>
 }
 
 /** The property under which the `Network` of a simulated process has its `Platform`. */

@@ -16,6 +16,7 @@ export { toLogger } from './logger.ts'
 export type {
   ArpSettings,
   ArpSettingsFile,
+  LocalRoutes,
   Loopback,
   LoopbackChange,
   MarkedAddress,
@@ -27,6 +28,7 @@ export { platformOf } from './platform.ts'
 export { toMetrics } from './registry-metrics.ts'
 export { type Sleep, sleep, within } from './sleep.ts'
 export { areInOneSubnet } from './subnet.ts'
+export type { Acceptance } from './thread/acceptance.ts'
 export { AliveMembers } from './thread/alive-members.ts'
 export {
   Channel,

@@ -4,8 +4,8 @@ import { check, type ErrorContext } from './failure.ts'
 import { littleEndian } from './linux.ts'
 import { native } from './native.ts'
 import { addressRequest } from './netlink/address-request.ts'
+import { changeInBatches } from './netlink/batch.ts'
 import { dumpRequest } from './netlink/dump-request.ts'
-import { errorIn } from './netlink/error.ts'
 import { exchange } from './netlink/exchange.ts'
 import {
   copyOf,
@@ -18,9 +18,6 @@ import {
 } from './netlink/message.ts'
 
 const context: ErrorContext = { operation: 'addresses of lo (rtnetlink)', needs: 'CAP_NET_ADMIN' }
-
-/** Requests per datagram, small enough not to block the event loop for long. */
-const batchSize = 64
 
 /** Limit for repeating a dump that concurrent changes keep interrupting. */
 const maxDumps = 5
@@ -76,24 +73,7 @@ export async function changeLoopback(
 ): Promise<readonly (CarillonError | undefined)[]> {
   const sockets = native()
   const link = sockets.interfaceIndex('lo')
-  const errors: (CarillonError | undefined)[] = changes.map(() => undefined)
-  for (let first = 0; first < changes.length; first += batchSize) {
-    const part = changes.slice(first, first + batchSize)
-    const requests = part.map(({ address, ...change }, i) =>
-      addressRequest({ ...change, address: parseAddress(address), link }, first + i + 1),
-    )
-    let missing = part.length
-    await exchange(sockets, { protocol: 0, request: Buffer.concat(requests), context }, message => {
-      if (message.kind !== kinds.error) return false
-      const change = changes[message.sequence - 1]
-      if (change)
-        errors[message.sequence - 1] = errorIn(
-          message,
-          `${change.add ? 'add' : 'remove'} ${change.address}`,
-          context,
-        )
-      return --missing === 0
-    })
-  }
-  return errors
+  return changeInBatches(sockets, context, changes, (change, sequence) =>
+    addressRequest({ ...change, address: parseAddress(change.address), link }, sequence),
+  )
 }

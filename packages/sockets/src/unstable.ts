@@ -9,6 +9,7 @@ export { listeningSockets } from './connections/listening-sockets.ts'
 export { forgetConnections } from './connections/tracked-connections.ts'
 export { KernelFence } from './fence/kernel-fence.ts'
 export { setLinkArp } from './link-arp.ts'
+export { KernelLocalRoutes } from './local-routes.ts'
 export {
   changeLoopback,
   type LoopbackChange,
@@ -16,6 +17,7 @@ export {
   type MarkedAddress,
 } from './loopback-addresses.ts'
 export type { ConnectionDetails, TrackedConnection } from './netlink/conntrack.ts'
+export { localTable } from './netlink/local-route.ts'
 export { primaryInterfaceName } from './primary-interface-name.ts'
 export { type DefaultGateway, defaultGateways } from './routing/default-route.ts'
 export { wayOut } from './routing/way-out.ts'

@@ -443,7 +443,10 @@ describeLab('the dashboard of a three-node cluster', ['chromium', 'bird'], () =>
       await expect
         .poll(() => page.locator('.tile', { hasText: 'BGP sessions' }).textContent(), soon)
         .toBe('BGP sessions0 of 33 down')
-      await page.locator('.tile', { hasText: 'Addresses' }).getByText('1 down').waitFor()
+      await page
+        .locator('.tile', { hasText: 'Addresses' })
+        .getByText(/^\d down$/)
+        .waitFor()
       await page
         .getByRole('region', { name: 'Events' })
         .getByText(/^the session with tor-1 is down: /)

@@ -114,10 +114,10 @@ const gatewayDecides = ({ defaultRoute, profile }: Scenario, { ms }: Fault): boo
 const plainFailures: readonly Fault['kind'][] = ['crash', 'kill', 'freeze', 'unplug', 'isolate']
 
 /** A single node has failed, and the network thread of a standby takes over without its main thread. */
-function needsNoMainThread(situation: Situation, { noDelivery, syncGroup, silent }: Scenario): boolean {
+function needsNoMainThread(situation: Situation, { syncGroup, silent }: Scenario): boolean {
   const [first, second, third] = failuresOf(situation)
   const [blocked, failure] = first?.kind === 'blockMainThread' ? [first, second] : [second, first]
-  if (!noDelivery || syncGroup || silent || third || !failure) return false
+  if (syncGroup || silent || third || !failure) return false
   return (
     blocked?.kind === 'blockMainThread' &&
     blocked.node !== failure.node &&
@@ -133,7 +133,8 @@ const isThreadBlocked = (situation: Situation): boolean =>
 const dropsFramesWithoutGossip = ({ faults }: Situation): boolean =>
   faults.some(({ kind, segment }) => segment === 'wan' && kind !== 'unplug')
 
-const linkOutages = [...outages, 'neverConverges', 'groupSplit']
+/** Until a node has noticed the outage, the verdicts cannot show it either. */
+const linkOutages = [...outages, 'neverConverges', 'groupSplit', 'deadButServing']
 
 export const cases: readonly Case[] = [
   {

@@ -96,10 +96,13 @@ export class VipChecker {
     this.#replies.clear()
   }
 
+  #accepts(node: ClusterNode): boolean {
+    return this.#cluster.scenario.noDelivery === true || node.machine.accepts(this.address)
+  }
+
   /** A blocked main thread cannot report what its network thread has taken over. */
   #serves(node: ClusterNode, { alive }: Situation): boolean {
-    if (!this.#cluster.scenario.noDelivery)
-      return node.holds(this.address) && node.machine.accepts(this.address)
+    if (!this.#accepts(node)) return false
     return node.holds(this.address) || (alive.includes(node) && !node.process?.mainThread.isRunning)
   }
 

@@ -60,6 +60,12 @@ export class FastFailover {
     return this.#reconcile(touched)
   }
 
+  /** The addresses that this node takes over if `owner` fails. */
+  *standbyFor(owner: string): Generator<Advertisement> {
+    for (const address of this.#byOwner.get(owner) ?? [])
+      yield (this.#standby.get(address) as Standby).advertisement
+  }
+
   #forget(address: string): void {
     const owner = this.#standby.get(address)?.after
     if (owner === undefined) return

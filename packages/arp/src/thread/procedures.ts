@@ -15,6 +15,8 @@ export interface WorkerSettings {
   readonly node: string
   /** The module that exports the `Network` implementation. */
   readonly module: string
+  /** See `AcceptsInThread`. */
+  readonly acceptanceId: number | undefined
   readonly logLevel: 'trace' | 'debug' | 'info' | 'warn' | 'error'
 }
 

@@ -9,7 +9,7 @@ import type {
   ClosableAnnouncer,
   StandbyAddress,
 } from '@carillon/model'
-import type { StatusLookup } from '@carillon/model/unstable'
+import type { AcceptsInThread, StatusLookup } from '@carillon/model/unstable'
 import type { CarillonError, Family } from '@carillon/runtime'
 import {
   type Channel,
@@ -47,7 +47,7 @@ type ForwardedAnnouncer = Required<
  * Main-thread proxy for an announcer in the network worker. Caches its status, and restarts the worker and
  * resends the state if it exits.
  */
-export class RemoteAnnouncer implements ForwardedAnnouncer, StatusLookup {
+export class RemoteAnnouncer implements ForwardedAnnouncer, StatusLookup, AcceptsInThread {
   readonly name: 'arp' | 'ndp'
   readonly speakers = 'one' as const
   readonly families: readonly Family[]
@@ -63,6 +63,7 @@ export class RemoteAnnouncer implements ForwardedAnnouncer, StatusLookup {
   #isOpen = false
   #ability: AnnouncerCapability
   #probesFirst = false
+  #acceptanceId: number | undefined
   #closed = false
 
   /** Returns undefined if the announcer has to run in the calling thread. */
@@ -105,7 +106,11 @@ export class RemoteAnnouncer implements ForwardedAnnouncer, StatusLookup {
     this.#sendChange('standBy', this.#standby.all())
     const settings = { protocol: this.name, options: this.#options, node, logLevel: minLogLevel(log) }
     try {
-      await channel.ask('open', { ...settings, module: network.threadModule ?? '' })
+      await channel.ask('open', {
+        ...settings,
+        acceptanceId: this.#acceptanceId,
+        module: network.threadModule ?? '',
+      })
       this.#isOpen = true
     } catch (error) {
       // The next `start` tries again.
@@ -179,6 +184,10 @@ export class RemoteAnnouncer implements ForwardedAnnouncer, StatusLookup {
     if (!change) return
     this.#sendChange('standBy', change)
     this.#forget(change)
+  }
+
+  acceptWith(acceptanceId: number): void {
+    this.#acceptanceId = acceptanceId
   }
 
   askFirst(isNeeded: boolean): void {

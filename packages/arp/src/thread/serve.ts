@@ -19,6 +19,7 @@ import type {
   SerializedAddresses,
   SerializedStatus,
 } from './procedures.ts'
+import { VipClaims } from './vip-claims.ts'
 
 const noServices: readonly string[] = []
 
@@ -34,6 +35,8 @@ export function serve(port: ThreadPort, host: NetworkThreadHost): void {
   const { clock, random } = host
   const failover = new FastFailover()
   let announcer: Layer2Announcer | undefined
+  /** Undefined if another program makes this host accept the VIPs. */
+  let claims: VipClaims | undefined
   let unwatchMembers = (): void => {}
   const statuses: AnnouncementStatus[] = []
   /** The last `askFirst` value from the main thread. */
@@ -43,8 +46,11 @@ export function serve(port: ThreadPort, host: NetworkThreadHost): void {
 
   const queue = new ChangeQueue(({ set, removed }) => {
     announcer?.change(set, removed)
-    // The main thread caches the status of standby addresses too.
-    for (const address of removed) statusChanged({ address, state: 'pending', via: [] })
+    for (const address of removed) {
+      claims?.release(address)
+      // The main thread caches the status of standby addresses too.
+      report({ address, state: 'pending', via: [] })
+    }
   }, host.defer)
   const apply = (change: AnnouncerChange): void => queue.add(change)
 
@@ -57,13 +63,21 @@ export function serve(port: ThreadPort, host: NetworkThreadHost): void {
   }
 
   const sendStatuses = coalesce(() => mainThread.tell('announced', grouped(statuses.splice(0))))
-  const statusChanged = (status: AnnouncementStatus): void => {
+  const report = (status: AnnouncementStatus): void => {
     statuses.push(status)
     sendStatuses()
   }
+  const statusChanged = (status: AnnouncementStatus): void => {
+    // Local programs must reach the host that this node defers to. Any other VIP is accepted while it is probed for.
+    if (status.vip?.name === 'deferring') claims?.release(status.address)
+    else claims?.claim(status.address)
+    report(status)
+  }
+
+  const onPeerSilent = (peer: string): void => announcer?.probeEarly(failover.standbyFor(peer))
 
   const procedures: AnnouncerProcedures = {
-    open: async ({ protocol, options, node, module, logLevel }) => {
+    open: async ({ protocol, options, node, module, logLevel, acceptanceId }) => {
       const { log, metrics } = forwardingTelemetry(logLevel, telemetry =>
         mainThread.tell('report', telemetry),
       )
@@ -71,12 +85,14 @@ export function serve(port: ThreadPort, host: NetworkThreadHost): void {
       const context = { node, clock, network, log, metrics, random }
       const isSilent = (address: string): boolean =>
         host.mayBeReplaced.get(node)?.() || host.stalls.has(node, address)
+      if (acceptanceId !== undefined) claims = new VipClaims(host.acceptanceOf(acceptanceId))
       const opened = new Layer2Announcer(
         protocol === 'arp' ? arpProtocol : ndpProtocol,
         parseOptions(options),
         context,
         isSilent,
         () => host.runQueueDelay.ms,
+        claims,
       )
       announcer = opened
       isIsolated = () => host.standings.get(node)?.() === 'isolated'
@@ -87,8 +103,13 @@ export function serve(port: ThreadPort, host: NetworkThreadHost): void {
       opened.events.on('ability:changed', () => mainThread.tell('abilityChanged', opened.ability()))
       await opened.start()
       await queue.open()
-      const { livingMembers } = host
-      unwatchMembers = livingMembers.watch(node, onMembersChanged)
+      const { livingMembers, silentPeers } = host
+      const unwatchAlive = livingMembers.watch(node, onMembersChanged)
+      silentPeers.on(node, onPeerSilent)
+      unwatchMembers = () => {
+        unwatchAlive()
+        silentPeers.off(node, onPeerSilent)
+      }
       onMembersChanged(livingMembers.seenBy(node))
     },
     announce: ({ set, removed }) =>
@@ -122,6 +143,7 @@ export function serve(port: ThreadPort, host: NetworkThreadHost): void {
       unwatchMembers()
       await announcer?.[Symbol.asyncDispose]()
       announcer = undefined
+      claims?.close()
     },
   }
   const mainThread = new Channel<MainThreadProcedures>(port, procedures, {

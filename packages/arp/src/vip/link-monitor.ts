@@ -45,9 +45,10 @@ export class LinkMonitor {
   reception: Reception = 'unknown'
   /** The IP address of the neighbour that replied last. */
   neighbour: string | undefined
+  /** Called when `reception` has changed. */
+  changed: () => void
   readonly #context: LinkMonitorContext
   readonly #responder: InterfaceResponder
-  readonly #changed: () => void
   /** These receive all traffic, until the first frame of a round. */
   readonly #sockets: Frames[] = []
   /** In the order in which they are tried. They are kept, because the kernel forgets them during an outage. */
@@ -60,7 +61,7 @@ export class LinkMonitor {
   constructor(context: LinkMonitorContext, responder: InterfaceResponder, changed: () => void) {
     this.#context = context
     this.#responder = responder
-    this.#changed = changed
+    this.changed = changed
     // Without sockets, the result stays `unknown`.
     this.#run().catch(() => {})
   }
@@ -129,7 +130,7 @@ export class LinkMonitor {
   #set(reception: Reception): void {
     if (reception === this.reception || this.#isClosed) return
     this.reception = reception
-    this.#changed()
+    this.changed()
   }
 
   close(): void {

@@ -2,6 +2,10 @@
 export const timeouts = {
   /** Reply timeout of each probe. Several probes are sent because a probe or its reply may be lost or late. */
   probesMs: [10, 10, 10],
+  /** The same for `EarlyProbes`. The first and the last are far enough apart for `IgnoredReplies`. */
+  earlyProbesMs: [8, 8, 4],
+  /** For how long after their start those probes count. */
+  earlyResultMs: 60,
   /** Assumed until a round-trip time has been measured. */
   unknownRoundTripMs: 30,
   /** A long round-trip time raises each timeout up to this. */

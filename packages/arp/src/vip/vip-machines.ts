@@ -3,6 +3,7 @@ import { formatAddress, formatMac } from '@carillon/runtime'
 import { holdsVip } from '@carillon/runtime/unstable'
 import type { BurstSender } from '../burst-sender.ts'
 import type { InterfaceAddress, InterfaceResponder } from '../interface-responder.ts'
+import type { EarlyProbes, ProbeProgress } from './early-probes.ts'
 import { LinkMonitor, type LinkMonitorContext } from './link-monitor.ts'
 import { answersProbes, initial, mayAnnounce, type VipEvent, type VipState, vipStep } from './step.ts'
 import { timeouts } from './timeouts.ts'
@@ -43,15 +44,33 @@ export class VipMachines {
   readonly #context: VipMachinesContext
   readonly #machines = new Map<InterfaceAddress, Machine>()
   readonly #links = new Map<InterfaceResponder, LinkMonitor>()
+  readonly #early: ReadonlyMap<InterfaceResponder, EarlyProbes>
   #staggerSlot = 0
 
   /** @param held the addresses that this node has served until now */
-  constructor(context: VipMachinesContext, held: Iterable<InterfaceAddress>) {
+  constructor(
+    context: VipMachinesContext,
+    held: Iterable<InterfaceAddress>,
+    early: ReadonlyMap<InterfaceResponder, EarlyProbes> = new Map(),
+  ) {
     this.#context = context
+    this.#early = early
+    for (const [responder, probes] of early) {
+      const monitor = probes.takeLink()
+      if (!monitor) continue
+      monitor.changed = () => this.#linkChanged(responder)
+      this.#links.set(responder, monitor)
+    }
     for (const entry of held) {
       this.#machines.set(entry, { state: initial.held, requests: [] })
       this.#linkOf(entry.responder)
     }
+  }
+
+  /** Applies the results of the link checks that began before the isolation. Call once `allow` is in effect. */
+  start(): void {
+    for (const [responder, { reception }] of this.#links)
+      if (reception !== 'unknown') this.#linkChanged(responder)
   }
 
   stateOf(entry: InterfaceAddress): VipState {
@@ -70,6 +89,14 @@ export class VipMachines {
     const link = this.#linkOf(entry.responder)
     if (request && sender)
       link.onFrame(isProbe ? undefined : [formatAddress(sender), formatMac(request.subarray(6, 12))])
+    const progress =
+      request || this.#machines.has(entry)
+        ? undefined
+        : this.#early.get(entry.responder)?.takeProgress(entry.owned.text)
+    if (progress) {
+      this.#continueSeries(entry, progress)
+      return false
+    }
     if (!request && link.isReplyOverdue) this.handle(entry, 'silence')
     const { state, requests } = this.#machineOf(entry)
     if (isProbe && answersProbes(state)) return true
@@ -77,6 +104,15 @@ export class VipMachines {
     if (request && requests.push(request.slice()) > maxQueuedRequests) requests.shift()
     if (!request || requests.length === 1) this.handle(entry, request ? 'request' : 'announce')
     return false
+  }
+
+  #continueSeries(entry: InterfaceAddress, { probes, remainingMs }: ProbeProgress): void {
+    const machine = this.#machineOf(entry)
+    const timeOut = (): void => this.handle(entry, 'timeout')
+    machine.state = { ...machine.state, probes }
+    entry.probedAt = this.#context.clock.now()
+    if (remainingMs > 0) machine.cancel = this.#context.clock.after(remainingMs, timeOut)
+    else timeOut()
   }
 
   /** Another host probes for the VIP. */

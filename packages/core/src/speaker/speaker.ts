@@ -172,8 +172,9 @@ export class Speaker implements AsyncDisposable {
     })
     this.#standbyNotifier = new StandbyNotifier({
       clock,
-      // A fast failover precedes the plan, so it would attract traffic that this host does not accept yet.
-      runners: options.delivery?.acceptsOnStandby === false ? [] : runners,
+      // A fast failover precedes the plan, so the announcer itself has to make this host accept the traffic.
+      runners: announcers.acceptance?.inThread ?? runners,
+      restrict: all => announcers.acceptance?.filterStandby(all) ?? all,
       standbyAddresses: () => reconciler.standbyAddresses(),
       onStandby: this.#ownerChecks.onStandby,
     })

@@ -26,7 +26,12 @@ interface FastFailureDetectorOptions {
   readonly clock: Clock
   readonly lag: LocalLag
   readonly settings: WatchSettings
+  /** See `MemberOptions`. */
+  readonly onPeerSilent?: ((peer: string) => void) | undefined
 }
+
+/** `onPeerSilent` precedes the verdict by this time, which the announcers of a pair need for their probes. */
+const earlyNoticeMs = 35
 
 /**
  * Heartbeat-based failure detector. It runs alongside SWIM's probes and uses only memberlist's message types.
@@ -63,6 +68,7 @@ export class FastFailureDetector {
   readonly #pings: WatchPings
   readonly #deadMembers: DeadMemberNotifier
   readonly #heartbeats: HeartbeatExchange
+  readonly #onPeerSilent: FastFailureDetectorOptions['onPeerSilent']
   #lastReceivedAt = 0
   #lastSignAt = 0
   /** A member that responds only over TCP is not expected to send anything before this time. */
@@ -76,7 +82,17 @@ export class FastFailureDetector {
   #wakeAt = Number.NEGATIVE_INFINITY
   #cancel: (() => void) | undefined
 
-  constructor({ swim, prober, selfStatus, port, clock, lag, settings }: FastFailureDetectorOptions) {
+  constructor({
+    swim,
+    prober,
+    selfStatus,
+    port,
+    clock,
+    lag,
+    settings,
+    onPeerSilent,
+  }: FastFailureDetectorOptions) {
+    this.#onPeerSilent = onPeerSilent
     this.#swim = swim
     this.#dissemination = swim.dissemination
     this.#selfStatus = selfStatus
@@ -373,10 +389,12 @@ export class FastFailureDetector {
     const limit = this.#timeouts.of(target, now)
     // Frequent pings make up for packet loss until the verdict. They would only burden a stalled process, which
     // has a TCP ping to answer.
-    const verdictMs = limit + (this.#swim.members.liveCount <= 2 ? this.#settings.aloneMs : 0)
+    const isPair = this.#swim.members.liveCount <= 2
+    const verdictMs = limit + (isPair ? this.#settings.aloneMs : 0)
     const repeatMs = silence < verdictMs && !target.hostResponds ? retryMs : this.#lag.stretch(intervalMs)
     // A lost heartbeat is normal, so the other paths are tried only after a ping went unanswered too.
     const unanswered = silence >= alarmMs + retryMs
+    if (isPair && unanswered && silence >= verdictMs - earlyNoticeMs) this.#onPeerSilent?.(target.name)
     const pingDueAt = (): number => (alarmed ? target.pingedAt + repeatMs : target.pingDueAt(this.#settings))
     if (now >= pingDueAt()) {
       if (unanswered) this.#pings.pingOverStream(target, record)

@@ -88,6 +88,7 @@ export function serve(port: ThreadPort, host: NetworkThreadHost): void {
       recordChanged: record => batcher.recordChanged(record),
       pingMainThread,
       runQueueDelayMs: () => host.runQueueDelay.ms,
+      onPeerSilent: peer => host.silentPeers.emit(name, peer),
       messageDropped: () => measuring.within(droppedMs),
       ...(callbacks.resolve && { resolve: hostname => mainThread.ask('resolve', hostname) }),
       ...(callbacks.localState && { prepareState }),

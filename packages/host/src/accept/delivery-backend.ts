@@ -15,6 +15,10 @@ export interface DeliveryBackend extends AsyncDisposable {
   readonly via: string
   /** Whether the backend accepts every VIP, not only those passed to `accept`. @default false */
   readonly acceptsAll?: boolean
+  /** See `Delivery`. */
+  readonly acceptanceId?: number | undefined
+  /** See `Delivery`. */
+  readonly unprotected?: ReadonlySet<string>
   /** Rejects if this process lacks the required privileges. */
   start(): Promise<void>
   /** Accepts packets for exactly these addresses. */

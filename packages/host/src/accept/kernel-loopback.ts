@@ -1,5 +1,5 @@
 import type { Loopback } from '@carillon/runtime/unstable'
-import { changeLoopback, KernelFence, loopbackAddresses } from '@carillon/sockets/unstable'
+import { changeLoopback, KernelFence, KernelLocalRoutes, loopbackAddresses } from '@carillon/sockets/unstable'
 import { KernelArpSettings } from './arp-settings.ts'
 
 /** Shared, so that the last speaker of a process restores the interfaces that the first has configured. */
@@ -10,5 +10,6 @@ export const kernelLoopback = (): Loopback => ({
   list: loopbackAddresses,
   change: changeLoopback,
   arp,
+  routes: mark => new KernelLocalRoutes(mark),
   fence: (addresses, mark) => new KernelFence(addresses, mark),
 })

@@ -26,6 +26,7 @@ export class LocalDelivery implements Delivery {
   readonly #bgp: DeliveryAnnouncer
   readonly #announcers: readonly DeliveryAnnouncer[]
   #speaker: Pick<Speaker, 'plan'> | undefined
+  #plan: Plan | undefined
   #open: number
   /** The addresses of each active `hold`. */
   readonly #holds = new Set<readonly string[]>()
@@ -58,6 +59,23 @@ export class LocalDelivery implements Delivery {
   /** Whether this host also accepts the VIPs for which it is only the standby. */
   get acceptsOnStandby(): boolean {
     return this.#backend.acceptsAll === true
+  }
+
+  /** Unstable; see `Delivery`. */
+  get acceptanceId(): number | undefined {
+    return this.#backend.acceptanceId
+  }
+
+  /** Unstable; see `Delivery`. */
+  get unprotected(): ReadonlySet<string> | undefined {
+    return this.#backend.unprotected
+  }
+
+  /** Unstable; see `Delivery`. */
+  setPlan(plan: Plan): void {
+    if (plan === this.#plan) return
+    this.#plan = plan
+    void this.#backend.planned?.(plan)
   }
 
   /** Whether this host accepts the traffic that a BGP route attracts. For an aggregate, one of its VIPs is enough. */
@@ -106,7 +124,7 @@ export class LocalDelivery implements Delivery {
     this.#speaker = speaker
     let isFirst = true
     speaker.events.on('plan:changed', plan => {
-      void this.#backend.planned?.(plan)
+      this.setPlan(plan)
       // The first plan also tells the backend that the VIPs of a crashed process are not wanted.
       if (isFirst || this.#bgp.routesAny(new Set(plan.changed))) this.#update()
       isFirst = false

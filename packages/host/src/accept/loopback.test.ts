@@ -21,6 +21,8 @@ class Lo {
     },
   }
 
+  routes = () => ({ list: async () => [], remove: async () => {} }) as never
+
   fence(): never {
     throw new Error('these tests hold no lease')
   }

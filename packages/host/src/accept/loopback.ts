@@ -1,29 +1,32 @@
 import type { Plan } from '@carillon/model'
-import { CarillonError, type Clock, type Logger } from '@carillon/runtime'
-import {
-  type ArpSettings,
-  type Loopback,
-  type LoopbackChange,
-  sameSet,
-  sleep,
-} from '@carillon/runtime/unstable'
+import type { CarillonError, Clock, Logger } from '@carillon/runtime'
+import type { ArpSettings, Loopback } from '@carillon/runtime/unstable'
+import { localTable } from '@carillon/sockets/unstable'
 import type { KernelReconciler } from '../reconciler/kernel-reconciler.ts'
 import type { KernelRefusal } from '../refusals/kernel-refusal.ts'
+import type { OpenInThread } from './accept-thread.ts'
+import {
+  type AcceptedAddresses,
+  AddressReconciler,
+  type AddressState,
+  type ReconcilerEvents,
+} from './address-reconciler.ts'
 import { decodeMark, encodeMark, type Mark, markedPort, settingsToRestore, strict } from './arp-settings.ts'
 import type { DeliveryBackend } from './delivery-backend.ts'
-import { AddressRenewal, type OpenRenewal, type Renewal } from './renewal.ts'
 import { servedAddresses } from './targets.ts'
 
 export interface LoopbackOptions {
   readonly loopback: Loopback
+  /** The name of this node, by which a handover to another node is recognized. */
+  readonly node?: string
   readonly clock: Clock
   readonly log: Logger
   /** Identifies this speaker among the speakers on the host. */
   readonly gossipPort: number
   /** See `LocalDeliveryOptions`. */
   readonly lifetimeSeconds?: number | undefined
-  /** @default the lifetime is renewed in this thread */
-  readonly openRenewal?: OpenRenewal | undefined
+  /** @default the addresses are added and renewed in this thread */
+  readonly openInThread?: OpenInThread | undefined
   /** Fences the addresses from before they are added until they are removed. Another program's address is then an error, because it would outlast the fence. */
   readonly openFence?: ((loopback: Loopback, mark: number) => Promise<AsyncDisposable>) | undefined
   /** Restores the addresses and ARP settings if another program changes them. Absent: nothing is restored. */
@@ -32,11 +35,6 @@ export interface LoopbackOptions {
 
 /** The index of lo, in every network namespace. */
 const loopbackIndex = 1
-
-/** How long a released address stays on lo, so that replies in flight can still be sent. */
-const lingerMs = 300
-
-const retryMs = 5000
 
 /**
  * Poll interval for the ARP sysctls, which have no change events. Short, because a reset makes the kernel
@@ -49,48 +47,40 @@ const markerOf = (port: number): string =>
   port === 0 ? '127.74.72.1' : `127.75.${Math.floor(port / 256)}.${port % 256}`
 
 /**
- * Adds the announced VIPs to lo, for processes that listen on this host. An address that another program
- * added is never removed. Enables strict ARP: the kernel must not reply for a VIP, which can fail over at any
- * moment.
+ * Makes this host accept the announced VIPs, for processes that listen here; see `AddressReconciler`. Enables strict ARP: the
+ * kernel must not reply for a VIP, which can fail over at any moment.
  */
 export class LoopbackBackend implements DeliveryBackend {
   readonly via = 'lo'
+  readonly acceptanceId: number | undefined
   onChange: DeliveryBackend['onChange'] = () => {}
   readonly #options: LoopbackOptions
   readonly #port: number
   readonly #marker: string
-  /** Addresses that this speaker added to lo. */
-  readonly #held = new Set<string>()
-  /** Desired addresses that another program had already added. */
-  readonly #foreign = new Set<string>()
-  readonly #adding = new Set<string>()
-  /** Addresses that the kernel refused. They are retried while the plan has them, so that this host can become eligible again. */
+  /** The states that `#addresses` has reported. */
+  readonly #accepted = new Set<string>()
   readonly #errors = new Map<string, CarillonError>()
-  #wanted: ReadonlySet<string> = new Set()
+  #addresses: AcceptedAddresses | undefined
+  #starting: Promise<void> | undefined
+  #plan: Plan | undefined
+  #wanted: ReadonlySet<string> | undefined
   #originalArp: ArpSettings = { ignore: 0, announce: 0 }
-  #cancelRetry: (() => void) | undefined
-  #renewal: Renewal | undefined
   #fence: AsyncDisposable | undefined
   #registrations: readonly Disposable[] = []
-  #changes: Promise<unknown> = Promise.resolve()
 
   constructor(options: LoopbackOptions) {
     this.#options = options
     this.#port = markedPort(options.gossipPort)
     this.#marker = markerOf(this.#port)
+    this.acceptanceId = options.openInThread ? this.#port : undefined
   }
 
   async start(): Promise<void> {
-    const { loopback } = this.#options
+    const { loopback, keeper, openFence } = this.#options
     const { arp } = loopback
-    this.#originalArp = arp.read()
-    for (const { address, mark } of await this.#listMarked()) {
-      this.#originalArp = mark.before
-      // Adopt the addresses of a crashed process.
-      if (mark.port === this.#port && address !== this.#marker) this.#held.add(address)
-    }
+    this.#originalArp = (await this.#listMarked()).at(-1)?.mark.before ?? arp.read()
     this.#updateOriginalArp()
-    const [refused] = await loopback.change([{ add: true, address: this.#marker, metric: this.#metric }])
+    const refused = await this.#addMarker()
     if (refused && refused.code !== 'EEXIST') throw refused
     try {
       await arp.write(strict(this.#originalArp))
@@ -98,18 +88,23 @@ export class LoopbackBackend implements DeliveryBackend {
       await this.#removeMarker()
       throw error
     }
-    this.#fence = await this.#options.openFence?.(loopback, this.#port).catch(async error => {
+    try {
+      this.#fence = await openFence?.(loopback, this.#port)
+      // The network thread starts with the first plan, because creating a speaker must not wait for a simulated clock.
+      if (!this.#options.openInThread) await this.#start()
+    } catch (error) {
       await this[Symbol.asyncDispose]()
       throw error
-    })
-    this.#renewal = this.#openRenewal()
-    const { keeper } = this.#options
+    }
     if (!keeper) return
     this.#registrations = [
       keeper.add({
         name: 'the addresses on lo',
-        isHit: ({ kind, of }) => kind === 'address' && of === loopbackIndex,
-        look: () => this.#reconcile(),
+        isHit: ({ kind, of }) =>
+          (kind === 'address' && of === loopbackIndex) || (kind === 'route' && of === localTable),
+        // Listing thousands of routes takes time, and every removal has an event.
+        checkMs: 60_000,
+        look: () => this.#restore(),
       }),
       keeper.add({
         name: 'the settings of ARP',
@@ -118,6 +113,29 @@ export class LoopbackBackend implements DeliveryBackend {
         look: async () => ((await arp.write(strict(this.#updateOriginalArp()))) ? 1 : 0),
       }),
     ]
+  }
+
+  #start(openInThread?: OpenInThread): Promise<void> {
+    this.#addresses ??= this.#openAddresses(openInThread)
+    this.#starting ??= this.#addresses.start()
+    return this.#starting
+  }
+
+  #openAddresses(openInThread: OpenInThread | undefined): AcceptedAddresses {
+    const { loopback, clock, log, lifetimeSeconds } = this.#options
+    const isFenced = this.#fence !== undefined
+    const settings = {
+      port: this.#port,
+      metric: this.#metric,
+      marker: this.#marker,
+      lifetimeSeconds,
+      isFenced,
+    }
+    const events: ReconcilerEvents = {
+      changed: states => this.#record(states),
+      failed: error => log.error({ err: error }, 'cannot update the addresses on lo'),
+    }
+    return openInThread?.(settings, events) ?? new AddressReconciler({ loopback, clock, ...events }, settings)
   }
 
   /** Updates and returns the settings to restore on exit, which another program may have changed. */
@@ -135,25 +153,22 @@ export class LoopbackBackend implements DeliveryBackend {
   }
 
   accept(addresses: ReadonlySet<string>): void {
-    if (this.#renewal && !sameSet(addresses, this.#wanted)) {
-      // A leftover of a crashed process may be about to expire.
-      const hasLeftover = [...this.#held].some(
-        address => !this.#wanted.has(address) && addresses.has(address),
-      )
-      this.#renewal.set([...addresses], hasLeftover)
-    }
+    const before = this.#wanted
+    const added = [...addresses].filter(address => !before?.has(address))
+    const removed = [...(before ?? [])].filter(address => !addresses.has(address))
+    const { node } = this.#options
+    const handedOver = removed.filter(address => (this.#plan?.addresses.get(address)?.node ?? node) !== node)
     this.#wanted = addresses
-    for (const address of this.#foreign) if (!this.#wanted.has(address)) this.#foreign.delete(address)
-    this.#addMissing()
-    this.#removeLater()
+    // The first call also removes the VIPs of a crashed process.
+    if (!before || added.length + removed.length > 0) this.#addresses?.want(added, removed, handedOver)
   }
 
   async planned(plan: Plan): Promise<void> {
+    this.#plan = plan
+    await this.#start(this.#options.openInThread)
     if (this.#errors.size === 0) return
     const served = new Set(servedAddresses(plan).map(({ address }) => address))
-    const removed = [...this.#errors.keys()].filter(address => !served.has(address))
-    for (const address of removed) this.#errors.delete(address)
-    if (removed.length > 0) this.onChange(removed)
+    this.#addresses?.abandon([...this.#errors.keys()].filter(address => !served.has(address)))
   }
 
   refusals(): readonly KernelRefusal[] {
@@ -164,127 +179,33 @@ export class LoopbackBackend implements DeliveryBackend {
     }))
   }
 
-  stateOf(address: string): 'pending' | 'accepted' | CarillonError {
-    if (this.#held.has(address) || this.#foreign.has(address)) return 'accepted'
-    return this.#errors.get(address) ?? 'pending'
+  stateOf(address: string): AddressState {
+    return this.#accepted.has(address) ? 'accepted' : (this.#errors.get(address) ?? 'pending')
   }
 
-  #addMissing(addresses: Iterable<string> = this.#wanted): void {
-    const missing = [...addresses].filter(
-      address => !this.#held.has(address) && !this.#foreign.has(address) && !this.#adding.has(address),
-    )
-    if (missing.length === 0) return
-    for (const address of missing) this.#adding.add(address)
-    this.#track(this.#add(missing))
-  }
-
-  async #add(addresses: readonly string[]): Promise<void> {
-    const errors = await this.#change(addresses.map(address => this.#addition(address)))
-    const ours = errors.some(error => error?.code === 'EEXIST') ? await this.#listOurs() : new Set()
+  #record(states: Parameters<ReconcilerEvents['changed']>[0]): void {
     const [logged] = this.#errors.values()
-    for (const [i, address] of addresses.entries()) {
-      const error = errors[i]
-      this.#adding.delete(address)
-      if (error === undefined || ours.has(address)) {
-        this.#errors.delete(address)
-        this.#held.add(address)
-      } else this.#recordFailure(address, error)
+    for (const [address, state] of states) {
+      if (state === 'accepted') this.#accepted.add(address)
+      else this.#accepted.delete(address)
+      if (typeof state === 'string') this.#errors.delete(address)
+      else this.#errors.set(address, state)
     }
-    this.onChange(addresses)
+    this.onChange(states.map(([address]) => address))
     const [first] = this.#errors.values()
     if (first && first.message !== logged?.message)
       this.#options.log.error(
         { err: first, addresses: this.#errors.size },
         'cannot add addresses to lo; retrying',
       )
-    this.#cancelRetry?.()
-    if (first)
-      this.#cancelRetry = this.#options.clock.after(retryMs, () => this.#addMissing(this.#errors.keys()))
-    this.#removeLater()
   }
 
-  #recordFailure(address: string, error: CarillonError): void {
-    const isWanted = this.#wanted.has(address)
-    // The address may have been released during the request, or this backend closed. A retry would then never end.
-    if (!isWanted && !this.#errors.has(address)) return
-    if (error.code !== 'EEXIST') this.#errors.set(address, error)
-    else if (this.#fence) {
-      const message = 'another holder or program has added it to lo, where it would outlast the lease'
-      this.#errors.set(address, new CarillonError('EEXIST', message))
-    } else {
-      this.#errors.delete(address)
-      if (isWanted) this.#foreign.add(address)
-    }
-  }
-
-  #addition(address: string): LoopbackChange {
-    const { lifetimeSeconds } = this.#options
-    return {
-      add: true,
-      address,
-      metric: this.#metric,
-      ...(lifetimeSeconds !== undefined && { lifetimeSeconds }),
-    }
-  }
-
-  #openRenewal(): Renewal | undefined {
-    const { loopback, clock, lifetimeSeconds, openRenewal } = this.#options
-    if (lifetimeSeconds === undefined) return undefined
-    const settings = { port: this.#port, lifetimeSeconds }
-    const missing = (): void => this.#track(this.#reconcile())
-    return openRenewal?.(settings, missing) ?? new AddressRenewal(loopback, clock, settings, missing)
-  }
-
-  #removeLater(): void {
-    const released = [...this.#held].filter(address => !this.#wanted.has(address))
-    if (released.length > 0) this.#options.clock.after(lingerMs, () => this.#track(this.#remove(released)))
-  }
-
-  /** Removes the addresses that are still unwanted, unless another program has replaced them with its own. */
-  async #remove(addresses: readonly string[]): Promise<void> {
-    const isUnwanted = (address: string): boolean => this.#held.has(address) && !this.#wanted.has(address)
-    if (!addresses.some(isUnwanted)) return
-    const ours = await this.#listOurs()
-    const unwanted = addresses.filter(isUnwanted)
-    for (const address of unwanted) this.#held.delete(address)
-    const errors = await this.#change(
-      unwanted.filter(address => ours.has(address)).map(address => ({ add: false, address })),
-    )
-    const failed = errors.find(error => error && error.code !== 'EADDRNOTAVAIL')
-    if (failed) this.#options.log.error({ err: failed }, 'cannot remove addresses from lo')
-    this.#addMissing()
-  }
-
-  /** Never rejects. */
-  async #change(changes: readonly LoopbackChange[]): Promise<readonly (CarillonError | undefined)[]> {
-    try {
-      return await this.#options.loopback.change(changes)
-    } catch (error) {
-      const known =
-        error instanceof CarillonError ? error : new CarillonError('HOST_REFUSES', String(error), {})
-      return changes.map(() => known)
-    }
-  }
-
-  /** Restores addresses that were removed, for example by a network restart. Returns their number. */
-  async #reconcile(): Promise<number> {
-    await this.#changes
-    const present = await this.#listOurs()
-    const missing = [...this.#held].filter(address => !present.has(address))
-    for (const address of missing) this.#held.delete(address)
-    if (!present.has(this.#marker)) await this.#restoreMarker()
-    // Foreign addresses have no mark, so only an attempt to add them shows whether they still exist.
-    const foreign = [...this.#foreign]
-    const errors = await this.#change(foreign.map(address => this.#addition(address)))
-    for (const [i, address] of foreign.entries()) {
-      if (errors[i]?.code === 'EEXIST') continue
-      this.#foreign.delete(address)
-      if (errors[i] === undefined) this.#held.add(address)
-    }
-    this.#addMissing()
-    this.#removeLater()
-    const added = foreign.filter(address => this.#held.has(address))
-    return [...missing, ...added].filter(address => this.#wanted.has(address)).length
+  async #restore(): Promise<number> {
+    const hasMarker = await this.#hasMarker()
+    const isOpen = this.#registrations.length > 0
+    if (!isOpen) return 0
+    if (!hasMarker) await this.#addMarker()
+    return (await this.#addresses?.restore()) ?? 0
   }
 
   /**
@@ -298,46 +219,36 @@ export class LoopbackBackend implements DeliveryBackend {
     })
   }
 
-  async #listOurs(): Promise<ReadonlySet<string>> {
-    const marked = await this.#listMarked()
-    return new Set(marked.filter(({ mark }) => mark.port === this.#port).map(({ address }) => address))
+  async #hasMarker(): Promise<boolean> {
+    return (await this.#listMarked()).some(
+      ({ address, mark }) => address === this.#marker && mark.port === this.#port,
+    )
   }
 
-  async #restoreMarker(): Promise<void> {
-    if (this.#registrations.length > 0)
-      await this.#change([{ add: true, address: this.#marker, metric: this.#metric }])
+  async #addMarker(): Promise<CarillonError | undefined> {
+    const [error] = await this.#options.loopback.change([
+      { add: true, address: this.#marker, metric: this.#metric },
+    ])
+    return error
   }
 
   async #removeMarker(): Promise<void> {
-    if ((await this.#listOurs()).has(this.#marker))
-      await this.#change([{ add: false, address: this.#marker }])
-  }
-
-  #track(change: Promise<unknown>): void {
-    const done = change.catch(error =>
-      this.#options.log.error({ err: error }, 'cannot update the addresses on lo'),
-    )
-    this.#changes = Promise.all([this.#changes, done]).then(() => {})
+    const hasMarker = await this.#hasMarker()
+    if (hasMarker) await this.#options.loopback.change([{ add: false, address: this.#marker }])
   }
 
   async [Symbol.asyncDispose](): Promise<void> {
     for (const registration of this.#registrations) registration[Symbol.dispose]()
     this.#registrations = []
-    this.#cancelRetry?.()
-    this.#renewal?.close()
-    this.#wanted = new Set()
+    // Also without a plan, the VIPs of a crashed process must go before the ARP settings are restored.
+    await this.#start().catch(() => {})
+    await this.#addresses?.close()
     this.#errors.clear()
-    await this.#changes
-    const { clock, loopback } = this.#options
-    if (this.#held.size > 0) {
-      await sleep(clock, lingerMs)
-      await this.#remove([...this.#held])
-    }
     await this.#fence?.[Symbol.asyncDispose]()
     // Another speaker on this host still needs strict ARP. The marker goes first, or two speakers that stop together
     // would each leave the settings to the other.
     await this.#removeMarker()
     const isAlone = (await this.#listMarked()).every(({ mark }) => mark.port === this.#port)
-    if (isAlone) await loopback.arp.write(this.#updateOriginalArp())
+    if (isAlone) await this.#options.loopback.arp.write(this.#updateOriginalArp())
   }
 }

@@ -12,7 +12,7 @@ import { lockHostState } from './host-lock.ts'
 import { kernelLoopback } from './kernel-loopback.ts'
 import { LocalDelivery } from './local-delivery.ts'
 import { LoopbackBackend, type LoopbackOptions } from './loopback.ts'
-import { SourceRangeBackend } from './source-range-backend.ts'
+import { SourceRangeBackend, type SourceRangeOptions } from './source-range-backend.ts'
 import { guardTable } from './table-guard.ts'
 
 /** Options of `openLocalDelivery`. */
@@ -41,7 +41,7 @@ export interface LocalDeliveryOptions {
 }
 
 /** Options of `openKernelDelivery`. */
-export type KernelDeliveryOptions = LocalDeliveryOptions & Pick<LoopbackOptions, 'openRenewal' | 'openFence'>
+export type KernelDeliveryOptions = LocalDeliveryOptions & Pick<LoopbackOptions, 'openInThread' | 'openFence'>
 
 function createBackend({
   how,
@@ -51,7 +51,7 @@ function createBackend({
   source,
   log,
   lifetimeSeconds,
-  openRenewal,
+  openInThread,
   openFence,
   keeper = openKernelReconciler({ log }),
 }: KernelDeliveryOptions): DeliveryBackend {
@@ -74,7 +74,14 @@ function createBackend({
     })
   }
   return new SourceRangeBackend(
-    new LoopbackBackend({ ...common, lifetimeSeconds, openRenewal, openFence, loopback: kernelLoopback() }),
+    new LoopbackBackend({
+      ...common,
+      node,
+      lifetimeSeconds,
+      openInThread,
+      openFence,
+      loopback: kernelLoopback(),
+    }),
     common,
   )
 }
@@ -100,9 +107,11 @@ export async function openKernelDelivery(options: KernelDeliveryOptions): Promis
   }
 }
 
-/** The mode `local` on a simulated kernel, which has no nftables and therefore enforces no source ranges. */
-export async function openSimulatedDelivery(options: LoopbackOptions): Promise<LocalDelivery> {
-  const backend = new LoopbackBackend(options)
+/** The mode `local` on a simulated kernel. */
+export async function openSimulatedDelivery(
+  options: LoopbackOptions & SourceRangeOptions,
+): Promise<LocalDelivery> {
+  const backend = new SourceRangeBackend(new LoopbackBackend(options), options)
   await backend.start()
   return new LocalDelivery(backend)
 }

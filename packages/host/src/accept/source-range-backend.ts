@@ -1,5 +1,6 @@
 import type { Plan, Snapshot } from '@carillon/model'
 import { CarillonError, type Clock, type Logger } from '@carillon/runtime'
+import { sameSet } from '@carillon/runtime/unstable'
 import type { RunNft } from '../nft/run-nft.ts'
 import type { KernelReconciler } from '../reconciler/kernel-reconciler.ts'
 import type { KernelRefusal } from '../refusals/kernel-refusal.ts'
@@ -20,14 +21,20 @@ export interface SourceRangeOptions {
 }
 
 /**
- * Wraps a backend to enforce `loadBalancerSourceRanges` with nftables. A host without nftables still accepts
- * packets, and reports an error for each Service with ranges.
+ * Wraps a backend to enforce `loadBalancerSourceRanges` with nftables. A VIP with ranges is not accepted before its rules have
+ * loaded. A VIP that gets ranges later stays accepted, so that a failing `nft` causes no outage.
  */
 export class SourceRangeBackend implements DeliveryBackend {
   readonly #inner: DeliveryBackend
   readonly #options: SourceRangeOptions
   readonly #table: NftLoader
   #limited: ReadonlySet<string> = new Set()
+  /** The addresses that the loaded rules limit. */
+  #enforced: ReadonlySet<string> = new Set()
+  #unprotected: ReadonlySet<string> = new Set()
+  #wanted: ReadonlySet<string> | undefined
+  /** The part of `#wanted` that the inner backend has. */
+  #passed: ReadonlySet<string> = new Set()
 
   constructor(inner: DeliveryBackend, options: SourceRangeOptions) {
     this.#inner = inner
@@ -39,12 +46,20 @@ export class SourceRangeBackend implements DeliveryBackend {
       gossipPort,
       ...(load && { run: load }),
       ...(keeper && { keeper }),
-      changed: () => this.#inner.onChange(this.#limited),
+      changed: () => this.#loaded(),
     })
   }
 
   get via(): string {
     return this.#inner.via
+  }
+
+  get acceptanceId(): number | undefined {
+    return this.#inner.acceptanceId
+  }
+
+  get unprotected(): ReadonlySet<string> {
+    return this.#unprotected
   }
 
   get onChange(): DeliveryBackend['onChange'] {
@@ -60,13 +75,32 @@ export class SourceRangeBackend implements DeliveryBackend {
   }
 
   accept(addresses: ReadonlySet<string>): void {
-    this.#inner.accept(addresses)
+    const isAllowed = (address: string): boolean =>
+      !this.#unprotected.has(address) || this.#passed.has(address)
+    this.#wanted = addresses
+    this.#passed = this.#unprotected.size === 0 ? addresses : new Set([...addresses].filter(isAllowed))
+    this.#inner.accept(this.#passed)
+  }
+
+  #loaded(): void {
+    if (this.#table.state === 'loaded') this.#enforced = this.#limited
+    this.#updateUnprotected()
+    if (this.#wanted) this.accept(this.#wanted)
+    this.#inner.onChange(this.#limited)
+  }
+
+  #updateUnprotected(): void {
+    const unprotected = new Set([...this.#limited].filter(address => !this.#enforced.has(address)))
+    if (!sameSet(unprotected, this.#unprotected)) this.#unprotected = unprotected
   }
 
   async planned(plan: Plan): Promise<void> {
     const snapshot = this.#options.snapshot()
     const addresses = hasSourceRanges(snapshot) ? servedAddresses(plan) : []
     this.#limited = new Set(limitsOf(snapshot, addresses).map(limit => limit.address))
+    // Rules that are loading may drop a limit, which then has to load again.
+    this.#enforced = new Set([...this.#enforced].filter(address => this.#limited.has(address)))
+    this.#updateUnprotected()
     const loaded = this.#table.replace(limitingRules(snapshot, addresses))
     // Without limits, nft only removes leftovers, and the first announcement need not wait for that.
     await Promise.all([this.#limited.size > 0 && loaded, this.#inner.planned?.(plan)])

@@ -1,7 +1,9 @@
+import { EventEmitter } from 'eventemitter3'
 import type { Clock } from '../clock.ts'
 import type { Loopback } from '../loopback.ts'
 import type { MembershipState } from '../membership.ts'
 import type { Network } from '../network.ts'
+import { type Acceptance, acceptanceRegistry } from './acceptance.ts'
 import { AliveMembers } from './alive-members.ts'
 import type { ThreadPort } from './channel.ts'
 import type { RunQueueDelay } from './run-queue-delay.ts'
@@ -22,6 +24,9 @@ export interface NetworkWorkerHost {
 /** The shared state, with the thread's sources of time and randomness. */
 export interface NetworkThreadHost extends NetworkWorkerHost {
   readonly stalls: Stalls
+  readonly acceptanceOf: (id: number) => Acceptance
+  /** By node: gossip is about to declare the only peer of that node dead. Repeats until the verdict. */
+  readonly silentPeers: EventEmitter<Record<string, (peer: string) => void>>
   /** Only in a simulated process. */
   readonly loopback?: Loopback
   readonly clock: Clock
@@ -42,6 +47,8 @@ export const createThreadHost = (
   mayBeReplaced: new Map(),
   standings: new Map(),
   stalls: new Stalls(),
+  acceptanceOf: acceptanceRegistry(),
+  silentPeers: new EventEmitter(),
 })
 
 /** A module that runs in the network worker. */

@@ -3,10 +3,10 @@ import { type KernelReconciler, openKernelReconciler, reconcileRoutes } from '@c
 import type { LocalDelivery } from '@carillon/host/accept'
 import type { DirectReturn } from '@carillon/host/direct-return'
 import {
+  acceptInThread,
   KernelFaults,
   openKernelDelivery,
   openSimulatedDelivery,
-  renewalInThread,
   usualGossipPort,
   VipHooks,
 } from '@carillon/host/unstable'
@@ -23,6 +23,9 @@ import { limitHoldTime } from './hold-time.ts'
 import { type Lifecycle, lifecycleOf, type NodeParts } from './lifecycle.ts'
 import { nodeHealth } from './node-health.ts'
 import type { GossipSettings, NodeOptions } from './options.ts'
+
+/** The kernel checks lifetimes about once a second, so a VIP leaves lo within ten seconds of the end of the process. */
+const lifetimeSeconds = 8
 
 /** A speaker with everything that it needs on its host. */
 export interface SpeakerNode extends NodeParts, Lifecycle {
@@ -141,17 +144,18 @@ async function openDelivery(
 ): Promise<LocalDelivery | undefined> {
   if (!accept) return undefined
   const { node, network, clock, log } = context
-  const openRenewal = accept.lifetimeSeconds === undefined ? undefined : renewalInThread(context)
   const common = {
-    openRenewal,
+    node,
+    openInThread: acceptInThread(context),
+    lifetimeSeconds,
     gossipPort: gossip?.bind.port ?? usualGossipPort,
     checksEndpoints: false,
     log,
     ...accept,
     openFence: accept.openFence?.(faults.reporter()),
   }
-  const loopback = platformOf(network)?.loopback
-  return loopback
-    ? openSimulatedDelivery({ ...common, loopback, clock })
-    : openKernelDelivery({ ...common, node, source, keeper })
+  const platform = platformOf(network)
+  if (!platform) return openKernelDelivery({ ...common, source, keeper })
+  const { loopback, runNft } = platform
+  return openSimulatedDelivery({ ...common, loopback, clock, load: runNft, snapshot: () => source.current() })
 }

@@ -14,11 +14,12 @@ import type { AnnouncePolicy } from '../inputs/rejoin/policy.ts'
 import type { SpeakerOptions } from '../options.ts'
 import type { FailoverLog } from '../reports/failover-log.ts'
 import type { SpeakerEvent } from '../reports/history.ts'
+import { AcceptanceGate } from './acceptance-gate.ts'
 import { addressesBehind, withoutHostPrefix } from './announcement.ts'
 import { AnnouncerRunner } from './announcer-runner.ts'
 import { HeldVips } from './held-vips.ts'
+import { Layer2Acceptance } from './layer2-acceptance.ts'
 import { hasRoutes, RouteDrain } from './route-drain.ts'
-import { RouteGate } from './route-gate.ts'
 
 /** Dependencies of `AnnouncerSet` besides the speaker's options. */
 interface AnnouncerSetContext {
@@ -74,6 +75,8 @@ function createAll(factories: readonly AnnouncerFactory[], context: AnnouncerCon
 export class AnnouncerSet implements AsyncDisposable {
   readonly runners: readonly AnnouncerRunner[]
   readonly vips: HeldVips
+  /** Undefined if this host accepts every VIP, or another program sees to that. */
+  readonly acceptance: Layer2Acceptance | undefined
   readonly #delivering: readonly AnnouncerRunner[]
   #probesFirst = false
   readonly #options: SpeakerOptions
@@ -81,7 +84,7 @@ export class AnnouncerSet implements AsyncDisposable {
   /** `runners` with the delivery first: the host must accept an address before clients are directed to it. */
   readonly #applyOrder: readonly AnnouncerRunner[]
   readonly #routers: readonly AnnouncerRunner[]
-  readonly #gate: RouteGate | undefined
+  readonly #gate: AcceptanceGate | undefined
   readonly #drain: RouteDrain
   #plan: Plan | undefined
   #prepared: Promise<void> | undefined
@@ -114,7 +117,14 @@ export class AnnouncerSet implements AsyncDisposable {
       announcer.events.on('announcement:changed', () => this.#probesFirst && context.schedule())
     this.#applyOrder = [...new Set([...delivering, ...this.runners])]
     this.#routers = this.runners.filter(({ announcer }) => sendsRoutes(announcer))
-    this.#gate = delivery && new RouteGate(delivery, context.schedule)
+    this.#gate = delivery && new AcceptanceGate(delivery, context.schedule)
+    const layer2 = this.runners.filter(
+      runner => answersLocally(runner.announcer) && !delivering.includes(runner),
+    )
+    this.acceptance =
+      delivery?.acceptsOnStandby === false
+        ? new Layer2Acceptance(delivery, layer2, context.schedule)
+        : undefined
     this.#drain = new RouteDrain({
       clock,
       log,
@@ -155,6 +165,7 @@ export class AnnouncerSet implements AsyncDisposable {
     const stopsProbing = this.#probesFirst && !probesFirst
     this.#probesFirst = probesFirst
     this.#plan = plan
+    this.#options.delivery?.setPlan?.(plan)
     const affected = new Set(
       this.vips.update(plan.advertisementsFor(this.#options.node, 'one'), { isPaused, probesFirst }),
     )
@@ -169,7 +180,8 @@ export class AnnouncerSet implements AsyncDisposable {
       const isMuted = isPaused && role.speakers === 'one'
       const before = runner.desired
       const planned = isMuted ? noAdvertisements : this.#plannedFor(runner, plan)
-      const own = this.#routers.includes(runner) ? routes : planned
+      const accepted = this.acceptance?.filter(runner, planned) ?? planned
+      const own = this.#routers.includes(runner) ? routes : accepted
       const advertisements = isStandingBy(role) && !standsBy ? own.map(withoutStandby) : own
       if (stopsProbing && this.vips.probers.includes(runner)) {
         // New addresses need no probes, so they follow the switch.

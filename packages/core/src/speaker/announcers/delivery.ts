@@ -1,4 +1,4 @@
-import type { Advertisement, AnnouncerFactory } from '@carillon/model'
+import type { Advertisement, AnnouncerFactory, Plan } from '@carillon/model'
 
 /**
  * Makes this host accept the traffic of its VIPs for as long as the speaker runs. `LocalDelivery` of `@carillon/host`
@@ -9,9 +9,15 @@ export interface Delivery {
   readonly announcers: readonly AnnouncerFactory[]
   /** Whether this host also accepts the VIPs for which it is only the standby. */
   readonly acceptsOnStandby: boolean
-  /** `acceptance:changed`: the result of `accepts` may have changed. */
+  /** Unstable. Set if the delivery runs in the network thread, where ARP and NDP find it by this ID. */
+  readonly acceptanceId?: number | undefined
+  /** Unstable. The VIPs that this host must not start to accept, because their source ranges are not enforced. A new set after each change. */
+  readonly unprotected?: ReadonlySet<string> | undefined
+  /** Unstable. Called with each plan, before the announcers get it. */
+  setPlan?(plan: Plan): void
+  /** `acceptance:changed`: `unprotected` or the result of `accepts` may have changed. */
   readonly events: { on(event: 'acceptance:changed', listener: () => void): unknown }
-  /** Whether this host accepts the traffic that a BGP route attracts. */
+  /** Whether this host accepts the traffic that a BGP route or a layer 2 announcement attracts. */
   accepts(route: Advertisement): boolean
   /** Keeps accepting the traffic of the current BGP routes, regardless of later plans, until the result is disposed. */
   hold(): Disposable

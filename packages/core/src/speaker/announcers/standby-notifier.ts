@@ -12,7 +12,9 @@ interface StandbyNotifierContext {
   readonly runners: readonly AnnouncerRunner[]
   /** Returns the addresses for which this node is the standby. */
   readonly standbyAddresses: () => readonly StandbyAddress[]
-  /** Receives the same lists as the announcers. Undefined if owner monitoring is off. */
+  /** Returns the part of those addresses that the announcers may take over. @default all */
+  readonly restrict?: (all: readonly StandbyAddress[]) => readonly StandbyAddress[]
+  /** Receives the unrestricted lists. Undefined if owner monitoring is off. */
   readonly onStandby: ((standbyAddresses: readonly StandbyAddress[]) => void) | undefined
 }
 
@@ -42,13 +44,14 @@ export class StandbyNotifier implements Disposable {
   }
 
   #notify(): void {
-    const { runners, standbyAddresses, onStandby } = this.#context
+    const { runners, standbyAddresses, restrict, onStandby } = this.#context
     const listening = runners.filter(
       ({ announcer }) => announcer.standBy && roleOf(announcer).advertises === 'layer2',
     )
     if (listening.length === 0 && !onStandby) return
     const next = this.#isPaused ? [] : standbyAddresses()
-    for (const runner of listening) runner.standBy(next)
+    const allowed = restrict?.(next) ?? next
+    for (const runner of listening) runner.standBy(allowed)
     onStandby?.(next)
   }
 

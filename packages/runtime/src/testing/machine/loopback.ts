@@ -2,13 +2,17 @@ import type { Clock } from '../../clock.ts'
 import { CarillonError } from '../../errors.ts'
 import { countDown, type Fence, fencedMs } from '../../fence.ts'
 import type { ArpSettings, ArpSettingsFile, Loopback, LoopbackChange, MarkedAddress } from '../../loopback.ts'
+import { MemoryLocalRoutes } from './local-routes.ts'
 
-/** The loopback interface and the ARP sysctls of a simulated kernel. */
+/** The loopback interface, the ARP sysctls and the nftables rules of a simulated kernel. */
 export class MemoryLoopback implements Loopback {
   readonly #clock: Clock
   readonly #addresses = new Map<string, { readonly metric: number; readonly expiresAt: number }>()
   /** By address and mark. */
   readonly #fences = new Map<string, { readonly addresses: readonly string[]; drops(): boolean }>()
+  readonly #routes = new Map<number, MemoryLocalRoutes>()
+  /** The last nftables script. Packets are not filtered by it. */
+  rules = ''
   #settings: ArpSettings = { ignore: 0, announce: 0 }
   readonly arp: ArpSettingsFile = {
     read: () => this.#settings,
@@ -32,7 +36,13 @@ export class MemoryLoopback implements Loopback {
   accepts(address: string): boolean {
     for (const { addresses, drops } of this.#fences.values())
       if (addresses.includes(address) && drops()) return false
-    return this.has(address)
+    return this.has(address) || [...this.#routes.values()].some(routes => routes.has(address))
+  }
+
+  routes(mark: number): MemoryLocalRoutes {
+    const routes = this.#routes.get(mark) ?? new MemoryLocalRoutes(this.#clock)
+    this.#routes.set(mark, routes)
+    return routes
   }
 
   fence(addresses: readonly string[], mark: number): Fence {

@@ -90,6 +90,11 @@ export class MemoryMachine {
     return this.#loopback.accepts(address)
   }
 
+  /** Unstable: the last script that a process has passed to `nft`. */
+  get nftRules(): string {
+    return this.#loopback.rules
+  }
+
   /** Drops all packets of one interface, or of all, while the link stays up. */
   isolate(link?: string): () => void {
     const { name } = this

@@ -1,13 +1,17 @@
 import type { Clock } from '../../clock.ts'
-import type { Loopback } from '../../loopback.ts'
 import type { Network } from '../../network.ts'
 import { type Platform, platformKey } from '../../platform.ts'
+import { sleep } from '../../sleep.ts'
 import { RunQueueDelay } from '../../thread/run-queue-delay.ts'
 import { createThreadHost } from '../../thread/worker-module.ts'
 import type { MemoryHost } from '../memory-network/host.ts'
+import type { MemoryLoopback } from './loopback.ts'
 import { portPair } from './ports.ts'
 import { MemoryThread, once } from './thread.ts'
 import { SocketTable, threadNetwork } from './thread-network.ts'
+
+/** The duration of `nft` on a busy host. */
+const nftMs = 200
 
 /** The options with which `createSpeaker`, `holdAddress`, `join` and `Gossip.create` run in a simulated process. */
 export interface ProcessOptions {
@@ -30,7 +34,7 @@ export class MemoryProcess {
   readonly #threads: readonly MemoryThread[]
   readonly #sockets = new SocketTable()
 
-  constructor(host: MemoryHost, loopback: Loopback, time: Clock, random: () => number) {
+  constructor(host: MemoryHost, loopback: MemoryLoopback, time: Clock, random: () => number) {
     const thread = (): MemoryThread => new MemoryThread(time, random)
     const [main, worker, native] = [thread(), thread(), thread()]
     this.#threads = [native, worker, main]
@@ -49,6 +53,12 @@ export class MemoryProcess {
     const platform: Platform = {
       loopback,
       schedstat,
+      async runNft(script) {
+        // Only a script that adds rules takes noticeable time.
+        if (script.includes('chain ')) await sleep(main.clock, nftMs)
+        loopback.rules = script
+        return ''
+      },
       runInNetworkThread({ serve }) {
         const [near, far] = portPair(time, main, worker)
         worker.enter(() => serve(far, shared))

@@ -3,24 +3,24 @@ import { diffLists } from '@carillon/runtime/unstable'
 import type { Delivery } from './delivery.ts'
 
 /**
- * Holds back each new BGP route until this host accepts its traffic. A route that has passed stays for as long as it is
- * planned, so that a reload of the host's rules causes no route flap.
+ * Holds back each new advertisement until this host is ready for its traffic. One that has passed stays for as long as it is
+ * planned, so that a reload of the host's rules causes no flap.
  */
-export class RouteGate {
-  readonly #delivery: Delivery
+export class AcceptanceGate {
+  readonly #isReady: (advertisement: Advertisement) => boolean
   #planned: readonly Advertisement[] = []
   #passed: readonly Advertisement[] = []
   #waiting: readonly Advertisement[] = []
 
-  /** @param changed called when a route that was held back can pass */
-  constructor(delivery: Delivery, changed: () => void) {
-    this.#delivery = delivery
+  /** @param changed called when an advertisement that was held back can pass */
+  constructor(delivery: Delivery, changed: () => void, isReady = delivery.accepts.bind(delivery)) {
+    this.#isReady = isReady
     delivery.events.on('acceptance:changed', () => {
       if (this.#canPassMore()) changed()
     })
   }
 
-  /** The planned routes that may be announced. An unchanged result keeps its identity. */
+  /** The planned advertisements that may be announced. An unchanged result keeps its identity. */
   filter(planned: readonly Advertisement[]): readonly Advertisement[] {
     if (planned === this.#planned && !this.#canPassMore()) return this.#passed
     const { removed, added } = diffLists(this.#planned, planned)
@@ -29,9 +29,7 @@ export class RouteGate {
     // The new version of a route that has passed does not wait again.
     const updated = new Set(removed.filter(route => !waited.has(route)).map(({ address }) => address))
     const unchecked = [...this.#waiting.filter(route => !gone.has(route)), ...added]
-    const waiting = new Set(
-      unchecked.filter(route => !updated.has(route.address) && !this.#delivery.accepts(route)),
-    )
+    const waiting = new Set(unchecked.filter(route => !updated.has(route.address) && !this.#isReady(route)))
     this.#planned = planned
     this.#passed = waiting.size === 0 ? planned : planned.filter(route => !waiting.has(route))
     this.#waiting = [...waiting]
@@ -39,6 +37,6 @@ export class RouteGate {
   }
 
   #canPassMore(): boolean {
-    return this.#waiting.some(route => this.#delivery.accepts(route))
+    return this.#waiting.some(route => this.#isReady(route))
   }
 }

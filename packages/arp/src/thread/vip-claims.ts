@@ -1,0 +1,65 @@
+import { type Acceptance, coalesce } from '@carillon/runtime/unstable'
+import type { AcceptanceCheck } from '../interface-responder.ts'
+
+/** Frames per VIP that may wait for its acceptance. Clients repeat the requests beyond that. */
+const maxWaiting = 32
+
+/** Makes the local delivery accept the VIPs of one announcer, and holds back each announcement and reply until it does. */
+export class VipClaims implements AcceptanceCheck {
+  readonly #acceptance: Acceptance
+  readonly #claims = new Set<string>()
+  readonly #waiting = new Map<string, Map<unknown, () => void>>()
+  readonly #unsent: string[] = []
+  readonly #send = coalesce(() => this.#acceptance.emit('claimed', this.#unsent.splice(0)))
+
+  constructor(acceptance: Acceptance) {
+    this.#acceptance = acceptance
+    acceptance.on('changed', this.#resume)
+  }
+
+  isAccepted(address: string): boolean {
+    // A VIP that is still on lo from an earlier time must not be removed now.
+    this.claim(address)
+    return this.#acceptance.isAccepted(address)
+  }
+
+  whenAccepted(address: string, key: unknown, retry: () => void): void {
+    const waiting = this.#waiting.get(address) ?? new Map()
+    this.#waiting.set(address, waiting)
+    if (!waiting.has(key) && waiting.size < maxWaiting) waiting.set(key, retry)
+  }
+
+  claim(address: string): void {
+    if (this.#claims.has(address)) return
+    this.#claims.add(address)
+    this.#acceptance.claims.add(address)
+    this.#notify(address)
+  }
+
+  release(address: string): void {
+    if (!this.#claims.has(address)) return
+    this.#claims.delete(address)
+    this.#waiting.delete(address)
+    this.#acceptance.claims.delete(address)
+    this.#notify(address)
+  }
+
+  #notify(address: string): void {
+    this.#unsent.push(address)
+    this.#send()
+  }
+
+  readonly #resume = (addresses: readonly string[]): void => {
+    for (const address of addresses) {
+      const waiting = this.#waiting.get(address)
+      if (!waiting || !this.#acceptance.isAccepted(address)) continue
+      this.#waiting.delete(address)
+      for (const retry of waiting.values()) retry()
+    }
+  }
+
+  close(): void {
+    this.#acceptance.off('changed', this.#resume)
+    for (const address of this.#claims) this.release(address)
+  }
+}

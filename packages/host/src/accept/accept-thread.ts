@@ -1,0 +1,156 @@
+import type { AnnouncerContext } from '@carillon/model'
+import type { CarillonError } from '@carillon/runtime'
+import {
+  Channel,
+  deserializeError,
+  type NetworkThreadHost,
+  type SerializedError,
+  serializeError,
+  type ThreadPort,
+  threadConnector,
+  threadModule,
+} from '@carillon/runtime/unstable'
+import {
+  type AcceptedAddresses,
+  AddressReconciler,
+  type AddressState,
+  type ReconcilerEvents,
+  type ReconcilerSettings,
+} from './address-reconciler.ts'
+import { kernelLoopback } from './kernel-loopback.ts'
+
+/** Opens the `AddressReconciler` of a speaker in another thread. */
+export type OpenInThread = (settings: ReconcilerSettings, events: ReconcilerEvents) => AcceptedAddresses
+
+type SerializedState = readonly [address: string, state: 'pending' | 'accepted' | SerializedError]
+
+interface WorkerProcedures extends Omit<AcceptedAddresses, 'start'> {
+  start(node: string, settings: ReconcilerSettings): Promise<void>
+}
+
+interface MainThreadProcedures {
+  changed(states: readonly SerializedState[]): void
+  failed(error: SerializedError): void
+}
+
+/** Time between attempts to restart a network thread that has exited. */
+const restartMs = 1000
+
+/** The side of `acceptInThread` in the network thread. */
+export function serve(port: ThreadPort, host: NetworkThreadHost): void {
+  const { clock, stalls, loopback = kernelLoopback() } = host
+  let addresses: AddressReconciler | undefined
+  let detach = (): void => {}
+
+  async function start(node: string, settings: ReconcilerSettings): Promise<void> {
+    const acceptance = host.acceptanceOf(settings.port)
+    const opened = new AddressReconciler(
+      {
+        loopback,
+        clock,
+        claims: acceptance.claims,
+        isSuspended: address => stalls.has(node, address),
+        changed(states) {
+          acceptance.emit(
+            'changed',
+            states.map(([address]) => address),
+          )
+          mainThread.tell(
+            'changed',
+            states.map(([address, state]) => [
+              address,
+              typeof state === 'string' ? state : serializeError(state),
+            ]),
+          )
+        },
+        failed: error => mainThread.tell('failed', serializeError(error)),
+      },
+      settings,
+    )
+    await opened.start()
+    addresses = opened
+    acceptance.isAccepted = address => opened.isAccepted(address)
+    acceptance.on('claimed', opened.update, opened)
+    stalls.on('changed', opened.updateAll, opened)
+    detach = () => {
+      detach = () => {}
+      acceptance.isAccepted = () => false
+      acceptance.off('claimed', opened.update, opened)
+      stalls.off('changed', opened.updateAll, opened)
+      opened.stop()
+    }
+    // After a restart of the thread, the announcers may already wait for the adopted VIPs.
+    acceptance.emit('changed', [...acceptance.claims])
+    opened.updateAll()
+  }
+
+  const procedures: WorkerProcedures = {
+    start,
+    want: (...change) => addresses?.want(...change),
+    abandon: refused => addresses?.abandon(refused),
+    restore: async () => (await addresses?.restore()) ?? 0,
+    async close() {
+      detach()
+      await addresses?.close()
+    },
+  }
+  const mainThread = new Channel<MainThreadProcedures>(port, procedures, { closed: () => detach() })
+}
+
+/**
+ * Runs the `AddressReconciler` in the network thread, where ARP and NDP can claim a VIP without the main thread, and where the
+ * VIPs are renewed for as long as that thread answers for them. Undefined without such a thread.
+ */
+export function acceptInThread(context: AnnouncerContext): OpenInThread | undefined {
+  const connect = threadConnector(context, { url: threadModule('accept-thread', import.meta.url), serve })
+  if (!connect) return undefined
+  return (settings, events) => {
+    const wanted = new Set<string>()
+    let hasPlan = false
+    let isClosed = false
+    let channel: Channel<WorkerProcedures> | undefined
+    const restoreState = (state: SerializedState[1]): AddressState =>
+      typeof state === 'string' ? state : (deserializeError(state) as CarillonError)
+    const procedures: MainThreadProcedures = {
+      changed: states => events.changed(states.map(([address, state]) => [address, restoreState(state)])),
+      failed: error => events.failed(deserializeError(error)),
+    }
+
+    /** Resolves after the first attempt. A failure is logged and retried. */
+    const start = async (): Promise<void> => {
+      channel = undefined
+      if (isClosed) return
+      const opening: Channel<WorkerProcedures> = connect(procedures, {
+        closed: () => channel === opening && start(),
+      })
+      try {
+        await opening.ask('start', context.node, settings)
+      } catch (error) {
+        opening.close()
+        events.failed(error)
+        context.clock.after(restartMs, start)
+        return
+      }
+      if (isClosed) return opening.close()
+      channel = opening
+      if (hasPlan) channel.tell('want', [...wanted], [])
+    }
+
+    return {
+      start,
+      want(added, removed, handedOver) {
+        hasPlan = true
+        for (const address of removed) wanted.delete(address)
+        for (const address of added) wanted.add(address)
+        channel?.tell('want', added, removed, handedOver)
+      },
+      abandon: addresses => channel?.tell('abandon', addresses),
+      restore: async () => (await channel?.ask('restore')) ?? 0,
+      async close() {
+        isClosed = true
+        await channel?.ask('close').catch(events.failed)
+        channel?.close()
+      },
+    }
+  }
+}

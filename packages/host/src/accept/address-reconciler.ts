@@ -1,0 +1,289 @@
+import { CarillonError, type Clock } from '@carillon/runtime'
+import { type Loopback, sleep } from '@carillon/runtime/unstable'
+import { AddressStore, type StoreSettings } from './address-store.ts'
+
+export type AddressState = 'pending' | 'accepted' | CarillonError
+
+export interface ReconcilerSettings extends StoreSettings {
+  /** The address that marks the speaker itself, and is no VIP. */
+  readonly marker: string
+  /** The VIPs have a fence. Another program's address is then an error, because it would outlast the fence. */
+  readonly isFenced: boolean
+}
+
+export interface ReconcilerEvents {
+  changed(states: readonly (readonly [address: string, state: AddressState])[]): void
+  failed(error: unknown): void
+}
+
+/** What the main thread needs from an `AddressReconciler`, in whichever thread that runs. */
+export interface AcceptedAddresses {
+  /** Adopts the VIPs of a crashed process. They stay until the first `want`. */
+  start(): Promise<void>
+  /** @param handedOver the part of `removed` that another node is elected for */
+  want(added: readonly string[], removed: readonly string[], handedOver?: readonly string[]): void
+  /** Ends the retries of addresses that the kernel has refused. */
+  abandon(addresses: readonly string[]): void
+  /** Restores the VIPs that were removed, for example by a network restart. Resolves to their number. */
+  restore(): Promise<number>
+  /** Removes all VIPs. */
+  close(): Promise<void>
+}
+
+interface ReconcilerContext extends ReconcilerEvents {
+  readonly loopback: Loopback
+  readonly clock: Clock
+  /** VIPs that are wanted besides those of `want`. Call `update` after a change. */
+  readonly claims?: ReadonlySet<string>
+  /** Whether a VIP must leave the host at once, although it is wanted. Call `updateAll` after a change. */
+  readonly isSuspended?: (address: string) => boolean
+}
+
+/** How long a released address stays on lo, so that replies in flight can still be sent. */
+const lingerMs = 300
+/** The same in a handover. Clients send to this host until the next owner announces, and its program may be busy. */
+const handoverLingerMs = 1000
+
+const retryMs = 5000
+
+/** Addresses per step. A failover waits for at most one step of other work. */
+const stepSize = 64
+
+function takeStep(queue: Set<string>): readonly string[] {
+  const taken: string[] = []
+  for (const address of queue) {
+    if (taken.length === stepSize) break
+    taken.push(address)
+    queue.delete(address)
+  }
+  return taken
+}
+
+/**
+ * Keeps the wanted VIPs in the kernel, and renews them after a third of their lifetime. An address that another program added is
+ * never removed. One loop makes all changes, additions first, so that no removal or renewal overtakes a later decision.
+ */
+export class AddressReconciler implements AcceptedAddresses {
+  readonly #context: ReconcilerContext
+  readonly #settings: ReconcilerSettings
+  readonly #store: AddressStore
+  readonly #wanted = new Set<string>()
+  /** Wanted addresses that another program had already added. */
+  readonly #foreign = new Set<string>()
+  /** Addresses that the kernel refused. They are retried even if unwanted, so that this host can become eligible again. */
+  readonly #errors = new Map<string, CarillonError>()
+  readonly #handedOver = new Set<string>()
+  readonly #toAdd = new Set<string>()
+  readonly #toRemove = new Set<string>()
+  readonly #toRenew = new Set<string>()
+  #toVerify: 'addresses' | 'all' | undefined
+  #restored = 0
+  #hasPlan = false
+  #isClosed = false
+  #loop: Promise<void> | undefined
+  #cancelRetry: (() => void) | undefined
+  #cancelRenewal: (() => void) | undefined
+
+  constructor(context: ReconcilerContext, settings: ReconcilerSettings) {
+    this.#context = context
+    this.#settings = settings
+    this.#store = new AddressStore(context.loopback, settings)
+  }
+
+  async start(): Promise<void> {
+    await this.#store.adopt(this.#settings.marker)
+    const adopted = this.#store.all()
+    this.#report(adopted)
+    // A leftover may be about to expire.
+    this.#renew(adopted)
+    this.update([...(this.#context.claims ?? [])])
+  }
+
+  isAccepted(address: string): boolean {
+    return this.#store.has(address) || this.#foreign.has(address)
+  }
+
+  #isWanted(address: string): boolean {
+    const { claims, isSuspended } = this.#context
+    if (this.#isClosed || isSuspended?.(address)) return false
+    return this.#wanted.has(address) || claims?.has(address) === true
+  }
+
+  want(added: readonly string[], removed: readonly string[], handedOver: readonly string[] = []): void {
+    for (const address of handedOver) this.#handedOver.add(address)
+    for (const address of removed) this.#wanted.delete(address)
+    for (const address of added) this.#wanted.add(address)
+    const leftovers = this.#hasPlan ? [] : this.#store.all()
+    this.#hasPlan = true
+    this.update([...added, ...removed, ...leftovers])
+  }
+
+  /** Adds or removes these addresses, if they are not as wanted. */
+  update(addresses: readonly string[]): void {
+    const released: string[] = []
+    for (const address of addresses) {
+      if (!this.#isWanted(address)) released.push(address)
+      else if (!this.isAccepted(address)) this.#toAdd.add(address)
+    }
+    this.#release(released)
+    this.#run()
+  }
+
+  /** Call when the result of `isSuspended` may have changed. */
+  updateAll(): void {
+    const { claims = [] } = this.#context
+    this.update([...this.#wanted, ...claims])
+  }
+
+  #release(addresses: readonly string[]): void {
+    const { isSuspended } = this.#context
+    const foreign = addresses.filter(address => this.#foreign.has(address))
+    for (const address of foreign) this.#foreign.delete(address)
+    this.#report(foreign)
+    const held = addresses.filter(address => this.#store.has(address))
+    this.#remove(held.filter(address => isSuspended?.(address)))
+    this.#removeAfter(
+      handoverLingerMs,
+      held.filter(address => this.#handedOver.has(address)),
+    )
+    this.#removeAfter(
+      lingerMs,
+      held.filter(address => !this.#handedOver.has(address)),
+    )
+    for (const address of addresses) this.#handedOver.delete(address)
+  }
+
+  #removeAfter(ms: number, addresses: readonly string[]): void {
+    if (addresses.length > 0) this.#context.clock.after(ms, () => this.#remove(addresses))
+  }
+
+  #remove(addresses: readonly string[]): void {
+    const unwanted = addresses.filter(address => this.#store.has(address) && !this.#isWanted(address))
+    if (unwanted.length === 0) return
+    for (const address of unwanted) this.#toRemove.add(address)
+    this.#toVerify ??= 'addresses'
+    this.#run()
+  }
+
+  #renew(addresses: readonly string[]): void {
+    const { lifetimeSeconds } = this.#settings
+    if (lifetimeSeconds === undefined || this.#isClosed) return
+    this.#cancelRenewal = this.#context.clock.after((1000 * lifetimeSeconds) / 3, () =>
+      this.#renew([...this.#store.addresses].filter(address => this.#isWanted(address))),
+    )
+    for (const address of addresses) this.#toRenew.add(address)
+    this.#toVerify ??= 'addresses'
+    this.#run()
+  }
+
+  abandon(addresses: readonly string[]): void {
+    for (const address of addresses) this.#errors.delete(address)
+    this.#report(addresses)
+  }
+
+  async restore(): Promise<number> {
+    this.#restored = 0
+    this.#toVerify = 'all'
+    // Foreign addresses have no mark, so only an attempt to add them shows whether they still exist.
+    for (const address of this.#foreign) this.#toAdd.add(address)
+    this.#run()
+    await this.#loop
+    return this.#restored
+  }
+
+  #run(): void {
+    this.#loop ??= this.#work()
+  }
+
+  async #work(): Promise<void> {
+    // Collects the changes of this tick, and lets `#run` record the loop before it can end.
+    await undefined
+    for (let step = this.#nextStep(); step; step = this.#nextStep()) await step.catch(this.#context.failed)
+    this.#loop = undefined
+  }
+
+  #nextStep(): Promise<void> | undefined {
+    if (this.#toAdd.size > 0) return this.#addStep(takeStep(this.#toAdd))
+    if (this.#toVerify) return this.#verifyStep()
+    if (this.#toRenew.size > 0) return this.#store.renew(takeStep(this.#toRenew))
+    if (this.#toRemove.size > 0) return this.#removeStep(takeStep(this.#toRemove))
+    return undefined
+  }
+
+  async #addStep(queued: readonly string[]): Promise<void> {
+    const isRetried = (address: string): boolean =>
+      this.#errors.has(address) && !this.#context.isSuspended?.(address)
+    const addresses = queued.filter(
+      address => !this.#store.has(address) && (this.#isWanted(address) || isRetried(address)),
+    )
+    const wereForeign = new Set(addresses.filter(address => this.#foreign.has(address)))
+    const errors = await this.#store.add(addresses)
+    for (const [i, address] of addresses.entries()) this.#recordResult(address, errors[i])
+    this.#restored += [...wereForeign].filter(address => this.#store.has(address)).length
+    this.#report(addresses.filter(address => !wereForeign.has(address) || !this.isAccepted(address)))
+    this.#release(addresses.filter(address => !this.#isWanted(address)))
+    this.#cancelRetry?.()
+    if (this.#errors.size > 0) this.#cancelRetry = this.#context.clock.after(retryMs, () => this.#retry())
+  }
+
+  #retry(): void {
+    for (const address of this.#errors.keys()) this.#toAdd.add(address)
+    this.#run()
+  }
+
+  #recordResult(address: string, error: CarillonError | undefined): void {
+    // The address may have been released or abandoned during the request. A retry would then never end.
+    const isObsolete = !this.#isWanted(address) && !this.#errors.has(address)
+    this.#errors.delete(address)
+    this.#foreign.delete(address)
+    if (!error || isObsolete) return
+    if (error.code !== 'EEXIST') this.#errors.set(address, error)
+    else if (this.#settings.isFenced) {
+      const message = 'another holder or program has added it to lo, where it would outlast the lease'
+      this.#errors.set(address, new CarillonError('EEXIST', message))
+    } else this.#foreign.add(address)
+  }
+
+  async #verifyStep(): Promise<void> {
+    const listsRoutes = this.#toVerify === 'all'
+    this.#toVerify = undefined
+    const missing = await this.#store.verify(listsRoutes)
+    const wanted = missing.filter(address => this.#isWanted(address))
+    for (const address of wanted) this.#toAdd.add(address)
+    this.#restored += wanted.length
+    // The wanted addresses are reported once they are back.
+    this.#report(missing.filter(address => !this.#isWanted(address)))
+  }
+
+  async #removeStep(queued: readonly string[]): Promise<void> {
+    const unwanted = queued.filter(address => !this.#isWanted(address))
+    const error = await this.#store.remove(unwanted)
+    if (error) this.#context.failed(error)
+    this.#report(unwanted)
+  }
+
+  #report(addresses: readonly string[]): void {
+    const stateOf = (address: string): AddressState =>
+      this.isAccepted(address) ? 'accepted' : (this.#errors.get(address) ?? 'pending')
+    if (addresses.length > 0) this.#context.changed(addresses.map(address => [address, stateOf(address)]))
+  }
+
+  /** Ends all timers, and leaves the VIPs to expire. */
+  stop(): void {
+    this.#isClosed = true
+    this.#errors.clear()
+    this.#foreign.clear()
+    this.#cancelRetry?.()
+    this.#cancelRenewal?.()
+  }
+
+  async close(): Promise<void> {
+    this.stop()
+    await this.#loop
+    const held = this.#store.all()
+    if (held.length > 0) await sleep(this.#context.clock, lingerMs)
+    this.#remove(held)
+    await this.#loop
+    await this.#store.close()
+  }
+}
