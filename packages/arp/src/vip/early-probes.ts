@@ -1,6 +1,6 @@
 import { InterfaceResponder, type InterfaceResponderContext } from '../interface-responder.ts'
 import type { OwnedAddress } from '../owned.ts'
-import { LinkMonitor, type LinkMonitorContext } from './link-monitor.ts'
+import { LinkMonitor, type LinkMonitorContext, type Reception } from './link-monitor.ts'
 import { timeouts } from './timeouts.ts'
 
 /** The part of a VIP's series of probes that is already done. */
@@ -27,9 +27,10 @@ export class EarlyProbes {
   readonly #startedAt: number
   readonly #link: LinkMonitor
   #isLinkTaken = false
+  #receptionAtEnd: Reception | undefined
   #sent = 0
-  /** The probes that were sent while the link was known to work. */
-  #carried = 0
+  /** The probes that count towards the series. */
+  #counted = 0
   #dueAt = 0
   #cancel: (() => void) | undefined
 
@@ -41,14 +42,17 @@ export class EarlyProbes {
     this.#context = context
     this.#startedAt = context.clock.now()
     this.#unanswered = new Set(addresses.map(({ text }) => text))
-    this.#link = new LinkMonitor(context, responder, () => {})
+    this.#link = new LinkMonitor(context, responder, () => {
+      // As in `vipStep`: earlier probes may have been lost, so at least two more follow.
+      this.#counted = Math.min(this.#counted, 1)
+    })
     this.#prober = new InterfaceResponder(
       {
         ...context,
         maySend: () => false,
         claimed: (_, { text }) => this.#unanswered.delete(text),
         probed: ({ owned }) => this.#unanswered.delete(owned.text),
-        changed: () => this.#prober.ready && this.#sent === 0 && this.#probe(),
+        changed: () => this.#prober.ready && this.#sent === 0 && !this.#isLinkTaken && this.#probe(),
       },
       responder.link,
     )
@@ -59,12 +63,11 @@ export class EarlyProbes {
   #probe(): void {
     const { clock, roundTripMs } = this.#context
     const timeoutMs = timeouts.earlyProbesMs[this.#sent]
-    if (timeoutMs === undefined || this.#isLinkTaken) return
+    if (timeoutMs === undefined) return
     for (const owned of this.#prober.entries.keys())
       if (this.#unanswered.has(owned.text)) this.#prober.probe(owned)
     this.#sent++
-    const { reception, isReplyOverdue } = this.#link
-    if ((reception === 'connected' || reception === 'receiving') && !isReplyOverdue) this.#carried++
+    this.#counted++
     const waitMs = Math.max(timeoutMs, (2 * roundTripMs()) / timeouts.probesMs.length)
     this.#dueAt = clock.now() + waitMs
     this.#cancel = clock.after(waitMs, () => this.#probe())
@@ -78,17 +81,20 @@ export class EarlyProbes {
   /** Ends the series, and passes the ownership of its link check to the caller. Undefined if the results are outdated. */
   takeLink(): LinkMonitor | undefined {
     if (!this.#isFresh || this.#isLinkTaken) return undefined
+    this.#cancel?.()
     this.#isLinkTaken = true
+    this.#receptionAtEnd = this.#link.reception
     return this.#link
   }
 
-  /** Undefined if the VIP needs a whole series. As there, only the first probe may precede the evidence that the link works. */
+  /** Undefined if the VIP needs a whole series. */
   takeProgress(address: string): ProbeProgress | undefined {
-    const isUsable = this.#isLinkTaken && this.#isFresh && this.#carried > 0 && this.#unanswered.has(address)
+    const isUnanswered = this.#unanswered.has(address)
     this.#unanswered.delete(address)
-    if (!isUsable) return undefined
-    const probes = Math.min(this.#sent, this.#carried + 1)
-    return { probes, remainingMs: this.#dueAt - this.#context.clock.now() }
+    if (!isUnanswered || !this.#isLinkTaken || !this.#isFresh || this.#counted === 0) return undefined
+    // An overdue reply of a neighbour means that the replies to the probes may be late too.
+    const isInDoubt = this.#link.isReplyOverdue || this.#link.reception !== this.#receptionAtEnd
+    return { probes: isInDoubt ? 1 : this.#counted, remainingMs: this.#dueAt - this.#context.clock.now() }
   }
 
   close(): void {

@@ -27,6 +27,8 @@ interface Machine {
   state: VipState
   readonly requests: Uint8Array[]
   cancel?: () => void
+  /** The running series began as `EarlyProbes`, and keeps their timeouts. */
+  isEarly?: boolean
 }
 
 interface VipMachinesContext extends LinkMonitorContext {
@@ -110,6 +112,7 @@ export class VipMachines {
     const machine = this.#machineOf(entry)
     const timeOut = (): void => this.handle(entry, 'timeout')
     machine.state = { ...machine.state, probes }
+    machine.isEarly = true
     entry.probedAt = this.#context.clock.now()
     if (remainingMs > 0) machine.cancel = this.#context.clock.after(remainingMs, timeOut)
     else timeOut()
@@ -132,7 +135,9 @@ export class VipMachines {
     )
     machine.state = state
     if (timerMs !== undefined || (state.probes === 0 && !state.isWaiting)) machine.cancel?.()
-    if (send === 'probe') this.#probe(entry, machine, timerMs ?? 0)
+    if (state.probes === 0) machine.isEarly = false
+    const earlyMs = machine.isEarly ? timeouts.earlyProbesMs[state.probes - 1] : undefined
+    if (send === 'probe') this.#probe(entry, machine, earlyMs ?? timerMs ?? 0)
     else if (timerMs !== undefined) {
       const isDeferral = state.name === 'deferring' && state.isWaiting
       if (isDeferral) machine.requests.length = 0
