@@ -3,13 +3,14 @@
 // - for the Helm chart: copies of the CRDs and alerts, and the documentation of its values
 // - for the test API server: the field tables of the built-in Kubernetes kinds
 // - from the stored benchmark results: docs/benchmarks.md and the README's table of failover times
-// - after compiling the packages: the API reports and the flag reference
+// - after compiling the packages: the API reports, and the references of flags and of the configuration file
 // With --check it writes nothing, lists stale files and exits 1 if there are any. The last two are then
 // compared with the last build.
 import { existsSync, mkdirSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { dirname, join } from 'node:path'
 import { fileURLToPath } from 'node:url'
 import { apiReports } from './generate/api-reports.mjs'
+import { configFiles } from './generate/config.mjs'
 import { crd } from './generate/crd.mjs'
 import { flagReference } from './generate/flags.mjs'
 import { kubernetesModels } from './generate/kubernetes-models.mjs'
@@ -79,7 +80,10 @@ await main(async () => {
   const committed = existsSync(join(root, 'api')) ? readdirSync(join(root, 'api')) : []
   const obsolete = committed.map(name => `api/${name}`).filter(name => !reports.has(name))
   const reportsOk = update(reports, obsolete)
-  const flagsOk = update(new Map([['docs/reference/flags.md', await flagReference()]]), [])
+  const flagsOk = update(
+    new Map([['docs/reference/flags.md', await flagReference()], ...(await configFiles())]),
+    [],
+  )
   return filesOk && reportsOk && flagsOk ? 0 : 1
 })
 

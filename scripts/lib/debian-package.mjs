@@ -28,6 +28,9 @@ const installed = {
   carillon: 'usr/bin/carillon',
   'carillon.service': 'usr/lib/systemd/system/carillon.service',
   'service.conf': 'etc/carillon/service.conf',
+  'carillon.yaml': 'etc/carillon/carillon.yaml',
+  'carillon.schema.json': 'usr/share/carillon/carillon.schema.json',
+  'root-scripts.conf': 'usr/share/carillon/root-scripts.conf',
   'example.yaml': 'etc/carillon/manifests/example.yaml',
 }
 const programs = ['carillon', 'postinst', 'prerm', 'postrm']

@@ -61,7 +61,7 @@ export class Cluster {
     this.site = site
     this.#formedAt = leaseMs ? electionMs + promotionMs : formMs + holdDownMs
     this.trace = new Trace(site.clock, this.#formedAt, hasLogs)
-    this.external = new ExternalSystem(this.trace)
+    this.external = new ExternalSystem(this.trace, site.clock)
     this.store = { revision: 5000, nodes: Array.from({ length: nodes }, (_, i) => nameOf(i + 1)) }
     this.nodes = Array.from({ length: nodes }, (_, i) =>
       Object.assign(site.node(nameOf(i + 1)), {
@@ -72,6 +72,7 @@ export class Cluster {
         unlisted: 0,
         stale: 0,
         list: this.store,
+        roles: [],
       }),
     )
     this.client = site.addClient()

@@ -1,6 +1,6 @@
 import type { AnnouncerFactory, SpeakerEvent, VipVerdict } from '@carillon/core'
 import { HostHealth } from '@carillon/host'
-import { defaultTiming } from '@carillon/host/unstable'
+import { defaultTiming, type Role } from '@carillon/host/unstable'
 import { arp, bgp, defineAnnouncer, ndp, type VirtualAddress } from '@carillon/speaker'
 import { addressNames, addressResources } from '@carillon/speaker/unstable'
 import type { ExternalSystem } from './external-system.ts'
@@ -22,6 +22,8 @@ export interface NodeInputs {
   stale: number
   /** The version of the store that this node has read last. */
   list: StoredList
+  /** The state directory, which outlasts a crash. */
+  roles: readonly Role[]
 }
 
 /** What the controllers read from their store. */
@@ -103,7 +105,10 @@ async function deployEmbedded(
     accept: !scenario.noDelivery,
   })
   const { speaker } = instance
-  speaker.on('acquired', ({ address }) => address === routedVip || external.claim('event', address, name))
+  speaker.on(
+    'acquired',
+    ({ address, again }) => address === routedVip || external.claim('event', address, name, again),
+  )
   speaker.on('released', ({ address }) => address === routedVip || external.release('event', address, name))
   const healthCheck = scenario.healthChecks ? () => node.unhealthy === 0 : undefined
   const strictHealthCheck = healthCheck && scenario.strictChecks
@@ -169,8 +174,14 @@ function daemonOptions(context: Context, node: NodeInputs, { name, clock }: Envi
     ...(!scenario.noDelivery && { accept: { how: 'local' } }),
     health: new HostHealth({ clock, checks: scenario.healthChecks ? [check] : [] }),
     isDrained: () => node.drained > 0,
+    roles: {
+      earlier: node.roles,
+      async write(roles) {
+        node.roles = roles
+      },
+    },
     hooks: {
-      onMove: [async ({ address }) => external.claim('hook', address, name)],
+      onMove: [async ({ address, again }) => external.claim('hook', address, name, again)],
       onRelease: [async ({ address }) => external.release('hook', address, name)],
     },
   }

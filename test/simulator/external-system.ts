@@ -1,6 +1,10 @@
+import type { Clock } from '@carillon/core'
 import type { Trace } from './trace.ts'
 
 type Writer = 'hook' | 'event' | 'announcer'
+
+/** The report of a peer's claim may be delayed by this much, which makes the claim look that much newer. */
+const reportMs = 5000
 
 /** A floating IP or DNS record for each VIP and kind of writer. All nodes reach it at all times, and the last write wins. */
 export class ExternalSystem {
@@ -13,7 +17,15 @@ export class ExternalSystem {
   readonly #histories = new Map<string, { readonly claimants: Set<string>; readonly lastWriter: string }>()
   readonly #trace: Trace
 
-  constructor(trace: Trace) {
+  readonly #clock: Clock
+  /** By node and address: the hook that has run last, in any process. */
+  readonly #roles = new Map<string, 'move' | 'release'>()
+  /** By writer and address: when each node has claimed it last. */
+  readonly #claimedAt = new Map<string, Map<string, number>>()
+  #startedAt = 0
+
+  constructor(trace: Trace, clock: Clock) {
+    this.#clock = clock
     this.#trace = trace
   }
 
@@ -26,10 +38,30 @@ export class ExternalSystem {
 
   /** A new process knows nothing of its predecessor's claims. */
   onStart(node: string): void {
+    this.#startedAt = this.#clock.now()
     for (const { claimants } of this.#histories.values()) claimants.delete(node)
   }
 
-  claim(writer: Writer, address: string, node: string): void {
+  /** Whether the last hook of a node for this address was the move hook. */
+  isMaster(node: string, address: string): boolean {
+    return this.#roles.get(`${node} ${address}`) === 'move'
+  }
+
+  /** A repeat needs a peer's claim. Without a state directory, a peer that has started may also have forgotten one. */
+  #checkRepeat(writer: Writer, address: string, node: string, isRepeat: boolean): void {
+    const times = this.#claimedAt.get(`${writer} ${address}`) ?? new Map<string, number>()
+    const since = (times.get(node) ?? 0) - reportMs
+    const hasReason =
+      [...times].some(([other, at]) => other !== node && at > since) ||
+      (writer === 'event' && this.#startedAt > since)
+    if (isRepeat && !hasReason)
+      this.#trace.violate('needlessRepeat', `${writer}: ${node} claims ${address} again`)
+    this.#claimedAt.set(`${writer} ${address}`, times.set(node, this.#clock.now()))
+  }
+
+  claim(writer: Writer, address: string, node: string, isRepeat = false): void {
+    this.#checkRepeat(writer, address, node, isRepeat)
+    if (writer === 'hook') this.#roles.set(`${node} ${address}`, 'move')
     if (this.records[writer].get(address) !== node) this.#trace.add(`  ${writer}: ${node} claims ${address}`)
     this.records[writer].set(address, node)
     const { claimants = new Set<string>() } = this.#histories.get(`${writer} ${address}`) ?? {}
@@ -37,6 +69,7 @@ export class ExternalSystem {
   }
 
   release(writer: Writer, address: string, node: string): void {
+    if (writer === 'hook') this.#roles.set(`${node} ${address}`, 'release')
     this.#trace.add(`  ${writer}: ${node} releases ${address}`)
     this.#histories.get(`${writer} ${address}`)?.claimants.delete(node)
     if (this.records[writer].get(address) === node) this.records[writer].delete(address)

@@ -40,7 +40,7 @@ export interface Layer2Options {
    * interfaces in its subnet, if there are any. On an interface that forwards IPv6, it has the Router flag.
    * @default []
    */
-  readonly hostAddresses?: readonly string[]
+  readonly hostAddresses?: readonly string[] | 'all'
   /**
    * Grace period after another host first claims an address, in milliseconds. The address is then probed, and
    * a reply counts as a conflict. During a failover, the old owner briefly sees claims from the new owner.
@@ -75,7 +75,7 @@ export interface Layer2Settings {
   readonly roundIntervalMs: number
   readonly refreshMs: number
   readonly frameBudget: number
-  readonly hostAddresses: ReadonlySet<string>
+  readonly hostAddresses: Pick<ReadonlySet<string>, 'has' | 'size'>
   readonly conflictGraceMs: number
   readonly defend: boolean
   readonly probe: boolean
@@ -136,7 +136,7 @@ export function parseOptions(options: Layer2Options = {}): Layer2Settings {
   if (frameBudget !== 0 && !(Number.isInteger(frameBudget) && frameBudget >= minFrameBudget))
     throw bad('frameBudget', frameBudget, `0, or an integer of at least ${minFrameBudget}`)
   const addresses = [hostAddresses].flat().flatMap(text => canonicalAddress(String(text)) ?? [])
-  if (addresses.length !== hostAddresses?.length)
+  if (hostAddresses !== 'all' && addresses.length !== hostAddresses?.length)
     throw bad('hostAddresses', hostAddresses, 'a list of IP addresses')
   const names = readInterfaces(interfaces)
   if (!names) throw bad('interfaces', interfaces, "'all' or a list of names")
@@ -150,7 +150,8 @@ export function parseOptions(options: Layer2Options = {}): Layer2Settings {
     roundIntervalMs,
     refreshMs,
     frameBudget,
-    hostAddresses: new Set(addresses),
+    hostAddresses:
+      hostAddresses === 'all' ? { has: () => true, size: Number.POSITIVE_INFINITY } : new Set(addresses),
     conflictGraceMs,
     defend,
     probe,

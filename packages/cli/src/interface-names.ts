@@ -1,8 +1,9 @@
 import { definedFields } from '@carillon/runtime/unstable'
 import { primaryInterfaceName } from '@carillon/sockets/unstable'
-import type { RunOptions } from './command-line/flags/run.ts'
+import type { ConfigVip } from './config/config-vips.ts'
+import type { HostOptions } from './run-settings.ts'
 
-type InterfaceFlags = Pick<RunOptions, 'address' | 'interface' | 'trackInterface'>
+type InterfaceFlags = Pick<HostOptions, 'address' | 'interface' | 'trackInterface' | 'file'>
 
 /** An unknown name stays as it is: the interface may appear later, and `--print-manifests` also runs without netlink. */
 async function primaryName(name: string): Promise<string> {
@@ -17,13 +18,23 @@ async function withPrimaryZone(address: string): Promise<string> {
   return address.replace(zone, () => `%${primary}`)
 }
 
+const primaryNames = (names: readonly string[]): Promise<readonly string[]> =>
+  Promise.all(names.map(primaryName))
+
+const withPrimaryInterfaces = async (vip: ConfigVip): Promise<ConfigVip> => ({
+  ...vip,
+  interfaces: vip.interfaces && (await primaryNames(vip.interfaces)),
+  trackedInterfaces: await primaryNames(vip.trackedInterfaces),
+})
+
 /** Replaces alternative interface names in the flags of `carillon run`, because the speaker knows only primary names. */
 export async function withPrimaryNames<Options extends InterfaceFlags>(options: Options): Promise<Options> {
-  const { address, interface: interfaces, trackInterface } = options
+  const { address, interface: interfaces, trackInterface, file } = options
   const resolved: InterfaceFlags = definedFields({
     address: address && (await Promise.all(address.map(withPrimaryZone))),
-    interface: interfaces && (await Promise.all(interfaces.map(primaryName))),
-    trackInterface: trackInterface && (await Promise.all(trackInterface.map(primaryName))),
+    interface: interfaces && (await primaryNames(interfaces)),
+    trackInterface: trackInterface && (await primaryNames(trackInterface)),
+    file: file?.vips && { ...file, vips: await Promise.all(file.vips.map(withPrimaryInterfaces)) },
   })
   return { ...options, ...resolved }
 }

@@ -21,6 +21,8 @@ export const topics = {
   neighbourReplies: 4096,
   /** VIPs that the sender has released to the receiver: `speaker/announcers/overlaps.ts`. */
   released: 4096,
+  /** When the sender last claimed VIPs that the receiver now owns: `speaker/announcers/claim-order.ts`. */
+  claimed: 16 << 20,
   /** The addresses that a speaker really announces: `speaker/reports/outcomes/outcome-message.ts`. */
   outcomes: 16 << 20,
   /** The hash buckets in which a node has connections, for direct server return. Handled in `@carillon/host`. */

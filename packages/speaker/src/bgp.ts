@@ -79,10 +79,14 @@ export function withPeers(
   const definition = announcers.map(definitionOf).find(Boolean)
   if (!definition)
     throw new TypeError('setPeers sets BGP peers, so it needs bgp({ asn }) in the option announcers')
-  return readPeers(definition.options.asn, peers)
+  return routerResources(definition.options.asn, peers)
 }
 
-function readPeers(asn: number | undefined, peers: readonly BgpPeerOptions[]): readonly object[] {
+/** The BGPPeers and BFDProfiles of these routers. Throws `BAD_OPTIONS`. */
+export function routerResources(
+  asn: number | undefined,
+  peers: readonly BgpPeerOptions[],
+): readonly object[] {
   const objects = peers.flatMap((peer, index) => peerResources(asn, peer, `peers[${index}]`))
   const [conflict] = configErrors(objects)
   if (conflict) throw badOptions('peers', conflict.message)
@@ -105,7 +109,7 @@ export function bgp(options: BgpAnnouncerOptions = {}): BuiltInFactory {
     neighbors: 'peers',
   })
   const { asn, peers = [], ...rest } = options
-  const resources = readPeers(asn, peers)
+  const resources = routerResources(asn, peers)
   const inThisThread = bgpAnnouncer(rest)
   // BFD runs in a thread of its own, so that its sessions survive a busy main thread. That thread cannot use an injected clock.
   const create: AnnouncerFactory<ClosableAnnouncer> = context =>

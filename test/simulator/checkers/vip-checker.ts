@@ -211,6 +211,9 @@ export class VipChecker {
       limitMs,
     )
     lasting('lastHook', owner && !scenario.embedded && hook.get(address) !== owner, limitMs)
+    const hasWrongRole = (node: ClusterNode): boolean =>
+      node.holds(address) !== external.isMaster(node.name, address)
+    lasting('wrongRole', !scenario.embedded && running.some(hasWrongRole), limitMs)
     lasting('lastEvent', owner && scenario.embedded && event.get(address) !== owner, limitMs)
     lasting('lastClaim', owner && scenario.customAnnouncer && announcer.get(address) !== owner, limitMs)
   }

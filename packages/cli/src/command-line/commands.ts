@@ -58,7 +58,7 @@ export const plan: Command = command({
 
 export const validate: Command = command({
   name: 'validate',
-  summary: 'Check manifests for errors, and for Services that would get no IP or not be announced',
+  summary: 'Check manifests or a configuration file for errors, and for Services that would not be served',
   flags: validateFlags,
   isFilter: true,
   run: async (options, terminal) => (await import('../commands/validate.ts')).validate(options, terminal),

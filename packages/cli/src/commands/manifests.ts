@@ -28,11 +28,17 @@ export interface Manifests {
 /**
  * Reads manifests once and, unless `standalone`, fills in what a cluster would add. Warns about paths without
  * relevant objects. Throws `SOURCE_UNREADABLE`, and `USAGE` for invalid arguments.
+ *
+ * @param known the files, if the caller has read them already
  */
-export async function readManifests(options: ManifestOptions, terminal: Printer): Promise<Manifests> {
+export async function readManifests(
+  options: ManifestOptions,
+  terminal: Printer,
+  known?: readonly ManifestFile[],
+): Promise<Manifests> {
   const { manifests: paths, recursive = false, standalone = false, bgpPasswordFile = [] } = options
   const passwords = new PasswordFiles(bgpPasswordFile)
-  const files = await manifestsOnDisk(paths, { recursive }).read()
+  const files = known ?? (await manifestsOnDisk(paths, { recursive }).read())
   const unchanging = { read: async () => files, watch: async () => async () => {} }
   await using source = new ManifestSource({
     files: unchanging,

@@ -21,7 +21,10 @@ export function problemLines(
 ): readonly string[] {
   return problems.toSorted(byPlace).flatMap(({ severity, kind, namespace, name, field, message, place }) => {
     const object = namespace === undefined || name === '' ? name : `${namespace}/${name}`
-    const words = place && kind === 'Manifest' ? [] : [kind, object, field].filter(Boolean)
+    const words =
+      place && kind === 'Manifest'
+        ? []
+        : [kind === 'Configuration' && field ? '' : kind, object, field].filter(Boolean)
     const parts = [
       ...(place ? [`${place.file}:${place.line}`] : []),
       paint(terminal, severity === 'error' ? 'red' : 'yellow', severity),

@@ -1,13 +1,17 @@
 import { ManifestSource, type ManifestTranslation, manifestsOnDisk } from '@carillon/core'
 import { isMemberMac } from '@carillon/core/unstable'
 import { HostHealth, isDrained, PortWatch } from '@carillon/host'
-import { LeasedAddresses, usualGossipPort } from '@carillon/host/unstable'
+import { LeasedAddresses, openRoleFile, usualGossipPort } from '@carillon/host/unstable'
 import { CarillonError, formatEndpoint, type Member, systemClock } from '@carillon/runtime'
 import { definedFields, startNetworkWorker } from '@carillon/runtime/unstable'
 import { systemNetwork } from '@carillon/sockets'
 import { checkGossipPortFree, openNode } from '@carillon/speaker/unstable'
 import type { RunOptions } from '../command-line/flags/run.ts'
 import { withAnnouncers } from '../compose.ts'
+import { configText } from '../config/print-config.ts'
+import { readConfig } from '../config/read-config.ts'
+import { Reloader } from '../config/reload.ts'
+import { RunningSettings } from '../config/running-settings.ts'
 import type { Feed } from '../dashboard/feed.ts'
 import { Timeline } from '../dashboard/timeline.ts'
 import { servedBy } from '../http/served.ts'
@@ -19,20 +23,32 @@ import { withText } from '../manifests/address-manifests.ts'
 import type { PasswordFiles } from '../manifests/password-files.ts'
 import { PasswordTranslation } from '../manifests/password-translation.ts'
 import { openElbManifests } from '../openelb/openelb-manifests.ts'
-import { type RunSettings, runSettings } from '../run-settings.ts'
+import { type HostOptions, type RunSettings, runSettings } from '../run-settings.ts'
 import { HostShutdown } from '../shutdown/host-shutdown.ts'
-import { logIgnoredSignals } from '../shutdown/signals.ts'
+import { logIgnoredSignals, reloadOnHangUp } from '../shutdown/signals.ts'
 import { stopInTime, stopSignal } from '../shutdown/stop.ts'
 import { startService } from '../systemd/service.ts'
 import type { Printer } from '../terminal.ts'
 import { version } from '../version.ts'
 import { unusedPathsWarning } from './manifests.ts'
+import { problemLines } from './problems.ts'
 
 /** Runs one node until SIGTERM or SIGINT. Returns the exit code. */
 export async function run(flags: RunOptions, terminal: Printer): Promise<number> {
-  const options = await withPrimaryNames(flags)
+  const read = await readConfig(flags)
+  if ('problems' in read) {
+    for (const line of problemLines(read.problems, terminal, read.files)) terminal.warn(line)
+    return 1
+  }
+  const options = await withPrimaryNames(read.config.options)
   const settings = runSettings(options)
   const { addresses, isWitness, accept, checks } = settings
+  if (isWitness && settings.gossip.join.length === 0 && !options.cleanUp)
+    throw new CarillonError('USAGE', `${flags.config} has neither addresses nor peers`)
+  if (options.printConfig) {
+    terminal.print(configText(read.config, addresses).trimEnd().split('\n'))
+    return 0
+  }
   if (options.printManifests) {
     const [leased] = addresses?.leases ?? []
     if (leased !== undefined)
@@ -62,7 +78,7 @@ export async function run(flags: RunOptions, terminal: Printer): Promise<number>
   const names = addresses?.leases ?? []
   const leases = names.length > 0 ? new LeasedAddresses(names) : undefined
   try {
-    return await announce(options, settings, health, leases)
+    return await announce(flags, options, settings, health, leases)
   } finally {
     // Their timers would keep the process alive after an error.
     health[Symbol.dispose]()
@@ -71,17 +87,22 @@ export async function run(flags: RunOptions, terminal: Printer): Promise<number>
 }
 
 async function announce(
-  options: RunOptions,
-  { node, http, announced, gossip, passwords, addresses, isWitness, accept, hooks }: RunSettings,
+  flags: RunOptions,
+  options: HostOptions,
+  settings: RunSettings,
   health: HostHealth,
   leases: LeasedAddresses | undefined,
 ): Promise<number> {
+  const { node, http, announced, gossip, passwords, addresses, isWitness, accept, hooks } = settings
   // The network thread starts up while this thread reads the manifests.
   startNetworkWorker()
   const log = (await makeLogger(options.logLevel, options.logFormat)).child({ node })
   const metrics = (await import('../http/metrics.ts')).prometheusMetrics()
   const network = systemNetwork()
   const stopped = stopSignal()
+  const reloader = new Reloader({ flags, options, settings }, log)
+  const running = new RunningSettings(settings, health, leases)
+  if (flags.config !== undefined) reloadOnHangUp(() => reloader.reload(next => running.apply(next)))
   logIgnoredSignals(log)
   releaseMemoryAfterWork()
   // Check before leasing or announcing anything, in case a speaker is already running.
@@ -92,12 +113,11 @@ async function announce(
     isMemberMac(mac, address, members(), network)
   await leases?.open({ node, network, log, isPeer, ...definedFields({ interface: options.interface?.[0] }) })
   const onDisk = manifestsOnDisk(options.manifests, { recursive: options.recursive })
-  const text = {
-    read: () => addresses?.text(leases?.current) ?? '',
-    watch: (changed: () => void) => leases?.watch(changed),
-  }
-  const files = addresses === undefined ? onDisk : withText(onDisk, '--address', text)
-  const translations = [openElbManifests(), ...passwordsOf(passwords)]
+  const files =
+    addresses === undefined
+      ? onDisk
+      : withText(onDisk, options.file?.vips ? 'addresses' : '--address', running)
+  const translations = [openElbManifests(), ...passwordsOf(passwords), reloader]
   const source = new ManifestSource({ files, clock: systemClock, translations })
   // The DSR tunnels have fixed device names, so only the speaker on the default port uses them.
   const isDirect = accept === 'forward' && gossip.bind.port === usualGossipPort
@@ -119,6 +139,7 @@ async function announce(
     spread: options.spread,
     health,
     hooks,
+    roles: openRoleFile(node, log),
     isWitness,
     isDrained: () => isDrained(node),
     isHostStopping: () => host.begun(),
@@ -130,6 +151,7 @@ async function announce(
   let server: HttpServer | undefined
   try {
     await local.start()
+    running.follow(local, source)
     // Announcing comes first: HTTP is loaded and served afterwards.
     feed = (await import('../dashboard/open-feed.ts')).openFeed(local, timeline)
     const served = servedBy(speaker, undefined, feed, local.routeFailures, () => ({
@@ -142,6 +164,7 @@ async function announce(
   } catch (error) {
     // Open sockets would keep the process alive.
     await local.abort()
+    await running.close()
     throw error
   }
   log.info(
@@ -165,6 +188,7 @@ async function announce(
     service.stopping((options.bgpDrainTime ?? 0) + releaseTimeoutMs)
     const cleanUp = async (): Promise<void> => {
       feed[Symbol.dispose]()
+      await running.close()
       await server?.[Symbol.asyncDispose]()
     }
     await local.drainRoutes()

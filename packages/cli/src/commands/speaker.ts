@@ -54,7 +54,11 @@ export async function speaker(options: SpeakerOptions): Promise<number> {
   const access = await findAccess(options, metrics)
   const common = { ...access, clock: systemClock, random: Math.random }
   const { onMove = [], onRelease = [] } = options
-  const hooks = { onMove: onMove.map(parseHook), onRelease: onRelease.map(parseReleaseHook) }
+  const hooks = {
+    onMove: onMove.map(parseHook),
+    onRelease: onRelease.map(parseReleaseHook),
+    maxRetries: options.hookRetries,
+  }
   const translation = options.openelb
     ? new (await import('@carillon/openelb')).SnapshotTranslator({ ...access, process: 'speaker' })
     : undefined

@@ -1,7 +1,9 @@
+import { type ManifestFile, manifestsOnDisk } from '@carillon/core'
 import { locate } from '@carillon/core/internal'
 import type { PlanDocument, ServiceDocument } from '@carillon/model'
 import { examine, unannouncedPools } from '@carillon/model/unstable'
 import type { ValidateOptions } from '../command-line/flags/plan.ts'
+import { isConfigFile, parseConfig } from '../config/read-config.ts'
 import { type Printer, paint } from '../terminal.ts'
 import { readManifests } from './manifests.ts'
 import { planOf } from './plan.ts'
@@ -10,7 +12,14 @@ import { problemLines } from './problems.ts'
 
 /** `carillon validate`: 0 without errors, 1 otherwise. Also lists Services that get no IP or are not announced. */
 export async function validate(options: ValidateOptions, terminal: Printer): Promise<number> {
-  const { snapshot, files } = await readManifests(options, terminal)
+  const read = await manifestsOnDisk(options.manifests, { recursive: options.recursive }).read()
+  const configs = read.filter(isConfigFile)
+  if (configs.length > 0 && configs.length === read.length) return validateConfigs(configs, options, terminal)
+  for (const { path } of configs)
+    terminal.warn(
+      `${paint(terminal, 'yellow', 'warning')}: ${path} is a configuration file: validate it on its own`,
+    )
+  const { snapshot, files } = await readManifests(options, terminal, read)
   const examined = examine(snapshot, options.alive)
   const planned = planOf(snapshot, { ...options, brief: !options.json }, examined)
   const problems = locate(
@@ -27,6 +36,21 @@ export async function validate(options: ValidateOptions, terminal: Printer): Pro
     if (valid) terminal.print(paint(terminal, 'green', 'valid'))
     showUnserved(planned, terminal, missingKinds(snapshot, options))
   }
+  return valid ? 0 : 1
+}
+
+/** Configuration files are checked on their own, because they describe hosts and no cluster. */
+function validateConfigs(
+  files: readonly ManifestFile[],
+  { json }: ValidateOptions,
+  terminal: Printer,
+): number {
+  const problems = files
+    .map(file => parseConfig(file))
+    .flatMap(result => ('problems' in result ? result.problems : []))
+  const valid = problems.length === 0
+  if (json) terminal.json({ valid, problems })
+  else terminal.print(valid ? paint(terminal, 'green', 'valid') : problemLines(problems, terminal, files))
   return valid ? 0 : 1
 }
 

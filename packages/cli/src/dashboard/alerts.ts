@@ -375,6 +375,7 @@ const faultTitles: Readonly<Record<AddressFault['code'], (node: string, addresse
   conflict: (_, addresses) => `Another device uses ${addresses}`,
   hook: (node, addresses) => `A hook for ${addresses} fails on ${node}`,
   kernel: (node, addresses) => `The kernel of ${node} refuses a setting for ${addresses}`,
+  unmatched: node => `a health check or hook on ${node} matches no VIP`,
   outdated: (node, addresses) => `${node} withholds ${addresses}, because its address list is outdated`,
   dsrPath: (node, addresses) => `Direct server return for ${addresses} fails on ${node}`,
   misdirected: (node, addresses) => `The network does not deliver traffic for ${addresses} to ${node}`,

@@ -1,7 +1,8 @@
 import type { ManifestFiles } from '@carillon/core'
+import type { RoutedVip } from '@carillon/host/unstable'
 import { CarillonError, canonicalAddress } from '@carillon/runtime'
-import { definedFields } from '@carillon/runtime/unstable'
-import { addressNames, addressResources } from '@carillon/speaker/unstable'
+import { compareText, definedFields } from '@carillon/runtime/unstable'
+import { addressNames, addressResources, type BgpAnnouncing } from '@carillon/speaker/unstable'
 import { dump } from 'js-yaml'
 
 /** The flags `--address`, `--interface`, `--prefer` and `--sync-group`. */
@@ -19,8 +20,23 @@ export interface HostAddresses {
   readonly syncGroup?: readonly string[]
 }
 
+/** A VIP of `--address` or of the configuration file. */
+export interface HostVip extends RoutedVip {
+  /** An IP in canonical text, or the name of a lease, such as `dhcp:web`. */
+  readonly address: string
+  readonly preferredNodes?: readonly string[] | undefined
+  /** VIPs with the same name have one owner. */
+  readonly syncGroup?: string | undefined
+  readonly nodes?: readonly string[] | undefined
+  /** @default true */
+  readonly hasLayer2?: boolean
+  /** Absent: not announced by BGP. */
+  readonly bgp?: BgpAnnouncing | undefined
+}
+
 /** The manifests that `--address` generates. */
 export interface AddressManifests {
+  readonly vips: readonly HostVip[]
   /** Names of the DHCP leases, such as `dhcp:web`. */
   readonly leases: readonly string[]
   /** The addresses that are not leased. */
@@ -36,7 +52,7 @@ export interface AddressManifests {
 /** The name must be a DNS label, and short enough to be part of a Service name. */
 const lease = /^dhcp6?:[a-z]([-a-z0-9]{0,50}[a-z0-9])?$/
 const zone = /%([^\s/%,:]{1,15})(?=$|\/)/
-const isLease = (text: string): boolean => lease.test(text)
+export const isLease = (text: string): boolean => lease.test(text)
 
 /** The canonical form of an address or a `dhcp:` name; undefined for other text. */
 function canonical(text: string): string | undefined {
@@ -66,6 +82,19 @@ function addressIn(text: string): string {
     'USAGE',
     `--address ${text}: expected an address, such as 192.168.1.240, or dhcp, or dhcp:web with a name of lower-case letters and digits`,
   )
+}
+
+/** Parses a value of `--address`. Throws `USAGE`. */
+export function parseVip(text: string): Pick<HostVip, 'address' | 'prefixLength' | 'interfaces'> {
+  const address = addressIn(text)
+  const [, name] = zone.exec(text) ?? []
+  const [, digits] = /\/(\d+)$/.exec(text.replace(zone, '')) ?? []
+  const isUsable = digits !== undefined && Number(digits) <= (address.includes(':') ? 128 : 32)
+  return {
+    address,
+    ...(isUsable && { prefixLength: Number(digits) }),
+    ...(name !== undefined && { interfaces: [name] }),
+  }
 }
 
 /** The preferred hosts by address. */
@@ -114,7 +143,7 @@ function syncGroups(
 }
 
 /** A name for each address or lease. */
-function namesOf(entries: readonly string[]): readonly string[] {
+export function namesOf(entries: readonly string[]): readonly string[] {
   const fixed = entries.filter(entry => !isLease(entry))
   const names = addressNames(fixed)
   return entries.map(
@@ -136,30 +165,56 @@ export function addressManifests({
     if (syncGroup.length > 0) throw new CarillonError('USAGE', '--sync-group requires --address')
     return undefined
   }
-  const names = namesOf(addresses)
-  const zones = new Map<string, readonly string[]>()
-  for (const text of address) {
-    const [[, name] = [], key] = [zone.exec(text) ?? [], addressIn(text)]
-    if (name !== undefined) zones.set(key, [...new Set([...(zones.get(key) ?? []), name])].sort())
-  }
+  const written = address.map(parseVip)
   const preferred = preferences(prefer, addresses)
   const groups = syncGroups(syncGroup, addresses, preferred)
-  const leases = addresses.filter(isLease)
-  const text: AddressManifests['text'] = (leased = new Map()) => {
-    const present = addresses.flatMap((entry, i) => {
-      const address = isLease(entry) ? leased.get(entry) : entry
-      const policy = {
-        layer2: definedFields({ interfaces: zones.get(entry) ?? interfaces }),
-        ...definedFields({ preferredNodes: preferred.get(entry) }),
+  return manifestsOf(
+    addresses.map(entry => {
+      const own = written.filter(vip => vip.address === entry)
+      const zones = [...new Set(own.flatMap(vip => vip.interfaces ?? []))].sort()
+      return {
+        address: entry,
+        prefixLength: own.find(vip => vip.prefixLength !== undefined)?.prefixLength,
+        interfaces: zones.length > 0 ? zones : interfaces,
+        preferredNodes: preferred.get(entry),
+        syncGroup: groups.get(entry),
       }
-      const group = definedFields({ syncGroup: groups.get(entry) })
+    }),
+  )
+}
+
+/**
+ * Generates the manifests of these VIPs. Equal VIPs get equal manifests, whether they come from flags or from a file.
+ *
+ * @param others further objects, such as BGPPeers
+ */
+export function manifestsOf(vips: readonly HostVip[], others: readonly object[] = []): AddressManifests {
+  const addresses = vips.map(({ address }) => address)
+  const names = namesOf(addresses)
+  // The name of a sync group on the wire is its first address, so the hosts need not agree on another name.
+  const groupIds = new Map<string | undefined, string>()
+  for (const { address, syncGroup } of vips.toSorted((a, b) => compareText(b.address, a.address)))
+    if (syncGroup !== undefined) groupIds.set(syncGroup, address)
+  const text: AddressManifests['text'] = (leased = new Map()) => {
+    const present = vips.flatMap((vip, i) => {
+      const { interfaces, preferredNodes, nodes, bgp, hasLayer2 = true } = vip
+      const address = isLease(vip.address) ? leased.get(vip.address) : vip.address
+      const policy = definedFields({
+        layer2: hasLayer2 ? definedFields({ interfaces }) : undefined,
+        preferredNodes,
+        bgp,
+        nodeSelector: nodes && {
+          matchExpressions: [{ key: 'kubernetes.io/hostname', operator: 'In', values: nodes.toSorted() }],
+        },
+      })
+      const group = definedFields({ syncGroup: groupIds.get(vip.syncGroup) })
       return address === undefined ? [] : [{ address, name: names[i] ?? '', policy, ...group }]
     })
-    return addressResources(present)
+    return [...addressResources(present), ...others]
       .map(object => dump(object, { noRefs: true }))
       .join('---\n')
   }
-  return { leases, fixed: addresses.filter(entry => !isLease(entry)), text }
+  return { vips, leases: addresses.filter(isLease), fixed: addresses.filter(entry => !isLease(entry)), text }
 }
 
 /** Manifest text that can change at runtime. */

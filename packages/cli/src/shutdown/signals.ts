@@ -1,7 +1,7 @@
 // SIGHUP, SIGUSR1 and SIGUSR2. By default, SIGHUP and SIGUSR2 end a Node process without a handover, and SIGUSR1 opens
 // the inspector's port. Administrators send all three out of habit, because keepalived and other daemons expect them.
 //
-// A daemon logs and ignores all three. Any other command belongs to a terminal: it ignores SIGUSR1 and SIGUSR2, and
+// A daemon logs and ignores all three, unless SIGHUP reloads its configuration file. Any other command belongs to a terminal: it ignores SIGUSR1 and SIGUSR2, and
 // treats SIGHUP as SIGTERM. The listeners are never removed, so they also cover the shutdown.
 
 import type { Logger } from '@carillon/runtime'
@@ -9,6 +9,7 @@ import type { Logger } from '@carillon/runtime'
 let isDaemon = false
 let isStopping = false
 let log: Logger | undefined
+let reload: (() => void) | undefined
 /** Signals that arrived before the daemon had a logger. */
 const unlogged = new Set<NodeJS.Signals>()
 
@@ -37,12 +38,24 @@ export function logIgnoredSignals(logger: Logger): void {
   unlogged.clear()
 }
 
+/** Makes SIGHUP call `listener`. Call it before `logIgnoredSignals`, so that an earlier SIGHUP counts too. */
+export function reloadOnHangUp(listener: () => void): void {
+  reload = listener
+  const isPending = unlogged.has('SIGHUP')
+  unlogged.delete('SIGHUP')
+  if (isPending) listener()
+}
+
 function ignore(signal: NodeJS.Signals): void {
   if (log) log.warn({ signal }, `ignoring ${signal}; SIGTERM stops this process`)
   else unlogged.add(signal)
 }
 
 function hangUp(): void {
+  if (reload && !isStopping) {
+    reload()
+    return
+  }
   // A closing terminal sends SIGHUP more than once, and a second SIGTERM would end the process at once.
   if (isDaemon || isStopping) {
     ignore('SIGHUP')

@@ -3,6 +3,7 @@ import type { Clock, Logger, Membership, Metrics, Network } from '@carillon/runt
 import type { ClusterChannel } from '../cluster-channel.ts'
 import type { Blackboard } from '../deprecated.ts'
 import type { Source } from '../source/source.ts'
+import type { ClaimSettings } from './announcers/claim-order.ts'
 import type { Delivery } from './announcers/delivery.ts'
 import type { SpeakerEvent } from './reports/history.ts'
 import type { Messages } from './reports/messages.ts'
@@ -124,6 +125,8 @@ export interface SpeakerOptions {
    * @default 64
    */
   readonly maxReportingMembers?: number
+  /** Unstable: decides when `addresses:affirmed` is emitted. */
+  readonly claims?: ClaimSettings
 }
 
 /** Events of a `Speaker`. */
@@ -135,8 +138,8 @@ export interface SpeakerEvents {
   /** A new plan was applied. */
   'plan:changed': (plan: Plan) => void
   /**
-   * This node has re-announced its addresses, because another node may have announced them: after a network partition, a pause, a
-   * refuted suspicion or the join of a peer. Listeners that publish the owner to an external system must publish it again.
+   * Another node may have published itself as the owner of this node's addresses, and later than this node: it held them during a
+   * network partition, or has failed and no longer knows. Listeners that publish the owner to an external system must publish it again.
    *
    * @param addresses the only addresses that are affected, if they are known
    */

@@ -14,6 +14,7 @@ import { cooldownFactor, Debounce } from '@carillon/runtime/unstable'
 import { EventEmitter } from 'eventemitter3'
 import { type Announcement, announcementFinder, announcementsOf } from './announcers/announcement.ts'
 import { AnnouncerSet } from './announcers/announcer-set.ts'
+import { ClaimOrder, runIdOf } from './announcers/claim-order.ts'
 import { Overlaps } from './announcers/overlaps.ts'
 import { StandbyNotifier } from './announcers/standby-notifier.ts'
 import { Reconciler } from './election/reconciler.ts'
@@ -62,6 +63,8 @@ export class Speaker implements AsyncDisposable {
   readonly startedAt: Date
   /** The addresses that clients may be unable to reach, as detected by any speaker of the cluster. */
   readonly faults: Faults
+  /** Unstable: hooks record their calls here. */
+  readonly claims: Pick<ClaimOrder, 'begin'>
   readonly #options: SpeakerOptions
   // Inputs
   readonly #inputs: NodeInputs
@@ -73,6 +76,7 @@ export class Speaker implements AsyncDisposable {
   readonly #announcers: AnnouncerSet
   readonly #standbyNotifier: StandbyNotifier
   readonly #overlaps: Overlaps
+  readonly #claims: ClaimOrder
   // Reports
   readonly #journal: Journal
   readonly #reports: Reports
@@ -129,6 +133,7 @@ export class Speaker implements AsyncDisposable {
     })
     const { peers, rejoin, uplinks, linkStates, hostPrefixes } = inputs
     const reconciler = new Reconciler(options, {
+      run: runIdOf(options.claims ?? {}, startedAt),
       links: linkStates,
       uplinks,
       classes,
@@ -147,6 +152,15 @@ export class Speaker implements AsyncDisposable {
     this.#reconciler = reconciler
     this.#vips = new VipInputs(options, { classes, peers, hostPrefixes, changed })
     this.#overlaps = new Overlaps({ node, clock, membership, peers, ended: rejoin.contested })
+    this.#claims = new ClaimOrder({
+      ...options.claims,
+      node,
+      clock,
+      membership,
+      peers,
+      overtaken: this.#affirm,
+    })
+    this.claims = this.#claims
     this.#reports = new Reports(options, {
       startedAt,
       classes,
@@ -262,6 +276,7 @@ export class Speaker implements AsyncDisposable {
     // 4. Reports
     this.#reports.applied(vips, plan, liveness.alive)
     this.events.emit('plan:changed', plan)
+    this.#claims.update(plan, this.#announcers.vips.held)
   }
 
   /** Passes a plan to the announcers, and the VIPs that this node then holds to the parts that watch over them. */
@@ -280,12 +295,18 @@ export class Speaker implements AsyncDisposable {
     this.#reconciler.applied(plan, vips)
   }
 
-  /** Repeats the announcements, hooks and events of this node, because a peer may have announced these VIPs, or any. */
+  /** Repeats the announcements of this node, because a peer may have announced these VIPs, or any. */
   #reclaim(addresses: ReadonlySet<string> | undefined): void {
     if (this.#isShuttingDown) return
     this.#overlaps.reclaimedAt = this.#options.clock.now()
     this.#announcers.reannounce()
     void this.#announcers.prepare()
+    this.#claims.contested(addresses)
+  }
+
+  /** Repeats the hooks and events of this node. */
+  readonly #affirm = (addresses: ReadonlySet<string> | undefined): void => {
+    if (this.#isShuttingDown) return
     this.events.emit('addresses:contested', addresses)
     this.events.emit('addresses:affirmed', addresses)
   }
@@ -461,6 +482,7 @@ export class Speaker implements AsyncDisposable {
     const parts = [
       this.#vips,
       this.#overlaps,
+      this.#claims,
       this.#reconciler,
       this.#standbyNotifier,
       this.#ownerChecks,

@@ -24,7 +24,7 @@ const maxFlaps = 4
 export class CheckLoop implements Disposable {
   readonly service: string | undefined
   readonly isStrict: boolean
-  readonly #check: Check
+  readonly check: Check
   readonly #clock: Clock
   readonly #changed: () => void
   #failure: string | undefined
@@ -42,7 +42,7 @@ export class CheckLoop implements Disposable {
   constructor(check: Check, clock: Clock, changed: () => void) {
     this.service = check.service
     this.isStrict = check.isStrict ?? false
-    this.#check = check
+    this.check = check
     this.#clock = clock
     this.#changed = changed
   }
@@ -66,7 +66,7 @@ export class CheckLoop implements Disposable {
   }
 
   async #probe(): Promise<string | undefined> {
-    const { ask, periodSeconds } = this.#check
+    const { ask, periodSeconds } = this.check
     const from = this.#clock.now()
     const failure = await ask(this.#timeoutMs)
     if (failure === undefined) {
@@ -83,7 +83,7 @@ export class CheckLoop implements Disposable {
    * break connections.
    */
   get #timeoutMs(): number {
-    const { timeoutSeconds, slowTimeoutSeconds = timeoutSeconds } = this.#check
+    const { timeoutSeconds, slowTimeoutSeconds = timeoutSeconds } = this.check
     const slowMs = Math.min(timeoutFactor * this.#peakLatencyMs, 1000 * slowTimeoutSeconds)
     return Math.round(Math.max(1000 * timeoutSeconds, slowMs))
   }
@@ -94,7 +94,7 @@ export class CheckLoop implements Disposable {
     if (this.#closed) return
     const before = { failure: this.#failure, isBusy: this.#isBusy }
     // A probe that blocked for several periods counts as that many failures.
-    const periods = Math.floor((this.#clock.now() - from) / (1000 * this.#check.periodSeconds))
+    const periods = Math.floor((this.#clock.now() - from) / (1000 * this.check.periodSeconds))
     this.#recordResult(failure, Math.max(1, periods))
     const isPromptFailure = failure !== undefined && periods === 0
     this.#isBusy = this.#failure !== undefined && !isPromptFailure && this.#hasPassedRecently()
@@ -102,7 +102,7 @@ export class CheckLoop implements Disposable {
   }
 
   #recordResult(failure: string | undefined, periods: number): void {
-    const { failureThreshold } = this.#check
+    const { failureThreshold } = this.check
     const contradictsState = (failure === undefined) !== (this.#failure === undefined)
     this.#consecutiveResults = contradictsState
       ? this.#consecutiveResults + (failure === undefined ? 1 : periods)
@@ -119,12 +119,12 @@ export class CheckLoop implements Disposable {
 
   #hasPassedRecently(): boolean {
     const periods = busyPeriods * 2 ** Math.min(this.#flapCount, maxBusyFlaps)
-    return this.#clock.now() - this.#passedAt < 1000 * this.#check.periodSeconds * periods
+    return this.#clock.now() - this.#passedAt < 1000 * this.check.periodSeconds * periods
   }
 
   /** Consecutive successes needed to recover. Doubles with each flap, because every failover breaks client connections. */
   get #successesToRecover(): number {
-    return this.#check.successThreshold * 2 ** this.#flapCount
+    return this.check.successThreshold * 2 ** this.#flapCount
   }
 
   #recordFailure(): void {

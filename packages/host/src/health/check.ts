@@ -4,6 +4,10 @@ import type { HealthProbe } from './probe.ts'
 export interface Check extends Timing {
   /** `namespace/name` of the Service that the check applies to. Absent: all Services. */
   readonly service?: string
+  /** The only VIP that the check applies to, in canonical text. Absent: all VIPs. */
+  readonly address?: string
+  /** Checks with the same ID are equal, and a reload keeps their state. */
+  readonly id?: string
   /** While the check fails, this host does not announce the addresses, even if no other host can. @default false */
   readonly isStrict?: boolean
   /** Runs one probe. */

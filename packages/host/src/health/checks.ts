@@ -1,14 +1,15 @@
 import { existsSync, readFileSync } from 'node:fs'
 import { CarillonError } from '@carillon/runtime'
 import { basicAuthorization, definedFields, redactUrl } from '@carillon/runtime/unstable'
-import { type Check, defaultTiming, serviceNamed } from './check.ts'
+import { splitSelector } from '../vip-selector.ts'
+import { type Check, defaultTiming } from './check.ts'
 import { type ClientCertificate, commandProbe, type HealthProbe, httpProbe, tcpProbe } from './probe.ts'
 import { readProbes } from './probe-file.ts'
 
 export { clientCertificate } from './probe.ts'
 
 /**
- * Parses a `--check` value: an optional `service=`, then a URL, a command, or a file of probes. Throws
+ * Parses a `--check` value: an optional `IP=` or `service=`, then a URL, a command, or a file of probes. Throws
  * `USAGE`.
  *
  * @param periodMs the `--check-period`, for probes without their own period
@@ -17,12 +18,8 @@ export { clientCertificate } from './probe.ts'
 export function parseChecks(text: string, periodMs = 1000, client?: ClientCertificate): readonly Check[] {
   const refuse = (why: string): CarillonError =>
     new CarillonError('USAGE', `--check ${redactUrl(text)}: ${why}`)
-  const [, name, rest] = /^([a-z0-9./-]+)=(.+)$/.exec(text) ?? []
-  const target = rest ?? text
-  const common = {
-    ...defaultTiming(periodMs / 1000),
-    ...(name !== undefined && { service: serviceNamed(name) }),
-  }
+  const [selector, target] = splitSelector(text)
+  const common = { ...defaultTiming(periodMs / 1000), ...selector }
   if (/^(?:https?|tcp):/.test(target)) return [{ ...common, ask: urlProbe(target, client, refuse) }]
   // A command can have such a file as its last argument.
   if (/\.(?:ya?ml|json)$/i.test(target) && (!/\s/.test(target) || existsSync(target))) {

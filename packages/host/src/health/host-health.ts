@@ -1,6 +1,7 @@
 import { type Service, type ServiceHealth, type ServiceHealthEvents, serviceKey } from '@carillon/model'
 import { type Clock, EventEmitter } from '@carillon/runtime'
 import { msUntilAligned } from '@carillon/runtime/unstable'
+import { selects } from '../vip-selector.ts'
 import type { Check } from './check.ts'
 import { CheckLoop } from './check-loop.ts'
 
@@ -28,21 +29,49 @@ export interface Ports extends Disposable {
 /** The health of this host for each Service, from the `--check` health checks and the listening ports. */
 export class HostHealth implements ServiceHealth, Disposable {
   readonly events: EventEmitter<ServiceHealthEvents> = new EventEmitter()
-  readonly #loops: readonly CheckLoop[]
+  #loops: readonly CheckLoop[]
   readonly #ports: Ports | undefined
   readonly #readDrained: (() => boolean) | undefined
   #isDrained = false
+  #isClosed = false
   readonly #clock: Clock
   #cancel: (() => void) | undefined
 
   constructor({ clock, checks, ports, isDrained }: HostHealthOptions) {
     this.#readDrained = isDrained
     this.#clock = clock
-    const changed = (): void => {
-      this.events.emit('health:changed')
+    this.#loops = checks.map(check => new CheckLoop(check, clock, this.#changed))
+    this.#ports = ports?.(this.#changed)
+  }
+
+  readonly #changed = (): void => {
+    this.events.emit('health:changed')
+  }
+
+  /** Unstable: the running checks. */
+  get checks(): readonly Check[] {
+    return this.#loops.map(({ check }) => check)
+  }
+
+  /**
+   * Unstable: starts the checks that do not run yet, and resolves once they have a result. The returned function stops the others.
+   * The VIPs change in between, so that none is ever without its check.
+   */
+  async replace(checks: readonly Check[]): Promise<() => void> {
+    const running = new Map(this.#loops.map(loop => [loop.check.id ?? loop.check, loop]))
+    const next = checks.map(
+      check => running.get(check.id ?? check) ?? new CheckLoop(check, this.#clock, this.#changed),
+    )
+    const added = next.filter(loop => !this.#loops.includes(loop))
+    await Promise.all(added.map(loop => loop.start()))
+    this.#loops = [...this.#loops, ...added]
+    if (this.#isClosed) this[Symbol.dispose]()
+    this.#changed()
+    return () => {
+      for (const loop of this.#loops) if (!next.includes(loop)) loop[Symbol.dispose]()
+      this.#loops = next
+      this.#changed()
     }
-    this.#loops = checks.map(check => new CheckLoop(check, clock, changed))
-    this.#ports = ports?.(changed)
   }
 
   /** Resolves once every check has its first result. */
@@ -67,11 +96,11 @@ export class HostHealth implements ServiceHealth, Disposable {
   }
 
   failureOf(service: Service, address: string): string | undefined {
-    return this.#failing(service)[0]?.failure ?? this.#ports?.failureOf(service, address)
+    return this.#failing(service, address)[0]?.failure ?? this.#ports?.failureOf(service, address)
   }
 
   isBusy(service: Service, address: string): boolean {
-    const failing = this.#failing(service)
+    const failing = this.#failing(service, address)
     return (
       failing.length > 0 &&
       failing.every(({ isBusy }) => isBusy) &&
@@ -79,18 +108,17 @@ export class HostHealth implements ServiceHealth, Disposable {
     )
   }
 
-  isStrict(service: Service): boolean {
-    return this.#failing(service).some(({ isStrict }) => isStrict)
+  isStrict(service: Service, address = ''): boolean {
+    return this.#failing(service, address).some(({ isStrict }) => isStrict)
   }
 
-  #failing(service: Service): readonly CheckLoop[] {
-    const key = serviceKey(service)
-    return this.#loops.filter(
-      ({ service: only, failure }) => failure !== undefined && (only === undefined || only === key),
-    )
+  #failing(service: Service, address: string): readonly CheckLoop[] {
+    const vip = { address, services: [serviceKey(service)] }
+    return this.#loops.filter(({ check, failure }) => failure !== undefined && selects(check, vip))
   }
 
   [Symbol.dispose](): void {
+    this.#isClosed = true
     this.#cancel?.()
     for (const loop of this.#loops) loop[Symbol.dispose]()
     this.#ports?.[Symbol.dispose]()

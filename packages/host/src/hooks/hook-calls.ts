@@ -8,6 +8,8 @@ export interface HookCallsOptions<Event> {
   readonly log: Logger
   readonly tell: (event: Event, signal: AbortSignal) => Promise<void>
   readonly order?: HookOrder
+  /** @default no limit */
+  readonly maxRetries?: () => number | undefined
   /** Called with the error of each failed call, and without an error when the notification has succeeded or is cancelled. */
   readonly onResult?: ((address: string, failure?: string) => void) | undefined
 }
@@ -21,13 +23,14 @@ const successMessages: Readonly<Record<HookKind, string>> = {
   release: 'notified the release hook of a released VIP',
 }
 
-/** The calls of one hook: at most one pending notification for each VIP, which is retried until it succeeds. */
+/** The calls of one hook: at most one pending notification for each VIP, which is retried until it succeeds or `maxRetries` is reached. */
 export class HookCalls<Event extends { readonly address: string }> implements Disposable {
   readonly #kind: HookKind
   readonly #options: HookCallsOptions<Event>
   readonly #order: HookOrder
   /** Cancels the pending notification of each VIP. */
   readonly #pending = new Map<string, AbortController>()
+  readonly #events = new WeakMap<AbortController, Event>()
   #calls = 0
   /** Calls that wait for the concurrency limit. */
   readonly #waiters: (() => void)[] = []
@@ -40,11 +43,12 @@ export class HookCalls<Event extends { readonly address: string }> implements Di
 
   /** Replaces the pending notification of the VIP. Resolves when a call succeeds or the notification is cancelled. */
   async start(event: Event, delayMs = 0): Promise<void> {
-    const { log, onResult } = this.#options
+    const { log, onResult, maxRetries } = this.#options
     const controller = new AbortController()
     const { signal } = controller
     this.#pending.get(event.address)?.abort()
     this.#pending.set(event.address, controller)
+    this.#events.set(controller, event)
     if (delayMs > 0) await this.#wait(delayMs, signal)
     for (let attempt = 1; !signal.aborted; attempt++) {
       const waitMs = backOffMs(hookBackOff, attempt)
@@ -62,6 +66,15 @@ export class HookCalls<Event extends { readonly address: string }> implements Di
         const failure = redactUrlsIn(
           cause instanceof Error ? `${message}: ${cause.message}` : String(message),
         )
+        if (attempt > (maxRetries?.() ?? Number.POSITIVE_INFINITY)) {
+          this.#pending.delete(event.address)
+          onResult?.(event.address)
+          log.warn(
+            { ...event, err: { message: failure } },
+            `the ${this.#kind} hook failed, and is not retried`,
+          )
+          return
+        }
         onResult?.(event.address, failure)
         log.warn(
           { ...event, err: { message: failure }, againMs: waitMs },
@@ -70,6 +83,12 @@ export class HookCalls<Event extends { readonly address: string }> implements Di
       }
       await this.#wait(waitMs, signal)
     }
+  }
+
+  /** The notification of a VIP that has not succeeded yet. */
+  pendingFor(address: string): Event | undefined {
+    const controller = this.#pending.get(address)
+    return controller && this.#events.get(controller)
   }
 
   /** Cancels the pending notifications of the selected VIPs. */

@@ -20,6 +20,8 @@ export class HookFaults implements Disposable {
   readonly #context: HookFaultsContext
   /** Undefined once the hook has been found runnable. */
   #problem: HookProblem | undefined
+  /** Resolves each fault that may be open. */
+  readonly #reported = new Map<string, () => void>()
   #cancel: (() => void) | undefined
 
   constructor(kind: HookKind, problem: HookProblem | undefined, context: HookFaultsContext) {
@@ -51,8 +53,15 @@ export class HookFaults implements Disposable {
     const { node, faults } = this.#context
     const message = `the ${this.#kind} hook on ${node} ${what}`
     const advice = `check --on-${this.#kind} on that node`
+    this.#reported.set(`${address} ${detector === this}`, () => faults?.resolve(address, 'hook', detector))
     if (what === undefined) faults?.resolve(address, 'hook', detector)
     else faults?.report({ address, code: 'hook', node, message, advice }, detector)
+  }
+
+  /** Call when the hook is removed from the configuration. */
+  resolveAll(): void {
+    this[Symbol.dispose]()
+    for (const resolve of this.#reported.values()) resolve()
   }
 
   [Symbol.dispose](): void {

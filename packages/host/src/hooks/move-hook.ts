@@ -14,6 +14,8 @@ export interface Move {
   readonly from: string | null
   /** This host. */
   readonly to: string
+  /** This host has held the VIP since the previous call, but a peer may have called its own hook meanwhile. */
+  readonly again?: true
 }
 
 /** The holder of a VIP, and the first Service on it. */
@@ -33,9 +35,12 @@ interface MoveHookOptions {
   /** Shared with the release hooks, if there are any. */
   readonly order?: HookOrder
   readonly onResult?: HookCallsOptions<Move>['onResult']
+  readonly maxRetries?: () => number | undefined
+  /** Whether the previous owner has given up its VIPs in contact with this host. @default false */
+  readonly isHandover?: ((from: string) => boolean) | undefined
 }
 
-/** Delay before the first notification: a starting host may hold a VIP only until it discovers its peers. */
+/** Delay before a notification, except in a handover: a host that has no contact with the previous owner may hold the VIP only briefly. */
 const settleMs = 1000
 
 /**
@@ -53,10 +58,14 @@ export class MoveHook implements Disposable {
     this.#calls = new HookCalls('move', options)
   }
 
-  /** @param isWithheld see `Speaker.withholds` */
+  /**
+   * @param isWithheld see `Speaker.withholds`
+   * @param isKnown the hook is new, and is not called for the VIPs that this host holds already
+   */
   update(
     { addresses }: Pick<Plan, 'addresses'>,
     isWithheld: (address: string) => boolean = () => false,
+    isKnown = false,
   ): void {
     const { node } = this.#options
     const owners = new Map<string, Owned>()
@@ -67,8 +76,9 @@ export class MoveHook implements Disposable {
       if (owner === undefined) continue
       const [service = ''] = services
       owners.set(address, { owner, service })
-      if (owner !== node || from === node) continue
-      this.#notify({ address, service, from: from ?? null, to: node })
+      if (owner !== node || from === node || isKnown) continue
+      const isHandover = from !== undefined && this.#options.isHandover?.(from) === true
+      void this.#calls.start({ address, service, from: from ?? null, to: node }, isHandover ? 0 : settleMs)
     }
     this.#calls.cancel(address => owners.get(address)?.owner !== node)
     this.#owners = owners
@@ -77,13 +87,12 @@ export class MoveHook implements Disposable {
   /** Notifies again for all VIPs of this host, because another host may have claimed them meanwhile. */
   affirm(addresses?: ReadonlySet<string>): void {
     const { node } = this.#options
-    for (const [address, { owner, service }] of this.#owners)
-      if (owner === node && addresses?.has(address) !== false)
-        this.#notify({ address, service, from: null, to: node })
-  }
-
-  #notify(move: Move): void {
-    void this.#calls.start(move, settleMs)
+    for (const [address, { owner, service }] of this.#owners) {
+      if (owner !== node || addresses?.has(address) === false) continue
+      // A script may skip a repeat, so a first call that is still pending must not become one.
+      const move = this.#calls.pendingFor(address) ?? { address, service, from: null, to: node, again: true }
+      void this.#calls.start(move, settleMs)
+    }
   }
 
   [Symbol.dispose](): void {

@@ -2,8 +2,10 @@ import { accessSync, constants } from 'node:fs'
 import { CarillonError, type Clock, systemClock } from '@carillon/runtime'
 import { basicAuthorization, definedFields, redactUrl, redactUrlsIn } from '@carillon/runtime/unstable'
 import { runCommand } from '../subprocess.ts'
+import { splitSelector } from '../vip-selector.ts'
 import type { Move, MoveNotifier } from './move-hook.ts'
 import type { Release, ReleaseNotifier } from './release-hook.ts'
+import type { HookDetails } from './vip-hooks.ts'
 
 type Notifier = (move: Move | Release, signal: AbortSignal) => Promise<void>
 
@@ -58,7 +60,8 @@ async function post(url: string, body: string, signal: AbortSignal): Promise<Res
 /** Passes the move in environment variables, never in the command line, to prevent shell injection. */
 const run =
   (command: string): Notifier =>
-  async ({ address, addresses = [address], service, from, to }, signal) => {
+  async (event, signal) => {
+    const { address, addresses = [address], service, from, to } = event
     const env = {
       ...process.env,
       CARILLON_ADDRESS: address,
@@ -66,13 +69,14 @@ const run =
       CARILLON_SERVICE: service,
       CARILLON_FROM: from ?? '',
       CARILLON_TO: to ?? '',
+      CARILLON_AGAIN: 'again' in event ? '1' : '',
     }
     const { failure, stderr } = await runCommand(['/bin/sh', '-c', command], { env, signal, timeoutMs })
     if (failure !== undefined)
       throw new Error(`${command.split(/\s/)[0]} ${failure}${stderr === '' ? '' : `: ${stderr}`}`)
   }
 
-/** Parses an `--on-move` value: a URL, or a command with an absolute path. Throws `USAGE`. */
+/** Parses an `--on-move` value: an optional `IP=` or `service=`, then a URL or a command with an absolute path. Throws `USAGE`. */
 export function parseHook(text: string): MoveNotifier {
   return parseNotifier('--on-move', text)
 }
@@ -94,8 +98,11 @@ function commandProblem(command: string): string | undefined {
 }
 
 function parseNotifier(flag: string, text: string): Notifier {
-  if (/^https?:\/\//.test(text) && URL.canParse(text)) return urlHook(text)
-  if (text.startsWith('/')) return Object.assign(run(text), { problem: () => commandProblem(text) })
+  const [selector, target] = splitSelector(text)
+  const details: HookDetails = { id: text, selector }
+  if (/^https?:\/\//.test(target) && URL.canParse(target)) return Object.assign(urlHook(target), details)
+  if (target.startsWith('/'))
+    return Object.assign(run(target), details, { problem: () => commandProblem(target) })
   throw new CarillonError(
     'USAGE',
     `${flag} ${redactUrl(text)}: give a URL such as http://192.168.1.5/moved, or the full path of a command`,

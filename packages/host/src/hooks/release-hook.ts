@@ -19,6 +19,8 @@ export type ReleaseNotifier = (release: Release, signal: AbortSignal) => Promise
 
 interface ReleaseHookOptions extends HookCallsOptions<Release> {
   readonly node: string
+  /** The first Service on each VIP that an earlier process has held, and has not released. */
+  readonly held?: ReadonlyMap<string, string>
 }
 
 /**
@@ -32,9 +34,10 @@ export class ReleaseHook implements Disposable {
   readonly #running = new Set<AbortController>()
   readonly #pending = new Set<Promise<void>>()
   /** The first Service on each VIP that this host holds. */
-  #held: ReadonlyMap<string, string> = new Map()
+  #held: ReadonlyMap<string, string>
 
-  constructor({ node, tell, ...options }: ReleaseHookOptions) {
+  constructor({ node, tell, held = new Map(), ...options }: ReleaseHookOptions) {
+    this.#held = held
     this.#node = node
     this.#calls = new HookCalls('release', {
       ...options,
@@ -65,10 +68,19 @@ export class ReleaseHook implements Disposable {
     this.#held = held
   }
 
+  isPending(address: string): boolean {
+    return this.#calls.pendingFor(address) !== undefined
+  }
+
+  /** Resolves when the present notifications have ended. */
+  async finished(): Promise<void> {
+    await Promise.all(this.#pending)
+  }
+
   /** Releases all VIPs. Resolves when no notification is pending. */
   async releaseAll(): Promise<void> {
     this.update({ addresses: new Map() })
-    await Promise.all(this.#pending)
+    await this.finished()
   }
 
   [Symbol.dispose](): void {

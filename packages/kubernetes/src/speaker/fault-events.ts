@@ -44,6 +44,7 @@ const reasons: Readonly<Record<AddressFault['code'], string>> = {
   dsrPath: eventReasons.dsrPathFailed,
   hook: eventReasons.hookFailed,
   outdated: eventReasons.announceFailed,
+  unmatched: eventReasons.announceFailed,
 }
 
 /** Emits warning events for the IP faults that this node detected. Each node reports only its own findings. */

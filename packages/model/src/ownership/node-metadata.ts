@@ -50,6 +50,11 @@ export interface NodeMetadata extends NodeConditions {
   readonly knows: string
   /** The revision of the address list behind `knows`, as a decimal number. Only an embedded speaker has one. */
   readonly revision?: string | undefined
+  /**
+   * Identifies the speaker's memory of the VIPs that it has claimed, and changes when a restart has lost that memory. Older versions
+   * have none, and do not report their claims.
+   */
+  readonly run?: string | undefined
   /** The highest election protocol version that the speaker supports. Encoding always writes `latestProtocolVersion`. */
   readonly rules?: number
   /** The speaker is configured to spread addresses evenly. Takes effect only if all speakers set it. */
@@ -136,6 +141,7 @@ export function encodeNodeMetadata(metadata: NodeMetadata): Uint8Array {
   const {
     knows,
     revision,
+    run,
     spread,
     sticky,
     standsBy,
@@ -165,6 +171,7 @@ export function encodeNodeMetadata(metadata: NodeMetadata): Uint8Array {
       carillon: latestProtocolVersion,
       knows,
       revision,
+      run,
       ...(spread && { spread: spreadVersion }),
       ...(sticky && { sticky }),
       ...(standsBy && { standsBy }),
@@ -220,6 +227,7 @@ export function decodeNodeMetadata(meta: Uint8Array | undefined): NodeMetadata |
     carillon,
     knows,
     revision,
+    run,
     spread,
     sticky,
     standsBy,
@@ -238,6 +246,7 @@ export function decodeNodeMetadata(meta: Uint8Array | undefined): NodeMetadata |
   return {
     knows,
     ...(isRevision(revision) && { revision }),
+    ...(typeof run === 'string' && { run }),
     rules: carillon,
     ...(spread === spreadVersion && { spread: true as const }),
     ...(sticky === true && { sticky }),

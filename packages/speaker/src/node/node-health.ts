@@ -18,6 +18,9 @@ export function nodeHealth(
   const refused = delivery && new DeliveryHealth(delivery, reportRefusals, changed)
   return {
     events: drain.events,
+    get checks() {
+      return health?.checks ?? []
+    },
     get isDrained() {
       return isWitness || drain.isDrained || health?.isDrained === true
     },

@@ -7,6 +7,8 @@ import {
   KernelFaults,
   openKernelDelivery,
   openSimulatedDelivery,
+  type ReportRefusals,
+  reportUnmatchedSelectors,
   usualGossipPort,
   VipHooks,
 } from '@carillon/host/unstable'
@@ -30,6 +32,9 @@ const lifetimeSeconds = 8
 /** A speaker with everything that it needs on its host. */
 export interface SpeakerNode extends NodeParts, Lifecycle {
   readonly reconciler: KernelReconciler
+  readonly delivery: LocalDelivery | undefined
+  /** Returns a function by which one more feature reports what the kernel refuses. */
+  readonly refusalReporter: () => ReportRefusals
   /** Both query the peers, and answer the peers' queries. */
   readonly reports: Reports
   readonly routeFailures: RouteFailures
@@ -67,6 +72,8 @@ export async function openNode(options: NodeOptions): Promise<SpeakerNode> {
     ...parts,
     ...lifecycleOf(parts, clock, options.isHostStopping),
     reconciler,
+    delivery,
+    refusalReporter: () => faults.reporter(),
     reports: new Reports({ ...queries, own: ownReport(parts.speaker, cluster) }),
     routeFailures: new RouteFailures({ ...queries, routes: routesOf(parts.speaker) }),
   }
@@ -93,13 +100,14 @@ async function openParts(
   keeper: KernelReconciler,
   faults: KernelFaults,
 ): Promise<NodeParts> {
-  const { sticky, directReturn: which, hooks = { onMove: [], onRelease: [] }, ...rest } = options
+  const { sticky, directReturn: which, hooks = { onMove: [], onRelease: [] }, roles, ...rest } = options
   const { stallTimeoutMs } = options
   const announcers = options.announcers.map(create =>
     stallTimeoutMs ? limitHoldTime(create, stallTimeoutMs) : create,
   )
   const health = nodeHealth(options, context.clock, delivery, faults.reporter())
   const speaker = new Speaker({
+    claims: claimSettings(options),
     ...rest,
     ...context,
     health,
@@ -133,7 +141,29 @@ async function openParts(
       ...(cluster && { membership: cluster }),
       ...(delivery && { acceptance: delivery }),
     }))
-  return { speaker, cluster, health, egress, direct, hooks: new VipHooks(speaker, hooks, { clock, log }) }
+  const vipHooks = new VipHooks(speaker, hooks, {
+    clock,
+    log,
+    roles,
+    isHandover: from => isInContact(cluster, from),
+  })
+  reportUnmatchedSelectors(speaker, () => ({ 'health check': health.checks, hook: vipHooks.selectors }))
+  return { speaker, cluster, health, egress, direct, hooks: vipHooks }
+}
+
+/** Only the hooks of a node claim its VIPs, so a node that has none, and cannot get any by a reload, has nothing to forget. */
+function claimSettings({ hooks, roles }: NodeOptions): NonNullable<NodeOptions['claims']> {
+  if (!roles) return { areExplicit: true, earlier: hooks?.onMove.length ? undefined : new Map() }
+  const claimed = roles.earlier.flatMap(({ address, claimedAt }) =>
+    claimedAt === undefined ? [] : [[address, new Date(claimedAt)] as const],
+  )
+  return { areExplicit: true, earlier: new Map(claimed) }
+}
+
+/** Whether a peer is alive or has left on purpose, and this node is sure of that. */
+function isInContact(cluster: GossipMembership | undefined, peer: string): boolean {
+  const liveness = cluster?.members().find(({ name }) => name === peer)?.liveness
+  return cluster?.standing() === 'confirmed' && (liveness === 'alive' || liveness === 'left')
 }
 
 async function openDelivery(

@@ -1,5 +1,11 @@
 import type { SpeakerOptions } from '@carillon/core'
-import type { KernelDeliveryOptions, Notifiers, ReportRefusals } from '@carillon/host/unstable'
+import type {
+  KernelDeliveryOptions,
+  Notifiers,
+  ReportRefusals,
+  RoleStore,
+  VipSelector,
+} from '@carillon/host/unstable'
 import type { ServiceHealth } from '@carillon/model'
 import type { GossipMembershipOptions } from './gossip-membership.ts'
 
@@ -14,6 +20,8 @@ export type GossipSettings = Omit<
 /** Health checks that a node starts before it joins, and stops when it leaves. */
 export interface HealthChecks extends ServiceHealth, Partial<Disposable> {
   start?(): Promise<void>
+  /** What each check is limited to. */
+  readonly checks?: readonly VipSelector[]
 }
 
 /** Options of `openNode`. The network, clock and random numbers default to those of this host. */
@@ -43,6 +51,8 @@ export interface NodeOptions
   /** If the main thread is blocked for this long, the node stops serving its VIPs until the thread runs again. */
   readonly stallTimeoutMs?: number | undefined
   readonly hooks?: Notifiers
+  /** Lets the hooks continue where those of the previous process have stopped. */
+  readonly roles?: RoleStore
   /** Whether the whole host is shutting down, so that BGP peers must not keep its routes. */
   readonly isHostStopping?: () => Promise<boolean>
 }

@@ -1,11 +1,23 @@
 /** Section headings of `--help`, with their flags. Flags that are not listed here come first. */
 const groups: Readonly<Record<string, readonly string[]>> = {
-  'Options:': ['address', 'gossipJoin', 'check', 'accept', 'onMove', 'onRelease', 'node', 'cleanUp'],
+  'Options:': [
+    'config',
+    'printConfig',
+    'address',
+    'gossipJoin',
+    'check',
+    'accept',
+    'onMove',
+    'onRelease',
+    'node',
+    'cleanUp',
+  ],
   'Manifests:': ['filename', 'recursive', 'manifests', 'printManifests'],
   'Failover and health checks:': [
     'prefer',
     'syncGroup',
     'hooksPerGroup',
+    'hookRetries',
     'trackInterface',
     'spread',
     'sticky',

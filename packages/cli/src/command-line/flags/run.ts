@@ -13,6 +13,17 @@ import {
 } from './shared.ts'
 
 const ownFlags = {
+  config: {
+    value: '<file>',
+    description:
+      'configuration file, which SIGHUP reloads; flags override its fields; after a leading "-", the file may be missing',
+    env: 'CARILLON_CONFIG',
+    needsNoManifests: true,
+  },
+  printConfig: {
+    description: 'print the configuration file that equals these flags, and exit',
+    default: false,
+  },
   node: { value: '<name>', description: 'name of this node (default: the host name)', type: 'name' },
   http: {
     value: '<address:port>',

@@ -198,9 +198,9 @@ export const announcingFlags = {
 /** Flags for health checks and failover hooks. */
 export const healthFlags = {
   check: {
-    value: '<[service=]check>',
+    value: '<[vip=]check>',
     description:
-      'health check; IPs fail over while it fails: a URL (http, https, tcp), the absolute path of a command, or a .yaml file with probes (repeatable)',
+      'health check; IPs fail over while it fails: a URL (http, https, tcp), the absolute path of a command, or a .yaml file with probes; the prefix IP= or SERVICE= limits it to that VIP (repeatable)',
     type: 'many',
   },
   checkStrict: {
@@ -226,7 +226,7 @@ export const healthFlags = {
   onMove: {
     value: '<url or command>',
     description:
-      'hook to call for each IP that this node takes over: a URL (POST) or the absolute path of a command (repeatable)',
+      'hook to call for each IP that this node takes over: a URL (POST) or the absolute path of a command, with an optional prefix as for --check (repeatable)',
     type: 'many',
   },
   onRelease: {
@@ -234,6 +234,12 @@ export const healthFlags = {
     description:
       'hook to call for each IP that this node releases, also at shutdown: a URL (POST) or the absolute path of a command (repeatable)',
     type: 'many',
+  },
+  hookRetries: {
+    value: '<n>',
+    description:
+      'how often a failed hook is called again; 0 ignores its exit status (default: until it succeeds)',
+    type: 'count',
   },
 } as const
 

@@ -27,6 +27,8 @@ export interface MetadataExchangeOptions {
   readonly log: Logger
   readonly membership: Membership | undefined
   readonly peers: Peers
+  /** See `NodeMetadata.run`. */
+  readonly run?: string
   readonly standalone: boolean
   readonly list?: SourceList | undefined
   readonly classes: ClassOptions
@@ -106,6 +108,7 @@ export class MetadataExchange {
         ...compacted,
         knows: config.digest,
         revision: this.#options.list?.revision,
+        run: this.#options.run,
         ...(details && { details: details.digest }),
         ...(spread && { spread }),
         ...(sticky && { sticky }),

@@ -25,6 +25,8 @@ import { StickyOwners } from './sticky-owners.ts'
 
 /** Dependencies of `Reconciler` besides the speaker's options. */
 interface ReconcilerContext {
+  /** See `NodeMetadata.run`. */
+  readonly run: string
   readonly classes: ClassOptions
   readonly runners: readonly AnnouncerRunner[]
   readonly peers: Peers
@@ -106,6 +108,7 @@ export class Reconciler implements Disposable {
       peers,
       standalone,
       list: options.source.addressList,
+      run: context.run,
       classes,
       spread: Boolean(spread),
       sticky: Boolean(sticky),

@@ -15,6 +15,7 @@ export interface AddressFault {
    * - `dsrPath`: a path of direct server return fails, so new connections avoid it.
    * - `hook`: a move hook or release hook fails, or its script is missing.
    * - `outdated`: a node withholds the address, because its address list has a lower revision than that of another node.
+   * - `unmatched`: a health check or hook is limited to an IP or Service that does not exist.
    */
   readonly code:
     | 'unannounced'
@@ -26,6 +27,7 @@ export interface AddressFault {
     | 'dsrPath'
     | 'hook'
     | 'outdated'
+    | 'unmatched'
   /** The node that announces the address, or should announce it. */
   readonly node?: string
   /** For a `conflict`: the other node that uses the address. Absent if the device is not a known node. */
@@ -73,6 +75,7 @@ export const faultCodes: readonly AddressFault['code'][] = [
   'dsrPath',
   'hook',
   'outdated',
+  'unmatched',
 ]
 
 /** Limits of a message: the number of faults, and the characters per text. */

@@ -62,6 +62,7 @@ const eventTypes = {
   dsrPath: 'dsrPathFailed',
   hook: 'hookFailed',
   outdated: 'configurationRefused',
+  unmatched: 'configurationRefused',
 } as const
 
 const compareFaults = (a: AddressFault, b: AddressFault): number =>

@@ -1,0 +1,191 @@
+import type { BgpPeerOptions } from '@carillon/speaker'
+import type { BgpAnnouncing } from '@carillon/speaker/unstable'
+import { flagFields, shapeOfFlag } from './flag-fields.ts'
+import type { ObjectShape, Shape } from './shape.ts'
+
+/** An item of `addresses`. */
+export interface AddressEntry {
+  readonly address: string
+  readonly layer2?: { readonly interfaces?: readonly string[] } | false
+  readonly bgp?: BgpAnnouncing | boolean
+  readonly nodes?: readonly string[]
+  readonly preferredNodes?: readonly string[]
+  readonly syncGroup?: string
+  readonly healthCheck?: readonly string[]
+  readonly strictHealthCheck?: boolean
+  readonly trackInterfaces?: readonly string[]
+  readonly onMove?: readonly string[]
+  readonly onRelease?: readonly string[]
+  readonly routes?: readonly {
+    readonly to: string
+    readonly via?: string
+    readonly interface?: string
+    readonly metric?: number
+  }[]
+}
+
+/** A configuration file that has the right shape. The fields that stand for flags are omitted here. */
+export interface ConfigDocument {
+  readonly addresses?: readonly AddressEntry[]
+  readonly bgp?: {
+    readonly asn?: number
+    readonly peers?: readonly (BgpPeerOptions & { readonly passwordFile?: string })[]
+  }
+}
+
+const text = (description: string): Shape => ({ type: 'string', description })
+const texts = (description: string): Shape => ({ type: 'list', of: { type: 'string' }, description })
+const flag = (description: string): Shape => ({ type: 'boolean', description })
+const count = (description: string, min = 0, max = 2 ** 32 - 1): Shape => ({
+  type: 'integer',
+  min,
+  max,
+  description,
+})
+
+const route: Shape = {
+  type: 'object',
+  required: ['to'],
+  aliases: { dev: 'interface', gateway: 'via', gw: 'via', destination: 'to' },
+  fields: {
+    to: text('a prefix of the same family as the VIP, or `default`'),
+    via: text('the gateway'),
+    interface: text("the outgoing interface (default: the VIP's interface, or that of the gateway)"),
+    metric: count('the metric (default: 0 for IPv4, 1023 for IPv6)'),
+  },
+}
+
+const entry: Shape = {
+  type: 'object',
+  required: ['address'],
+  shorthand: 'address',
+  aliases: {
+    interface: 'layer2.interfaces',
+    interfaces: 'layer2.interfaces',
+    dev: 'layer2.interfaces',
+    ip: 'address',
+    prefer: 'preferredNodes',
+    priority: 'preferredNodes',
+    check: 'healthCheck',
+    checks: 'healthCheck',
+    trackScript: 'healthCheck',
+    strict: 'strictHealthCheck',
+    notifyMaster: 'onMove',
+    notifyBackup: 'onRelease',
+    virtualRoutes: 'routes',
+  },
+  fields: {
+    address: text(
+      'an IP, optionally with a prefix length and an interface, as in `192.0.2.1/24%eth0`; or `dhcp`, `dhcp:NAME` or `dhcp6`',
+    ),
+    layer2: {
+      type: 'object',
+      or: [false],
+      description: '`false` disables ARP and NDP',
+      fields: {
+        interfaces: texts("the interfaces to announce on (default: those in the VIP's subnet, or else all)"),
+      },
+    },
+    bgp: {
+      type: 'object',
+      or: [false, true],
+      description: '`false` disables BGP (default: announced to all of `bgp.peers`)',
+      fields: {
+        communities: texts('such as `65000:1`, `large:65000:1:2` or `no-export`'),
+        localPref: count('LOCAL_PREF, for routers in the same AS'),
+        peers: texts('the routers, by name'),
+      },
+    },
+    nodes: texts('the only hosts that may hold the VIP (default: all)'),
+    preferredNodes: texts('host names, highest priority first'),
+    syncGroup: text('VIPs with the same name here have one owner, and fail over together'),
+    healthCheck: texts('URLs, commands or probe files; the VIP fails over while one fails'),
+    strictHealthCheck: flag(
+      'a host whose check fails does not hold the VIP, even if no other host can (default: as at the top level)',
+    ),
+    trackInterfaces: texts('the VIP fails over while one of these interfaces has no carrier'),
+    onMove: texts('hooks that run when this host acquires the VIP'),
+    onRelease: texts('hooks that run when this host releases the VIP'),
+    routes: {
+      type: 'list',
+      of: route,
+      description: 'routes that the owner has, with the VIP as their source address',
+    },
+  },
+}
+
+const router: Shape = {
+  type: 'object',
+  required: ['address', 'asn'],
+  aliases: { peerAddress: 'address', peerASN: 'asn' },
+  fields: {
+    address: text("the router's IP"),
+    asn: count("the router's AS number", 1),
+    name: text('for `bgp.peers` of a VIP (default: derived from the address)'),
+    port: count('the TCP port (default: 179)', 1, 65_535),
+    sourceAddress: text('the local IP of the session'),
+    password: text('the TCP-MD5 key'),
+    passwordFile: text('a file with that key; a new path needs a restart'),
+    holdTimeSeconds: count('the hold time (default: 90)', 0, 65_535),
+    ebgpMultiHop: flag('the router is in another AS and more than one hop away'),
+    gracefulRestart: flag('the router keeps the routes while Carillon restarts'),
+    dualStack: flag('the session carries IPv4 and IPv6 routes'),
+    bfd: {
+      type: 'object',
+      or: [false, true],
+      description: 'monitors the session with BFD; `true` uses the defaults',
+      fields: {
+        receiveInterval: count('in milliseconds'),
+        transmitInterval: count('in milliseconds'),
+        detectMultiplier: count('the number of lost packets that ends the session'),
+        echoMode: flag('enables echo packets'),
+        echoInterval: count('in milliseconds'),
+        passiveMode: flag('waits for the router to start the session'),
+        minimumTtl: count('for multihop sessions'),
+      },
+    },
+  },
+}
+
+function withField(object: ObjectShape, [name = '', ...rest]: readonly string[], shape: Shape): ObjectShape {
+  const inner = (object.fields[name] ?? { type: 'object', fields: {} }) as ObjectShape
+  return {
+    ...object,
+    fields: { ...object.fields, [name]: rest.length === 0 ? shape : withField(inner, rest, shape) },
+  }
+}
+
+const ownFields: ObjectShape = {
+  type: 'object',
+  aliases: {
+    ...Object.fromEntries(flagFields.filter(([key, path]) => key !== path && key !== 'vrrp')),
+    address: 'addresses',
+    vips: 'addresses',
+    virtualIpaddress: 'addresses',
+    hosts: 'peers',
+    unicastPeer: 'peers',
+    nopreempt: 'sticky',
+    checks: 'healthCheck',
+  },
+  fields: {
+    addresses: {
+      type: 'list',
+      of: entry,
+      description: 'the VIPs; text stands for an entry with only `address`',
+    },
+    bgp: {
+      type: 'object',
+      aliases: { myASN: 'asn', neighbors: 'peers', routers: 'peers' },
+      fields: {
+        asn: count('the local AS number', 1),
+        peers: { type: 'list', of: router, description: 'the routers' },
+      },
+    },
+  },
+}
+
+/** The configuration file of `carillon run`. */
+export const configShape: ObjectShape = flagFields.reduce(
+  (shape, [key, path]) => withField(shape, path.split('.'), shapeOfFlag(key)),
+  ownFields,
+)

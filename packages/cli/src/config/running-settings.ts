@@ -1,0 +1,88 @@
+import type { Source } from '@carillon/core'
+import type { HostHealth } from '@carillon/host'
+import { type LeasedAddresses, VipRoutes } from '@carillon/host/unstable'
+import { systemClock } from '@carillon/runtime'
+import { within } from '@carillon/runtime/unstable'
+import type { SpeakerNode } from '@carillon/speaker/unstable'
+import { type ChangingText, isLease } from '../manifests/address-manifests.ts'
+import type { RunSettings } from '../run-settings.ts'
+
+/** A source that cannot read its other manifests passes on no change. */
+const sourceTimeoutMs = 5000
+
+interface Followed {
+  readonly node: SpeakerNode
+  readonly source: Source
+}
+
+/** The VIPs, checks, hooks and routes of a running node, which a reload replaces. As text, it is the manifests of the VIPs. */
+export class RunningSettings implements ChangingText {
+  readonly #health: HostHealth
+  readonly #leases: LeasedAddresses | undefined
+  readonly #followed: Promise<Followed>
+  #settings: RunSettings
+  #routes: VipRoutes | undefined
+  #onFollow = (_: Followed): void => {}
+  #changed = (): void => {}
+
+  constructor(settings: RunSettings, health: HostHealth, leases: LeasedAddresses | undefined) {
+    this.#settings = settings
+    this.#health = health
+    this.#leases = leases
+    this.#followed = new Promise(resolve => {
+      this.#onFollow = resolve
+    })
+  }
+
+  read(): string {
+    return this.#settings.addresses?.text(this.#leases?.current) ?? ''
+  }
+
+  watch(changed: () => void): void {
+    this.#changed = changed
+    this.#leases?.watch(changed)
+  }
+
+  /** Call once the node has started. */
+  follow(node: SpeakerNode, source: Source): void {
+    const { delivery, speaker } = node
+    // With `forward`, the VIP is no local address, and so cannot be the source of a route.
+    if (delivery && this.#settings.accept === 'local')
+      this.#routes = new VipRoutes({
+        clock: systemClock,
+        delivery,
+        links: () => speaker.links,
+        report: node.refusalReporter(),
+      })
+    this.#setRoutes()
+    this.#onFollow({ node, source })
+  }
+
+  #setRoutes(): void {
+    this.#routes?.set(this.#settings.addresses?.vips.filter(({ address }) => !isLease(address)) ?? [])
+  }
+
+  /** New checks and hooks start before the VIPs change, and old ones stop afterwards. */
+  async apply(next: RunSettings): Promise<void> {
+    const { node, source } = await this.#followed
+    const stopOldChecks = await this.#health.replace(next.checks)
+    const stopOldHooks = node.hooks.replace(next.hooks)
+    const before = this.read()
+    this.#settings = next
+    if (this.read() !== before) {
+      const isRead = new Promise(resolve => source.events.once('snapshot:changed', resolve))
+      this.#changed()
+      await within(systemClock, sourceTimeoutMs, isRead)
+      node.speaker.replan()
+    }
+    this.#setRoutes()
+    stopOldChecks()
+    stopOldHooks()
+    node.cluster?.join(next.gossip.join)
+  }
+
+  /** Removes the routes. */
+  async close(): Promise<void> {
+    await this.#routes?.[Symbol.asyncDispose]()
+  }
+}

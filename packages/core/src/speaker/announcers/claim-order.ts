@@ -1,0 +1,202 @@
+import type { Advertisement, Plan } from '@carillon/model'
+import type { Clock, Membership } from '@carillon/runtime'
+import { changedKeys, Debounce, diffLists } from '@carillon/runtime/unstable'
+import { encodeMessage, SpeakerMessages } from '../../speaker-messages.ts'
+import type { Peers } from '../inputs/peers.ts'
+import { handoverMs } from '../timeouts.ts'
+
+/** What counts as a claim: the moment at which this node tells an external system that it owns a VIP. */
+export interface ClaimSettings {
+  /** Only `ClaimOrder.begin` is a claim. @default acquiring a VIP is one too */
+  readonly areExplicit?: boolean
+  /** The last claim of each VIP by earlier processes on this host. Absent if that is unknown. */
+  readonly earlier?: ReadonlyMap<string, Date> | undefined
+}
+
+interface ClaimOrderContext extends ClaimSettings {
+  readonly node: string
+  readonly clock: Clock
+  readonly membership: Membership | undefined
+  readonly peers: Peers
+  /** A peer may have claimed these VIPs after this node. Undefined: any VIP. */
+  readonly overtaken: (addresses: ReadonlySet<string> | undefined) => void
+}
+
+interface Claim {
+  startedAt: number
+  endedAt: number
+  /** The number of claims in progress. */
+  running: number
+  /** For a VIP that this node does not hold: the owner that has received this claim, and when. */
+  reported?: { readonly to: string; readonly at: number } | undefined
+}
+
+const resendMs = 1000
+/** By then all nodes agree on the owner, so no further node needs to learn of a claim. */
+const retentionMs = 60_000
+
+/** The value of `NodeMetadata.run`. */
+export const runIdOf = ({ earlier }: ClaimSettings, startedAt: Date): string =>
+  earlier ? '0' : startedAt.getTime().toString(36)
+
+/**
+ * Makes the owner's claim of a VIP the last one, with no needless repeat: hooks often restart a service.
+ *
+ * A node that no longer holds a VIP reports the age of its last claim to the owner, which claims again if its own claim is older.
+ * Ages need no common clock, and a report can be sent any number of times. Without a report, the owner repeats only if the peer cannot
+ * know: its process has failed and forgotten its claims, or its version sends no reports.
+ */
+export class ClaimOrder implements Disposable {
+  readonly #context: ClaimOrderContext
+  readonly #claims = new Map<string, Claim>()
+  readonly #held = new Set<string>()
+  /** The VIPs in `#claims` whose owner may not have the report. */
+  readonly #unreported = new Set<string>()
+  /** The `run` of each peer that has not left on purpose. */
+  readonly #runs = new Map<string, string>()
+  readonly #resends: Debounce
+  #list: readonly Advertisement[] = []
+  #plan: Plan | undefined
+  #isClosed = false
+
+  constructor(context: ClaimOrderContext) {
+    const { clock, membership, earlier = [] } = context
+    this.#context = context
+    this.#resends = new Debounce(clock, () => this.#report())
+    for (const [address, date] of earlier) {
+      const at = clock.now() - Math.max(0, clock.date().getTime() - date.getTime())
+      this.#claims.set(address, { startedAt: at, endedAt: at, running: 0 })
+      this.#unreported.add(address)
+    }
+    if (membership) SpeakerMessages.of(membership).on('claimed', ({ ages }) => this.#receive(ages))
+  }
+
+  /** Records a claim, such as the call of a hook. Returns the function that ends it. */
+  begin(address: string): () => void {
+    const claim = this.#note(address)
+    claim.running++
+    return () => {
+      claim.running--
+      claim.endedAt = this.#context.clock.now()
+      if (this.#held.has(address)) return
+      // The claim has outlasted the release.
+      claim.reported = undefined
+      this.#unreported.add(address)
+      this.#report()
+    }
+  }
+
+  #note(address: string): Claim {
+    const now = this.#context.clock.now()
+    const claim = this.#claims.get(address) ?? { startedAt: now, endedAt: now, running: 0 }
+    this.#claims.set(address, Object.assign(claim, { startedAt: now, endedAt: now, reported: undefined }))
+    return claim
+  }
+
+  /** Call after each plan. */
+  update(plan: Plan, held: readonly Advertisement[]): void {
+    const before = this.#plan
+    const { removed, added } = diffLists(this.#list, held)
+    this.#plan = plan
+    this.#list = held
+    const kept = new Set(added.map(({ address }) => address))
+    for (const { address } of removed) if (!kept.has(address)) this.#held.delete(address)
+    for (const address of kept) {
+      if (!this.#held.has(address) && !this.#context.areExplicit) this.#note(address)
+      this.#held.add(address)
+    }
+    // An explicit claim needs a hook, and most nodes have none.
+    if (this.#claims.size > 0) {
+      for (const { address } of removed) this.#unreported.add(address)
+      for (const address of changedKeys(before?.addresses, plan.addresses)) this.#unreported.add(address)
+      this.#report()
+    }
+    this.#checkRestarts()
+  }
+
+  /** Call when a peer may have announced these VIPs of this node, or any. */
+  contested(addresses: ReadonlySet<string> | undefined): void {
+    const { peers } = this.#context
+    if (peers.others().some(peer => peers.metadataOf(peer)?.run === undefined)) this.#repeat(addresses)
+  }
+
+  #checkRestarts(): void {
+    const { node, membership, peers } = this.#context
+    let hasForgotten = false
+    for (const member of membership?.members() ?? []) {
+      const { name, liveness } = member
+      const run = peers.metadataOf(member)?.run
+      if (liveness === 'left') this.#runs.delete(name)
+      if (liveness !== 'alive' || name === node || run === undefined) continue
+      hasForgotten ||= (this.#runs.get(name) ?? run) !== run
+      this.#runs.set(name, run)
+    }
+    if (hasForgotten) this.#repeat(undefined)
+  }
+
+  #receive(ages: unknown): void {
+    if (!Array.isArray(ages)) return
+    const now = this.#context.clock.now()
+    const overtaken = new Set<string>()
+    for (const row of ages) {
+      const [address, ageMs] = Array.isArray(row) ? row : []
+      if (!this.#held.has(address) || typeof ageMs !== 'number') continue
+      const ownAt = this.#claims.get(address)?.startedAt ?? Number.NEGATIVE_INFINITY
+      if (now - ageMs > ownAt - handoverMs) overtaken.add(address)
+    }
+    if (overtaken.size > 0) this.#repeat(overtaken)
+  }
+
+  #repeat(addresses: ReadonlySet<string> | undefined): void {
+    if (this.#isClosed) return
+    for (const address of this.#context.areExplicit ? [] : (addresses ?? this.#held))
+      if (this.#held.has(address)) this.#note(address)
+    this.#context.overtaken(addresses)
+  }
+
+  #report(): void {
+    if (this.#isClosed) return
+    const { node, clock } = this.#context
+    const byOwner = new Map<string, string[]>()
+    for (const address of this.#unreported) {
+      const claim = this.#claims.get(address)
+      const planned = this.#plan?.addresses.get(address)
+      const isExpired = clock.now() - (claim?.reported?.at ?? Number.POSITIVE_INFINITY) > retentionMs
+      // The VIP of an earlier process may be missing only from the first plans, but that process's claims are few.
+      if (isExpired || (!planned && !this.#context.earlier?.has(address))) this.#claims.delete(address)
+      const owner = planned?.node ?? node
+      if (!claim || isExpired || this.#held.has(address) || owner === node || owner === claim.reported?.to)
+        continue
+      const addresses = byOwner.get(owner) ?? []
+      addresses.push(address)
+      byOwner.set(owner, addresses)
+    }
+    // A later change of the owner adds a VIP again.
+    this.#unreported.clear()
+    for (const [owner, addresses] of byOwner) void this.#send(owner, addresses)
+  }
+
+  async #send(to: string, addresses: readonly string[]): Promise<void> {
+    const { clock, membership } = this.#context
+    const at = clock.now()
+    const claims = addresses.map(address => [address, this.#claims.get(address) as Claim] as const)
+    const ages = claims.map(([address, { running, endedAt }]) => [
+      address,
+      running > 0 ? 0 : Math.floor(at - endedAt),
+    ])
+    for (const [, claim] of claims) claim.reported = { to, at }
+    const isSent = await membership?.send?.(to, encodeMessage({ says: 'claimed', ages }))
+    // A message that took long made the claims look newer than they are, which is safe.
+    if (isSent !== false || this.#isClosed) return
+    for (const [address, claim] of claims) {
+      claim.reported = undefined
+      this.#unreported.add(address)
+    }
+    this.#resends.within(resendMs)
+  }
+
+  [Symbol.dispose](): void {
+    this.#isClosed = true
+    this.#resends.cancel()
+  }
+}

@@ -1,0 +1,34 @@
+import { mkdirSync, readFileSync } from 'node:fs'
+import { rename, writeFile } from 'node:fs/promises'
+import { join } from 'node:path'
+import type { Logger } from '@carillon/runtime'
+import { isRecord } from '@carillon/runtime/unstable'
+import { stateFolder } from '../state-folder.ts'
+import type { Role, RoleStore } from './role-log.ts'
+
+const isRole = (value: unknown): value is Role =>
+  isRecord(value) && typeof value.address === 'string' && typeof value.service === 'string'
+
+function readRoles(path: string, log: Logger): readonly Role[] {
+  try {
+    return JSON.parse(readFileSync(path, 'utf8')).roles.filter(isRole)
+  } catch (error) {
+    if ((error as NodeJS.ErrnoException).code !== 'ENOENT')
+      log.warn({ err: error, path }, 'cannot read the stored roles')
+    return []
+  }
+}
+
+/** Stores the roles of a host in `NODE.roles.json` of the state directory. A host without hooks writes nothing. */
+export function openRoleFile(node: string, log: Logger): RoleStore {
+  const path = join(stateFolder(), `${node}.roles.json`)
+  return {
+    earlier: readRoles(path, log),
+    async write(roles) {
+      mkdirSync(stateFolder(), { recursive: true })
+      // The flush keeps a power failure from leaving an empty file.
+      await writeFile(`${path}.new`, `${JSON.stringify({ roles })}\n`, { flush: true })
+      await rename(`${path}.new`, path)
+    },
+  }
+}
