@@ -5,7 +5,6 @@
  */
 
 export { addressNames, addressResources } from './addresses/address-resources.ts'
-export { routerResources } from './bgp.ts'
 export { configErrors } from './config-errors.ts'
 export type { GossipMembership } from './node/gossip-membership.ts'
 export { checkGossipPortFree } from './node/gossip-port.ts'
@@ -16,4 +15,5 @@ export type { GossipHealth } from './queries/own-report.ts'
 export { encodeReportMessage } from './queries/report-message.ts'
 export { type Received, Reports } from './queries/reports.ts'
 export type { RouteFailures } from './queries/route-failures.ts'
+export { routerResources } from './routers.ts'
 export type { BgpAnnouncing } from './virtual-address.ts'

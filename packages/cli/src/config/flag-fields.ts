@@ -89,9 +89,11 @@ const isSwitch = ({ value }: Flag): boolean => value === '<on|off>'
 
 /** Replaces the names of flags in a message by those of their fields. */
 export const inFieldNames = (text: string): string =>
-  text.replace(/--[a-z-]+/g, name =>
-    name === '--address' ? 'addresses' : (flagFields.find(([key]) => nameOf(key) === name)?.[1] ?? name),
-  )
+  text
+    .replace(/repeat the flag for each value: .*/s, 'write one list item for each value')
+    .replace(/--[a-z-]+/g, name =>
+      name === '--address' ? 'addresses' : (flagFields.find(([key]) => nameOf(key) === name)?.[1] ?? name),
+    )
 
 const ownDescriptions: Partial<Record<FlagKey, string>> = {
   gossipJoin: 'the hosts to join, as names or IPs with an optional port; the list may include this host',
