@@ -125,7 +125,7 @@ describeLab('addresses, sysctls and netfilter state of other programs', ['nft', 
     await lab.start([node], [...local, '--gossip-bind', '10.77.0.11:7946'])
     await until('ip address show lo', vip)
     const samePort = await run('--clean-up', '--gossip-bind', '127.0.0.1:7946')
-    expect(samePort.stderr).toContain('another speaker on this host uses --accept with gossip port 7946')
+    expect(samePort.stderr).toContain('another speaker on this host accepts VIPs with gossip port 7946')
     expect(await sh('ip address show lo')).toContain(vip)
 
     // Direct server return of a speaker in Kubernetes, which --accept local never uses.
