@@ -143,6 +143,9 @@ importers:
       '@carillon/gossip':
         specifier: ^0.2.0
         version: link:../gossip
+      '@carillon/group':
+        specifier: ^0.2.0
+        version: link:../group
       '@carillon/host':
         specifier: ^0.2.0
         version: link:../host

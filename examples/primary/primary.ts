@@ -16,7 +16,8 @@ const group = await join({
   keyFile: 'gossip.key',
   // A majority of the hosts must back the primary, so a network partition cannot cause a second one.
   quorum: Math.floor((peers.length + 1) / 2) + 1,
-  quorumLeaseMs: 500,
+  // A failover takes about one lease, by default 1.5 s. A shorter lease can run out on a busy host.
+  quorumLeaseMs: env.LEASE_MS ? Number(env.LEASE_MS) : undefined,
   // In a planned stop, the next primary waits this long for the demotion.
   stopTimeoutMs: 60_000,
 })
@@ -38,7 +39,11 @@ async function runPrimary(term: LeaderTerm): Promise<void> {
   }
 }
 
-// Sticky: a host that returns does not cause a second failover.
-group.lead('primary', runPrimary, { sticky: true })
+group.lead('primary', runPrimary, {
+  // A host that returns does not cause a second failover.
+  sticky: true,
+  // A host whose database is down ends its term, and is no candidate.
+  healthCheck: signal => env.CHECK && run(env.CHECK, { signal }),
+})
 
 process.once('SIGTERM', () => void group.leave().then(() => exit()))

@@ -79,6 +79,14 @@ export const programs = [
     why: 'is the DHCP client of a lab host',
   },
   {
+    command: 'patroni',
+    debian: 'patroni',
+    for: ['hosts', 'bench'],
+    why: 'promotes the database behind a leased VIP',
+  },
+  { command: '/usr/bin/etcd', debian: 'etcd-server', for: ['hosts', 'bench'], why: "is Patroni's store" },
+  { command: 'vip-manager', debian: 'vip-manager', for: ['bench'], why: 'is the baseline of the leased VIP' },
+  {
     command: 'pg_ctlcluster',
     debian: 'postgresql',
     for: ['hosts', 'bench'],

@@ -51,8 +51,8 @@ describeLab('the keepalived guide under systemd', ['keepalived', 'haproxy', 'dpk
           ),
           'chmod +x /etc/role; touch /etc/role.log; systemctl start systemd-journald haproxy keepalived',
           `apt-get install -y ./*.deb; echo ${'k'.repeat(44)} > /etc/carillon/gossip.key`,
-          write('/etc/carillon/service.conf', block(heading, 'ini')),
-          'systemctl daemon-reload',
+          write('/etc/carillon/carillon.yaml', block(heading, 'yaml')),
+          block('Scripts as root', 'sh').replaceAll('sudo ', ''),
         ])
           await host.must(command)
         return host
@@ -75,6 +75,16 @@ describeLab('the keepalived guide under systemd', ['keepalived', 'haproxy', 'dpk
       expect(failures).toEqual([])
       expect(answered).toBeGreaterThan(0)
       await master.must('carillon doctor')
+      await master.must(
+        'test "$(systemctl show -p User -p PrivateTmp -p ProtectHome --value carillon | sort | xargs)" = "no no root"',
+      )
+      await master.must(
+        "echo '  - 192.168.1.241' >> /etc/carillon/carillon.yaml && systemctl reload carillon",
+      )
+      await expect
+        .poll(() => master.must('ip address show lo'), { timeout: 30_000 })
+        .toContain('192.168.1.241/')
+      await master.must("echo 'stickey: true' >> /etc/carillon/carillon.yaml && ! systemctl reload carillon")
 
       await lab.setCarrier(`${prefix}-a`, 'down', 'eth1')
       await isMaster(backup)

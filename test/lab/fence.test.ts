@@ -10,6 +10,7 @@ for (const address of ['10.88.0.100', 'fd88::100'])
     it.concurrent.each([
       ['passes traffic only until the earlier of its two deadlines', 'deadlines'],
       ['ends with the abort of its term, and leaves no rule in the way of a later holder', 'abort'],
+      ['resets its connections when the term ends', 'resets'],
       ['is refused if another program has it on lo', 'foreignAddress'],
       ['is refused if its table cannot be created', 'foreignTable'],
     ])('%s', async (_, check) => {

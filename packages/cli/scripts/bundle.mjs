@@ -30,6 +30,7 @@ const threadModules = [
   'cli/dist/http/thread/serve.js',
   'gossip/dist/thread/serve.js',
   'host/dist/accept/accept-thread.js',
+  'runtime/dist/thread/lease-guard.js',
   'sockets/dist/index.js',
 ]
 const thread = `

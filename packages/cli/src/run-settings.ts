@@ -7,7 +7,7 @@ import { definedFields } from '@carillon/runtime/unstable'
 import type { GossipSettings } from '@carillon/speaker/unstable'
 import { announcing } from './announcers/announcing.ts'
 import type { RunOptions } from './command-line/flags/run.ts'
-import type { ConfigVips } from './config/config-vips.ts'
+import type { ConfigVip, ConfigVips } from './config/config-vips.ts'
 import { parseAdvertised, parseEndpoint } from './endpoint.ts'
 import { checkJoinTargets } from './join-targets.ts'
 import { type AddressManifests, addressManifests, manifestsOf } from './manifests/address-manifests.ts'
@@ -31,6 +31,9 @@ export interface RunSettings {
   readonly accept: RunOptions['accept']
   readonly checks: readonly Check[]
   readonly hooks: Notifiers
+  readonly quorum: ConfigVips['quorum']
+  /** The VIPs that need a lease from `quorum`, and that this host may hold. */
+  readonly leased: readonly string[]
 }
 
 /** Parses all flags, so that mistakes are reported before anything starts. Throws `USAGE`. */
@@ -67,6 +70,8 @@ export function runSettings(options: HostOptions): RunSettings {
     isWitness: !hasVips && options.manifests.length === 0,
     accept: options.accept ?? (hasVips ? 'local' : undefined),
     checks: checksOf(options),
+    quorum: file?.quorum,
+    leased: eligibleVips(options).flatMap(({ address, needsLease }) => (needsLease ? address : [])),
     hooks: {
       onMove: [...onMove, ...vips.flatMap(vip => vip.onMove)].map(parseHook),
       onRelease: [...onRelease, ...vips.flatMap(vip => vip.onRelease)].map(parseReleaseHook),
@@ -76,8 +81,12 @@ export function runSettings(options: HostOptions): RunSettings {
   }
 }
 
+/** A host runs no check for a VIP that it may not hold, such as a host that only votes. */
+const eligibleVips = ({ file, node = hostname() }: HostOptions): readonly ConfigVip[] =>
+  file?.vips?.filter(({ nodes }) => nodes?.includes(node) !== false) ?? []
+
 function checksOf(options: HostOptions): readonly Check[] {
-  const { check = [], checkStrict, checkPeriod, checkCert, checkKey, file } = options
+  const { check = [], checkStrict, checkPeriod, checkCert, checkKey } = options
   const certificate = clientCertificate(checkCert, checkKey)
   const parse = (text: string, isStrict = checkStrict): readonly Check[] =>
     parseChecks(text, checkPeriod, certificate).map(each => ({
@@ -96,9 +105,9 @@ function checksOf(options: HostOptions): readonly Check[] {
   return [
     ...check.flatMap(text => parse(text)),
     ...(options.trackInterface ?? []).map(name => track(name)),
-    ...(file?.vips ?? []).flatMap(vip => [
+    ...eligibleVips(options).flatMap(vip => [
       ...vip.checks.flatMap(text => parse(text, vip.isStrict)),
-      ...vip.trackedInterfaces.map(name => track(name, vip.selector)),
+      ...vip.trackedInterfaces.map(name => ({ ...track(name, vip.selector), isStrict: vip.needsLease })),
     ]),
   ]
 }

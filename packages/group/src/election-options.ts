@@ -69,6 +69,13 @@ export interface LeadOptions {
    * @default 0
    */
   readonly priority?: number | undefined
+  /**
+   * This member is a candidate only while the check passes, so two failures in a row end its term. The check fails if it returns
+   * `false`, throws, or takes two intervals.
+   */
+  readonly healthCheck?: ((signal: AbortSignal) => unknown) | undefined
+  /** @default 1000 */
+  readonly healthCheckIntervalMs?: number | undefined
 }
 
 /** Options of `Group.handOver`. */
@@ -108,10 +115,14 @@ function checkInteger(name: string, value: unknown, min: number, max: number): v
 
 /** Throws a `TypeError` for invalid options of `Group.lead`. */
 export function checkLeadOptions(options: LeadOptions): void {
-  checkOptionsObject('lead', options, ['sticky', 'priority'])
+  checkOptionsObject('lead', options, ['sticky', 'priority', 'healthCheck', 'healthCheckIntervalMs'])
   const { sticky = false, priority = 0 } = options
   if (typeof sticky !== 'boolean') throw new TypeError(`sticky must be true or false, not ${inspect(sticky)}`)
   checkInteger('priority', priority, 0, maxPriority)
+  const { healthCheck, healthCheckIntervalMs } = options
+  if (healthCheck !== undefined && typeof healthCheck !== 'function')
+    throw new TypeError(`healthCheck must be a function, not a value of type ${typeof healthCheck}`)
+  checkInteger('healthCheckIntervalMs', healthCheckIntervalMs, 10, maxQuorumLeaseMs)
 }
 
 /** Throws a `TypeError` for invalid options of `Group.handOver`. */

@@ -84,7 +84,7 @@ export class Group<Schema extends GroupSchema = GroupSchema>
       hasListener: () => this.listenerCount('message') > 0,
       deliver: (message, from) => this.#emitSafely('message', message, from),
     })
-    this.#candidacies = new ReadinessGate(memberList.isReady, log)
+    this.#candidacies = new ReadinessGate(memberList.isReady, log, components.clock)
     this.#leaders = new LeaderWatch(elections, (task, leader) =>
       this.#emitSafely('leader:changed', task, leader),
     )

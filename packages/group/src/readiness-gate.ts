@@ -1,5 +1,6 @@
-import { CarillonError, type Logger } from '@carillon/runtime'
+import { CarillonError, type Clock, type Logger } from '@carillon/runtime'
 import type { LeadOptions } from './election-options.ts'
+import { watchTaskHealth } from './task-health.ts'
 
 /** Withdraws from an election, and resolves once the task has stopped. */
 type Withdraw = () => Promise<void>
@@ -13,19 +14,23 @@ interface Candidacy {
   /** Set while a withdrawal waits for the task to stop. */
   stopping?: Promise<void> | undefined
   isRemoved?: true
+  isHealthy: boolean
+  stopCheck?: () => void
 }
 
 /**
- * Keeps this member out of all elections while it is not ready, whatever their kind. An unready member is no
+ * Keeps this member out of all elections while it is not ready, whatever their kind, and out of a task's election while its health check fails. An unready member is no
  * candidate, so peers of earlier releases, which ignore readiness, never wait for it to lead. A task re-enters
  * its election only after its previous run has stopped.
  */
 export class ReadinessGate {
   readonly #log: Logger
   readonly #candidacies = new Map<string, Candidacy>()
+  readonly #clock: Clock
   #isReady: boolean
 
-  constructor(isReady: boolean, log: Logger) {
+  constructor(isReady: boolean, log: Logger, clock: Clock) {
+    this.#clock = clock
     this.#isReady = isReady
     this.#log = log
   }
@@ -34,15 +39,30 @@ export class ReadinessGate {
   add(task: string, enter: Candidacy['enter'], options: LeadOptions = {}): Withdraw {
     if (this.#candidacies.has(task))
       throw new CarillonError('TASK_TAKEN', `this member is already a candidate for ${task}`, { task })
+    const { healthCheck, healthCheckIntervalMs } = options
     const candidacy: Candidacy = {
       task,
       enter,
       options,
-      withdraw: this.#isReady ? enter(options) : undefined,
+      isHealthy: !healthCheck,
+      withdraw: this.#isReady && !healthCheck ? enter(options) : undefined,
     }
     this.#candidacies.set(task, candidacy)
+    const changed = (isHealthy: boolean): void => {
+      candidacy.isHealthy = isHealthy
+      if (isHealthy) this.#enter(candidacy)
+      else void this.#exit(candidacy)
+    }
+    if (healthCheck)
+      candidacy.stopCheck = watchTaskHealth(healthCheck, healthCheckIntervalMs, {
+        task,
+        clock: this.#clock,
+        log: this.#log,
+        changed,
+      })
     return async () => {
       candidacy.isRemoved = true
+      candidacy.stopCheck?.()
       await this.#exit(candidacy)
       if (this.#candidacies.get(task) === candidacy) this.#candidacies.delete(task)
     }
@@ -70,11 +90,19 @@ export class ReadinessGate {
 
   /** Enters no further election. */
   close(): void {
+    for (const { stopCheck } of this.#candidacies.values()) stopCheck?.()
     this.#isReady = false
   }
 
   #enter(candidacy: Candidacy): void {
-    if (!this.#isReady || candidacy.withdraw || candidacy.stopping || candidacy.isRemoved) return
+    if (
+      !this.#isReady ||
+      !candidacy.isHealthy ||
+      candidacy.withdraw ||
+      candidacy.stopping ||
+      candidacy.isRemoved
+    )
+      return
     try {
       candidacy.withdraw = candidacy.enter(candidacy.options)
     } catch (error) {

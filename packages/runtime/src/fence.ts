@@ -21,7 +21,7 @@ export const fencedMs = 30_000
 
 /** Kernel rules that pass the traffic of some local addresses only until a deadline. */
 export interface Fence {
-  /** Replaces the deadline before it returns. The promise reports a failure, after which the previous deadline applies. */
+  /** Replaces the deadline before it returns, once the first call has resolved. The promise reports a failure, after which the previous deadline applies. */
   set(deadline: Deadline): Promise<void>
   /** Call once the addresses are off this host. */
   remove(): Promise<void>

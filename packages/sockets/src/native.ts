@@ -28,6 +28,8 @@ export interface NativeSocket {
   remoteName(into: Uint8Array): number
   listen(backlog: number): number
   send(bytes: Uint8Array): number
+  /** Like `send`, but on the thread pool, because the kernel commits an nftables transaction within the call. */
+  sendLater(bytes: Uint8Array): Promise<number>
   sendTo(bytes: Uint8Array, name: Uint8Array): number
   /** Calls `handle` with the number of filled arena slots, or with a negative errno. */
   receive(flags: number, handle: (count: number) => void): number

@@ -47,6 +47,11 @@ const checks = {
     run('nft', `flush ruleset\n${saved}`)
     run('nft', 'flush', 'ruleset')
     assert.ok(!(await passesWith(0, 0)), 'a renewal must restore the table')
+    // Each transaction takes the next handles, and a renewal must be none.
+    const handles = () => run('nft', '--handle', '--terse', 'list', 'ruleset')
+    const before = handles()
+    for (let i = 0; i < 5; i++) assert.ok(await passesWith(1000, 1000))
+    assert.equal(handles(), before)
     await fence.remove()
     assert.ok(await isReachable())
   },
@@ -61,6 +66,19 @@ const checks = {
     const plain = await holdAddress(address)
     assert.ok(await isReachable())
     await plain.close()
+  },
+
+  async resets() {
+    const held = await holdAddress(address, { term })
+    const socket = connect(80, address)
+    await once(socket, 'connect')
+    const failed = once(socket, 'error')
+    ending.abort()
+    assert.ok(
+      await Promise.race([failed, pause(5000, false, { ref: false })]),
+      'a local client must not hang',
+    )
+    await held.close()
   },
 
   async foreignAddress() {

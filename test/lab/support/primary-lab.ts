@@ -107,7 +107,11 @@ export class PrimaryLab extends Lab {
 
   #startPrimary(host: string): void {
     const peers = hosts.filter(other => other !== host).map(addressOf)
-    const options = { cwd: this.folder, env: { ...env, NODE_NAME: host }, stdio: 'pipe' } as const
+    const options = {
+      cwd: this.folder,
+      env: { ...env, NODE_NAME: host, LEASE_MS: '500' },
+      stdio: 'pipe',
+    } as const
     this.#primaries.push([host, this.launch(host, [execPath, 'primary.mjs', this.#vip, ...peers], options)])
   }
 

@@ -2,18 +2,21 @@ import { ManifestSource, type ManifestTranslation, manifestsOnDisk } from '@cari
 import { isMemberMac } from '@carillon/core/unstable'
 import { HostHealth, isDrained, PortWatch } from '@carillon/host'
 import { LeasedAddresses, openRoleFile, usualGossipPort } from '@carillon/host/unstable'
+import type { AnnouncerContext } from '@carillon/model'
 import { CarillonError, formatEndpoint, type Member, systemClock } from '@carillon/runtime'
 import { definedFields, startNetworkWorker } from '@carillon/runtime/unstable'
 import { systemNetwork } from '@carillon/sockets'
-import { checkGossipPortFree, openNode } from '@carillon/speaker/unstable'
+import { checkGossipPortFree, openNode, VipLeases } from '@carillon/speaker/unstable'
 import type { RunOptions } from '../command-line/flags/run.ts'
 import { withAnnouncers } from '../compose.ts'
 import { configText } from '../config/print-config.ts'
 import { readConfig } from '../config/read-config.ts'
-import { Reloader } from '../config/reload.ts'
+import { Reloader, type Started } from '../config/reload.ts'
 import { RunningSettings } from '../config/running-settings.ts'
+import type { joinVoters } from '../config/voter.ts'
 import type { Feed } from '../dashboard/feed.ts'
 import { Timeline } from '../dashboard/timeline.ts'
+import type { prometheusMetrics } from '../http/metrics.ts'
 import { servedBy } from '../http/served.ts'
 import type { HttpServer } from '../http/server.ts'
 import { releaseMemoryAfterWork } from '../idle-memory.ts'
@@ -23,7 +26,7 @@ import { withText } from '../manifests/address-manifests.ts'
 import type { PasswordFiles } from '../manifests/password-files.ts'
 import { PasswordTranslation } from '../manifests/password-translation.ts'
 import { openElbManifests } from '../openelb/openelb-manifests.ts'
-import { type HostOptions, type RunSettings, runSettings } from '../run-settings.ts'
+import { runSettings } from '../run-settings.ts'
 import { HostShutdown } from '../shutdown/host-shutdown.ts'
 import { logIgnoredSignals, reloadOnHangUp } from '../shutdown/signals.ts'
 import { stopInTime, stopSignal } from '../shutdown/stop.ts'
@@ -42,7 +45,7 @@ export async function run(flags: RunOptions, terminal: Printer): Promise<number>
   }
   const options = await withPrimaryNames(read.config.options)
   const settings = runSettings(options)
-  const { addresses, isWitness, accept, checks } = settings
+  const { addresses, isWitness, accept } = settings
   if (isWitness && settings.gossip.join.length === 0 && !options.cleanUp)
     throw new CarillonError('USAGE', `${flags.config} has neither addresses nor peers`)
   if (options.printConfig) {
@@ -68,17 +71,23 @@ export async function run(flags: RunOptions, terminal: Printer): Promise<number>
     return 0
   }
   const clock = systemClock
+  // The network thread starts up while this thread reads the manifests.
+  startNetworkWorker()
+  const log = (await makeLogger(options.logLevel, options.logFormat)).child({ node: settings.node })
+  const metrics = (await import('../http/metrics.ts')).prometheusMetrics()
+  const context = { node: settings.node, clock, log, metrics, network: systemNetwork(), random: Math.random }
+  const vipLeases = new VipLeases(context, settings.gossip.bind.port)
   const needsListeners = accept === 'local' && options.checkPorts === 'on'
   const ports = (changed: () => void): PortWatch => new PortWatch(clock, changed)
   const health = new HostHealth({
     clock,
-    checks,
+    checks: RunningSettings.checksOf(settings, vipLeases),
     ...(needsListeners && { ports }),
   })
   const names = addresses?.leases ?? []
   const leases = names.length > 0 ? new LeasedAddresses(names) : undefined
   try {
-    return await announce(flags, options, settings, health, leases)
+    return await announce({ flags, options, settings }, context, { health, leases, vipLeases })
   } finally {
     // Their timers would keep the process alive after an error.
     health[Symbol.dispose]()
@@ -86,22 +95,24 @@ export async function run(flags: RunOptions, terminal: Printer): Promise<number>
   }
 }
 
+/** The parts that exist before the node does. */
+interface HostParts {
+  readonly health: HostHealth
+  /** The VIPs from DHCP. */
+  readonly leases: LeasedAddresses | undefined
+  readonly vipLeases: VipLeases
+}
+
 async function announce(
-  flags: RunOptions,
-  options: HostOptions,
-  settings: RunSettings,
-  health: HostHealth,
-  leases: LeasedAddresses | undefined,
+  started: Started,
+  { log, metrics, network }: AnnouncerContext & { readonly metrics: ReturnType<typeof prometheusMetrics> },
+  { health, leases, vipLeases }: HostParts,
 ): Promise<number> {
-  const { node, http, announced, gossip, passwords, addresses, isWitness, accept, hooks } = settings
-  // The network thread starts up while this thread reads the manifests.
-  startNetworkWorker()
-  const log = (await makeLogger(options.logLevel, options.logFormat)).child({ node })
-  const metrics = (await import('../http/metrics.ts')).prometheusMetrics()
-  const network = systemNetwork()
+  const { flags, options, settings } = started
+  const { node, http, announced, gossip, passwords, addresses, isWitness, accept, hooks, quorum } = settings
   const stopped = stopSignal()
-  const reloader = new Reloader({ flags, options, settings }, log)
-  const running = new RunningSettings(settings, health, leases)
+  const reloader = new Reloader(started, log)
+  const running = new RunningSettings(settings, health, leases, vipLeases)
   if (flags.config !== undefined) reloadOnHangUp(() => reloader.reload(next => running.apply(next)))
   logIgnoredSignals(log)
   releaseMemoryAfterWork()
@@ -138,6 +149,7 @@ async function announce(
     sticky: options.sticky,
     spread: options.spread,
     health,
+    barred: () => vipLeases.barred,
     hooks,
     roles: openRoleFile(node, log),
     isWitness,
@@ -148,9 +160,13 @@ async function announce(
   members = () => cluster?.members() ?? []
   const timeline = Timeline.of(speaker)
   let feed: Feed
+  let voters: Awaited<ReturnType<typeof joinVoters>> | undefined
   let server: HttpServer | undefined
   try {
+    // A voter casts no vote during its first lease, so it starts first.
+    voters = quorum && (await (await import('../config/voter.ts')).joinVoters(node, quorum, gossip, log))
     await local.start()
+    if (voters && quorum) vipLeases.follow(local, voters, quorum.leaseMs)
     running.follow(local, source)
     // Announcing comes first: HTTP is loaded and served afterwards.
     feed = (await import('../dashboard/open-feed.ts')).openFeed(local, timeline)
@@ -164,6 +180,8 @@ async function announce(
   } catch (error) {
     // Open sockets would keep the process alive.
     await local.abort()
+    await vipLeases.close()
+    await voters?.leave()
     await running.close()
     throw error
   }
@@ -192,7 +210,13 @@ async function announce(
       await server?.[Symbol.asyncDispose]()
     }
     await local.drainRoutes()
-    await stopInTime(() => local.close({ cleanUp }), releaseTimeoutMs)
+    const close = async (): Promise<void> => {
+      // The handover waits for the next owner, which needs the leases of this host, and its vote.
+      const released = vipLeases.close()
+      await Promise.all([released, local.close({ cleanUp })])
+      await voters?.leave()
+    }
+    await stopInTime(close, releaseTimeoutMs)
   }
   return 0
 }

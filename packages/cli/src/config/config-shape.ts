@@ -11,6 +11,7 @@ export interface AddressEntry {
   readonly nodes?: readonly string[]
   readonly preferredNodes?: readonly string[]
   readonly syncGroup?: string
+  readonly lease?: boolean
   readonly healthCheck?: readonly string[]
   readonly strictHealthCheck?: boolean
   readonly trackInterfaces?: readonly string[]
@@ -27,11 +28,16 @@ export interface AddressEntry {
 /** A configuration file that has the right shape. The fields that stand for flags are omitted here. */
 export interface ConfigDocument {
   readonly addresses?: readonly AddressEntry[]
+  readonly quorum?: readonly string[]
+  readonly quorumLeaseMs?: number
   readonly bgp?: {
     readonly asn?: number
     readonly peers?: readonly (BgpPeerOptions & { readonly passwordFile?: string })[]
   }
 }
+
+/** As in the library. */
+export const defaultLeaseMs = 1500
 
 const text = (description: string): Shape => ({ type: 'string', description })
 const texts = (description: string): Shape => ({ type: 'list', of: { type: 'string' }, description })
@@ -99,6 +105,9 @@ const entry: Shape = {
     nodes: texts('the only hosts that may hold the VIP (default: all)'),
     preferredNodes: texts('host names, highest priority first'),
     syncGroup: text('VIPs with the same name here have one owner, and fail over together'),
+    lease: flag(
+      'the owner needs a [lease](../leased-vip.md) from the `quorum`, so two hosts never serve the VIP; its checks are strict',
+    ),
     healthCheck: texts('URLs, commands or probe files; the VIP fails over while one fails'),
     strictHealthCheck: flag(
       'a host whose check fails does not hold the VIP, even if no other host can (default: as at the top level)',
@@ -163,6 +172,7 @@ const ownFields: ObjectShape = {
     vips: 'addresses',
     virtualIpaddress: 'addresses',
     hosts: 'peers',
+    voters: 'quorum',
     unicastPeer: 'peers',
     nopreempt: 'sticky',
     checks: 'healthCheck',
@@ -172,6 +182,11 @@ const ownFields: ObjectShape = {
       type: 'list',
       of: entry,
       description: 'the VIPs; text stands for an entry with only `address`',
+    },
+    quorum: texts('the names of the hosts that vote on leases; a lease needs a majority'),
+    quorumLeaseMs: {
+      ...count('how long a vote lasts, and so the time of a failover', 100, 3_600_000),
+      default: defaultLeaseMs,
     },
     bgp: {
       type: 'object',

@@ -7,15 +7,17 @@ import { definedFields, nearest } from '@carillon/runtime/unstable'
 import { addressNames, configErrors, routerResources } from '@carillon/speaker/unstable'
 import { loadAll } from 'js-yaml'
 import { type HostVip, isLease, manifestsOf, namesOf, parseVip } from '../manifests/address-manifests.ts'
-import type { AddressEntry, ConfigDocument } from './config-shape.ts'
+import { type AddressEntry, type ConfigDocument, defaultLeaseMs } from './config-shape.ts'
 import { valueAt } from './flag-fields.ts'
 import type { Mistake } from './shape.ts'
+import type { QuorumSettings } from './voter.ts'
 
 /** A VIP of the file. Its checks and hooks are written as for the flags, with the prefix that selects the VIP. */
 export interface ConfigVip extends HostVip {
   readonly selector: string
   readonly checks: readonly string[]
   readonly isStrict: boolean | undefined
+  readonly needsLease: boolean
   readonly trackedInterfaces: readonly string[]
   readonly onMove: readonly string[]
   readonly onRelease: readonly string[]
@@ -25,6 +27,7 @@ export interface ConfigVip extends HostVip {
 export interface ConfigVips {
   /** Undefined if the file has no `addresses`. */
   readonly vips: readonly ConfigVip[] | undefined
+  readonly quorum?: QuorumSettings | undefined
   /** BGPPeers and BFDProfiles. */
   readonly routers: readonly object[]
   /** As for `--bgp-password-file`. */
@@ -76,7 +79,14 @@ function readEntry(
     void mistakes.push({ field: `${path}${field}`, message })
   const parsed = attempt(`${path}.address`, mistakes, () => parseVip(entry.address))
   if (!parsed) return undefined
-  const { layer2 = {}, bgp = hasRouters, nodes, preferredNodes, syncGroup, routes = [] } = entry
+  const {
+    layer2 = {},
+    bgp = hasRouters && !entry.lease,
+    nodes,
+    preferredNodes,
+    syncGroup,
+    routes = [],
+  } = entry
   const named = layer2 ? layer2.interfaces : undefined
   const vip = { ...parsed, interfaces: parsed.interfaces ?? named }
   if (entry.address.includes('/') && parsed.prefixLength === undefined)
@@ -85,6 +95,10 @@ function readEntry(
     refuse('.layer2.interfaces', 'the address names an interface too: keep one of them')
   if (bgp && !hasRouters) refuse('.bgp', 'the file has no bgp.peers')
   if (!layer2 && !bgp) refuse('.layer2', 'without BGP, no protocol would announce the VIP')
+  if (entry.lease && bgp) refuse('.bgp', 'a VIP with a lease is announced only by ARP or NDP')
+  if (entry.lease && entry.strictHealthCheck === false)
+    refuse('.strictHealthCheck', 'the checks of a VIP with a lease are strict')
+  if (entry.lease && isLease(vip.address)) refuse('.lease', 'needs a fixed IP, not one from DHCP')
   if (nodes?.length === 0) refuse('.nodes', 'no host could hold the VIP')
   if (routes.length > 0 && isLease(vip.address)) refuse('.routes', 'a VIP from DHCP can have no routes')
   const excluded = preferredNodes?.find(name => nodes?.includes(name) === false)
@@ -209,22 +223,47 @@ export function checkSelectors(
     }
 }
 
+function readQuorum(document: ConfigDocument, mistakes: Mistake[]): QuorumSettings | undefined {
+  const { quorum: voters, quorumLeaseMs, addresses = [] } = document
+  const refuse = (field: string, message: string): void => void mistakes.push({ field, message })
+  const leased = addresses.findIndex(({ lease }) => lease)
+  const needsVoters = 'needs the field quorum, with the names of the voting hosts'
+  if (!voters && leased >= 0) refuse(`addresses[${leased}].lease`, needsVoters)
+  else if (!voters && quorumLeaseMs !== undefined) refuse('quorumLeaseMs', needsVoters)
+  if (!voters) return undefined
+  if (voters.length === 0 || new Set(voters).size < voters.length)
+    refuse('quorum', 'expected distinct host names')
+  for (const [i, voter] of voters.entries())
+    if (tryParseAddress(voter)) refuse(`quorum[${i}]`, 'expected the name of a host, not its IP')
+  if (leased >= 0 && valueAt(document, 'healthCheck') && !valueAt(document, 'strictHealthCheck'))
+    refuse(
+      'healthCheck',
+      'also guards a VIP with a lease: set strictHealthCheck, or move the check to the other VIPs',
+    )
+  if (leased >= 0 && valueAt(document, 'accept') === 'forward')
+    refuse('accept', 'a VIP with a lease needs local')
+  if (leased >= 0 && valueAt(document, 'vrrp.virtualRouterIds'))
+    refuse('vrrp', 'cannot be combined with a lease')
+  return { voters, leaseMs: quorumLeaseMs ?? defaultLeaseMs }
+}
+
 /** The result is complete only if there is no mistake. */
 export function readVips(document: ConfigDocument, mistakes: Mistake[]): ConfigVips {
   const { addresses: entries, bgp } = document
-  const routers = readRouters(document, mistakes)
-  if (!entries) return { vips: undefined, ...routers }
+  const common = { ...readRouters(document, mistakes), quorum: readQuorum(document, mistakes) }
+  if (!entries) return { vips: undefined, ...common }
   const hasRouters = (bgp?.peers?.length ?? 0) > 0
   const vips = entries.flatMap((entry, i) => readEntry(entry, `addresses[${i}]`, hasRouters, mistakes) ?? [])
   // The later checks identify an entry by its position.
-  if (vips.length < entries.length) return { vips: [], ...routers }
+  if (vips.length < entries.length) return { vips: [], ...common }
   checkList(vips, mistakes)
-  if (routers.routers.length > 0) checkAttributes(vips, routers.routers, mistakes)
+  if (common.routers.length > 0) checkAttributes(vips, common.routers, mistakes)
   const names = namesOf(vips.map(({ address }) => address))
   const complete = vips.map((vip, i): ConfigVip => {
     const {
       healthCheck = [],
       strictHealthCheck,
+      lease = false,
       trackInterfaces = [],
       onMove = [],
       onRelease = [],
@@ -236,13 +275,14 @@ export function readVips(document: ConfigDocument, mistakes: Mistake[]): ConfigV
       ...vip,
       selector,
       checks: selected(healthCheck),
-      isStrict: strictHealthCheck,
+      isStrict: lease || strictHealthCheck,
+      needsLease: lease,
       trackedInterfaces: trackInterfaces,
       onMove: selected(onMove),
       onRelease: selected(onRelease),
     }
   })
-  return { vips: complete, ...routers }
+  return { vips: complete, ...common }
 }
 
 /** The entry of the file for a VIP of the flags. */

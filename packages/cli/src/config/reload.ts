@@ -8,7 +8,7 @@ import { flagFields, reloadedFlags } from './flag-fields.ts'
 import { readConfig } from './read-config.ts'
 
 /** The options and settings with which the process has started. */
-interface Started {
+export interface Started {
   readonly flags: RunOptions
   readonly options: HostOptions
   readonly settings: RunSettings
@@ -30,10 +30,12 @@ const prerequisitesOf = ({
   isWitness,
   addresses,
   passwords,
+  quorum,
 }: RunSettings): Readonly<Record<string, unknown>> => ({
   'whether this host has addresses': [accept, isWitness, addresses === undefined],
   'the addresses from DHCP': addresses?.leases.toSorted() ?? [],
   'the password files': passwords.paths,
+  'quorum and quorumLeaseMs': quorum,
 })
 
 /** Applies the configuration file again. As a translation, it adds the problems of the last reload to the status of the speaker. */

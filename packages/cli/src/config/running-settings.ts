@@ -1,9 +1,9 @@
 import type { Source } from '@carillon/core'
-import type { HostHealth } from '@carillon/host'
+import type { Check, HostHealth } from '@carillon/host'
 import { type LeasedAddresses, VipRoutes } from '@carillon/host/unstable'
 import { systemClock } from '@carillon/runtime'
 import { within } from '@carillon/runtime/unstable'
-import type { SpeakerNode } from '@carillon/speaker/unstable'
+import type { SpeakerNode, VipLeases } from '@carillon/speaker/unstable'
 import { type ChangingText, isLease } from '../manifests/address-manifests.ts'
 import type { RunSettings } from '../run-settings.ts'
 
@@ -20,18 +20,31 @@ export class RunningSettings implements ChangingText {
   readonly #health: HostHealth
   readonly #leases: LeasedAddresses | undefined
   readonly #followed: Promise<Followed>
+  readonly #vipLeases: VipLeases
   #settings: RunSettings
   #routes: VipRoutes | undefined
   #onFollow = (_: Followed): void => {}
   #changed = (): void => {}
 
-  constructor(settings: RunSettings, health: HostHealth, leases: LeasedAddresses | undefined) {
+  constructor(
+    settings: RunSettings,
+    health: HostHealth,
+    leases: LeasedAddresses | undefined,
+    vipLeases: VipLeases,
+  ) {
+    this.#vipLeases = vipLeases
+    vipLeases.replace(settings.leased)
     this.#settings = settings
     this.#health = health
     this.#leases = leases
     this.#followed = new Promise(resolve => {
       this.#onFollow = resolve
     })
+  }
+
+  /** The checks of the settings, and those that the leases need. */
+  static checksOf({ checks, leased }: RunSettings, vipLeases: VipLeases): readonly Check[] {
+    return [...checks, ...leased.map(address => vipLeases.checkFor(address))]
   }
 
   read(): string {
@@ -65,8 +78,9 @@ export class RunningSettings implements ChangingText {
   /** New checks and hooks start before the VIPs change, and old ones stop afterwards. */
   async apply(next: RunSettings): Promise<void> {
     const { node, source } = await this.#followed
-    const stopOldChecks = await this.#health.replace(next.checks)
+    const stopOldChecks = await this.#health.replace(RunningSettings.checksOf(next, this.#vipLeases))
     const stopOldHooks = node.hooks.replace(next.hooks)
+    const endOldLeases = this.#vipLeases.replace(next.leased)
     const before = this.read()
     this.#settings = next
     if (this.read() !== before) {
@@ -78,6 +92,7 @@ export class RunningSettings implements ChangingText {
     this.#setRoutes()
     stopOldChecks()
     stopOldHooks()
+    endOldLeases()
     node.cluster?.join(next.gossip.join)
   }
 

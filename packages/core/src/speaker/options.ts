@@ -125,6 +125,8 @@ export interface SpeakerOptions {
    * @default 64
    */
   readonly maxReportingMembers?: number
+  /** Unstable: the layer 2 VIPs that this node may not hold even if it is elected, as for lack of a lease. Call `replan` after a change. */
+  readonly barred?: () => ReadonlySet<string>
   /** Unstable: decides when `addresses:affirmed` is emitted. */
   readonly claims?: ClaimSettings
 }

@@ -188,7 +188,13 @@ export class Speaker implements AsyncDisposable {
       clock,
       // A fast failover precedes the plan, so the announcer itself has to make this host accept the traffic.
       runners: announcers.acceptance?.inThread ?? runners,
-      restrict: all => announcers.acceptance?.filterStandby(all) ?? all,
+      restrict: all => {
+        const barred = options.barred?.()
+        const allowed = barred?.size
+          ? all.filter(({ advertisement }) => !barred.has(advertisement.address))
+          : all
+        return announcers.acceptance?.filterStandby(allowed) ?? allowed
+      },
       standbyAddresses: () => reconciler.standbyAddresses(),
       onStandby: this.#ownerChecks.onStandby,
     })

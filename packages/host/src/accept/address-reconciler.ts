@@ -44,6 +44,9 @@ const lingerMs = 300
 /** The same in a handover. Clients send to this host until the next owner announces, and its program may be busy. */
 const handoverLingerMs = 1000
 
+/** The same for a suspended address. The end of a lease resets its connections, and a reset needs its source address. */
+const resetMs = 50
+
 const retryMs = 5000
 
 /** Addresses per step. A failover waits for at most one step of other work. */
@@ -141,7 +144,10 @@ export class AddressReconciler implements AcceptedAddresses {
     for (const address of foreign) this.#foreign.delete(address)
     this.#report(foreign)
     const held = addresses.filter(address => this.#store.has(address))
-    this.#remove(held.filter(address => isSuspended?.(address)))
+    this.#removeAfter(
+      resetMs,
+      held.filter(address => isSuspended?.(address)),
+    )
     this.#removeAfter(
       handoverLingerMs,
       held.filter(address => this.#handedOver.has(address)),

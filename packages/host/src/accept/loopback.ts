@@ -243,6 +243,7 @@ export class LoopbackBackend implements DeliveryBackend {
     // Also without a plan, the VIPs of a crashed process must go before the ARP settings are restored.
     await this.#start().catch(() => {})
     await this.#addresses?.close()
+    this.#accepted.clear()
     this.#errors.clear()
     await this.#fence?.[Symbol.asyncDispose]()
     // Another speaker on this host still needs strict ARP. The marker goes first, or two speakers that stop together

@@ -1,84 +1,157 @@
-import { CarillonError } from '@carillon/runtime'
-import type { Deadline, Fence } from '@carillon/runtime/unstable'
-import { check, type ErrorContext } from '../failure.ts'
+import { CarillonError, systemClock } from '@carillon/runtime'
+import { countDown, type Deadline, type Fence } from '@carillon/runtime/unstable'
+import { resetConnections } from '../connections/reset-connections.ts'
+import { hasConnection } from '../connections/tracked-connections.ts'
+import { check, type ErrorContext, errnoOf } from '../failure.ts'
+import { linux } from '../linux.ts'
 import { type NativeSocket, native } from '../native.ts'
 import { errorIn } from '../netlink/error.ts'
 import { openNetlink } from '../netlink/exchange.ts'
-import { kinds, type NetlinkMessage } from '../netlink/message.ts'
+import { kinds } from '../netlink/message.ts'
 import { type Command, transaction } from '../netlink/nftables.ts'
-import { FenceRules } from './fence-rules.ts'
+import { inetName } from '../sockaddr.ts'
+import { commandPorts, FenceRules, natTreatments } from './fence-rules.ts'
+import { type Slot, Slots } from './slots.ts'
 
-const NETLINK_NETFILTER = 12
+const SO_MARK = 36
+const localhost = { bytes: Uint8Array.of(127, 0, 0, 1), scope: 0 }
 
-const hasCode = (error: unknown, code: string): boolean =>
-  error instanceof CarillonError && error.code === code
+const hasCode = (error: unknown, ...codes: readonly string[]): boolean =>
+  error instanceof CarillonError && codes.includes(error.code)
 
 /**
- * A `Fence` in nftables. Needs CAP_NET_ADMIN and Linux 5.4. The kernel commits a transaction within the call that sends it. The
- * socket stays open, because closing it after a transaction blocks for an RCU grace period.
+ * A `Fence` in nftables. Needs CAP_NET_ADMIN and Linux 5.4. Only creating and removing the table are transactions. They can wait
+ * seconds for another program's, so they run on the thread pool.
  */
 export class KernelFence implements Fence {
+  readonly #addresses: readonly string[]
   readonly #rules: FenceRules
   readonly #context: ErrorContext
-  readonly #socket: NativeSocket
-  readonly #pending = new Map<number, (error?: unknown) => void>()
-  #sequence = 0
-  /** Undefined before the first deadline, and after the removal. */
-  #deadline: Deadline | undefined
+  readonly #commands: NativeSocket
+  /** Undefined while the table is not known to exist. */
+  #slots: Slots | undefined
+  #creating: Promise<void> | undefined
+  #remainingMs = (): number => 0
+  #wasOpen = false
+  #resets: Promise<unknown> | undefined
+  #timer: NodeJS.Timeout | undefined
 
   constructor(addresses: readonly string[], mark: number) {
+    this.#addresses = addresses
     this.#rules = new FenceRules(addresses, mark)
     this.#context = { operation: `nftables table inet ${this.#rules.table.name}`, needs: 'CAP_NET_ADMIN' }
-    this.#socket = openNetlink(
-      native(),
-      { protocol: NETLINK_NETFILTER, context: this.#context },
-      message => this.#receive(message),
-      error => {
-        for (const settle of this.#pending.values()) settle(error)
-      },
-    )
+    this.#commands = new (native().Socket)()
+    check(this.#commands.open(linux.AF_INET, linux.SOCK_DGRAM, 0), 'socket', this.#context)
   }
 
   async set(deadline: Deadline): Promise<void> {
-    const rules = this.#rules
-    // The table of an earlier holder may cover other addresses, or have been emptied.
-    const replacement = this.#deadline ? [] : [...rules.delete(), ...rules.create()]
-    this.#deadline = deadline
+    this.#remainingMs = countDown(deadline, systemClock)
+    await this.#renew()
+  }
+
+  async #renew(): Promise<void> {
     try {
-      await this.#commit([...replacement, ...rules.renew(deadline)])
+      this.#follow()
     } catch (error) {
+      // A firewall reload has removed the table.
       if (!hasCode(error, 'ENOENT')) throw error
-      // There was no earlier holder, or a firewall reload has removed the table.
-      if (deadline === this.#deadline) await this.#commit([...rules.create(), ...rules.renew(deadline)])
+      this.#slots = undefined
     }
+    if (this.#slots) return
+    this.#creating ??= this.#create().finally(() => {
+      this.#creating = undefined
+    })
+    await this.#creating
+    this.#follow()
+  }
+
+  #follow(): void {
+    clearTimeout(this.#timer)
+    const openMs = this.#slots?.follow(this.#remainingMs)
+    if (openMs !== undefined) {
+      this.#wasOpen = true
+      // A slot ends before its deadline. The next `set` reports a failure.
+      this.#timer = setTimeout(() => this.#renew().catch(() => {}), openMs / 2).unref()
+    } else if (this.#wasOpen && this.#remainingMs() <= 0) {
+      this.#wasOpen = false
+      // Not every kernel can destroy sockets. Their clients then get a reset from the next holder.
+      this.#resets = resetConnections(this.#addresses).catch(() => {})
+    }
+  }
+
+  #send(slot: Slot, port: number): void {
+    const mark = (this.#rules.commandMark + slot) | 0
+    check(this.#commands.setInt(linux.SOL_SOCKET, SO_MARK, mark), 'SO_MARK', this.#context)
+    const result = this.#commands.sendTo(new Uint8Array(1), inetName(4, localhost, port))
+    if (result !== errnoOf('EPERM')) check(result < 0 ? result : errnoOf('ENOENT'), 'renew', this.#context)
+  }
+
+  /** The table of an earlier holder may cover other addresses, so it is replaced. */
+  async #create(): Promise<void> {
+    const rules = this.#rules
+    for (const treatment of natTreatments) {
+      const commands = rules.create(treatment)
+      try {
+        await this.#commit([...rules.delete(), ...commands]).catch(error => {
+          if (!hasCode(error, 'ENOENT')) throw error
+          return this.#commit(commands)
+        })
+        break
+      } catch (error) {
+        if (treatment === 'none' || !hasCode(error, 'ENOENT', 'EOPNOTSUPP', 'ENOTSUP')) throw error
+      }
+    }
+    this.#slots = new Slots(
+      {
+        arm: (slot, step) => this.#send(slot, commandPorts.arm + step),
+        confirm: slot => this.#send(slot, commandPorts.confirm),
+        revoke: slot => this.#send(slot, commandPorts.revoke),
+      },
+      systemClock,
+    )
   }
 
   async remove(): Promise<void> {
-    this.#deadline = undefined
-    try {
-      await this.#commit(this.#rules.remove())
-    } catch (error) {
+    const rules = this.#rules
+    this.#remainingMs = () => 0
+    await Promise.allSettled([this.#creating, this.#resets])
+    clearTimeout(this.#timer)
+    this.#slots = undefined
+    this.#commands.close()
+    // Without connection tracking, no connection is redirected.
+    const isRedirected = await hasConnection(
+      ({ to, by, isClosed }) =>
+        this.#addresses.includes(to.address) && by.address !== to.address && !isClosed,
+    ).catch(() => false)
+    await this.#commit(rules.isIPv4 && !isRedirected ? rules.delete() : rules.disarm()).catch(error => {
       if (!hasCode(error, 'ENOENT')) throw error
-    } finally {
-      await this.#socket.closeLater()
-    }
-  }
-
-  #commit(commands: readonly Command[]): Promise<void> {
-    const sequence = (this.#sequence + 1) >>> 0
-    this.#sequence = sequence
-    return new Promise((resolve, reject) => {
-      check(this.#socket.send(transaction(commands, sequence)), 'request', this.#context)
-      this.#pending.set(sequence, error => {
-        this.#pending.delete(sequence)
-        if (error) reject(error)
-        else resolve()
-      })
     })
   }
 
-  #receive(message: NetlinkMessage): void {
-    if (message.kind !== kinds.error) return
-    this.#pending.get(message.sequence)?.(errorIn(message, 'commit', this.#context))
+  async #commit(commands: readonly Command[]): Promise<void> {
+    const context = this.#context
+    let socket: NativeSocket | undefined
+    try {
+      await new Promise<void>((resolve, reject) => {
+        socket = openNetlink(
+          native(),
+          { protocol: linux.NETLINK_NETFILTER, context },
+          message => {
+            if (message.kind !== kinds.error) return
+            const error = errorIn(message, 'commit', context)
+            if (error) reject(error)
+            else resolve()
+          },
+          reject,
+        )
+        socket
+          .sendLater(transaction(commands, 1))
+          .then(result => check(result, 'request', context))
+          .catch(reject)
+      })
+    } finally {
+      // Closing the socket of a transaction waits for an RCU grace period.
+      await socket?.closeLater()
+    }
   }
 }

@@ -6,6 +6,7 @@ import { copyOf, type NetlinkMessage } from './message.ts'
 
 /** SOCK_DIAG_BY_FAMILY: the message type of the request and of each socket in the response. */
 export const SOCKET_BY_FAMILY = 20
+const SOCK_DESTROY = 21
 const TCP_ESTABLISHED = 1
 const TCP_LISTEN = 10
 /** All states except TIME_WAIT (6). */
@@ -25,6 +26,18 @@ function selection(socketFamily: 4 | 6, states: number): Uint8Array {
 /** Requests the listening IPv4 or IPv6 sockets, which the kernel keeps in a separate list. */
 export const listenersRequest = (socketFamily: 4 | 6): Uint8Array =>
   request(SOCKET_BY_FAMILY, flags.dump, selection(socketFamily, 1 << TCP_LISTEN), [])
+
+/** Requests all TCP sockets that are not listening. */
+export const allConnectionsRequest = (socketFamily: 4 | 6): Uint8Array =>
+  request(SOCKET_BY_FAMILY, flags.dump, selection(socketFamily, ANY_STATE & ~(1 << TCP_LISTEN)), [])
+
+/** Builds the request that destroys the socket of a response. Its `struct inet_diag_sockid` has a cookie, which no later socket matches. */
+export function destroyRequest({ body }: NetlinkMessage): Uint8Array {
+  const bytes = copyOf(body)
+  const head = selection(bytes[0] === linux.AF_INET ? 4 : 6, ANY_STATE)
+  head.set(bytes.subarray(4, 52), 8)
+  return request(SOCK_DESTROY, flags.command, head, [])
+}
 
 /**
  * Requests the TCP connections to `remote`, filtered by a one-instruction inet_diag bytecode program.

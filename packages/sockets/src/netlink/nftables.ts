@@ -1,5 +1,5 @@
 // Encodes the nftables commands that a fence needs. The numbers are from linux/netfilter/nf_tables.h.
-import { type AttributeList, concat, request, writeAttributes } from './attributes.ts'
+import { type AttributeList, concat, request, u32, writeAttributes } from './attributes.ts'
 
 /** Attributes by their number. Integers are big-endian, unlike in rtnetlink. An array is a list of NFTA_LIST_ELEM. */
 export interface Fields {
@@ -79,9 +79,9 @@ export class Table {
     return [8, 0, { 1: this.name, 2: chain }]
   }
 
-  /** `{ type nf_proto; flags timeout; }`. The ID must be unique in the transaction. */
+  /** `{ type mark; flags dynamic, timeout; }`. The ID must be unique in the transaction. Expired elements count for a second. */
   addTimedSet(set: string, id: number): Command {
-    return [9, CREATE, { 1: this.name, 2: set, 3: 0x10, 4: 2, 5: 1, 10: id }]
+    return [9, CREATE, { 1: this.name, 2: set, 3: 0x30, 4: 19, 5: 4, 9: { 1: 4096 }, 10: id }]
   }
 
   /** A timeout of 0 would be no timeout. */
@@ -104,11 +104,27 @@ const verdict = (data: Fields): Fields => expression('immediate', { 1: 0, 2: { 2
 
 /** `meta nfproto` */
 export const loadFamily: Fields = expression('meta', { 1: REGISTER, 2: 15 })
-/** `meta time`: the wall clock in nanoseconds, converted to big-endian so that it can be compared. */
-export const loadTime: readonly Fields[] = [
-  expression('meta', { 1: REGISTER, 2: 30 }),
-  expression('byteorder', { 1: REGISTER, 2: REGISTER, 3: 1, 4: 8, 5: 8 }),
+/** `meta l4proto` */
+export const loadProtocol: Fields = expression('meta', { 1: REGISTER, 2: 16 })
+
+/** `& MASK ^ XOR` on the loaded value. */
+export const bitwise = (mask: Uint8Array, xor: Uint8Array = new Uint8Array(mask.length)): Fields =>
+  expression('bitwise', { 1: REGISTER, 2: REGISTER, 3: mask.length, 4: { 1: mask }, 5: { 1: xor } })
+
+/** `meta mark & MASK ^ XOR`. With the mask 0 it is a constant, which `nft` would not accept as the key of a lookup. */
+export const loadMark = (mask: number, xor = 0): readonly Fields[] => [
+  expression('meta', { 1: REGISTER, 2: 3 }),
+  bitwise(u32(mask), u32(xor)),
 ]
+
+/** `ct direction` or `ct status` */
+export const loadConnection = (key: 'direction' | 'status'): Fields =>
+  expression('ct', { 1: REGISTER, 2: key === 'direction' ? 1 : 2 })
+
+/** Bytes of the TCP or UDP header. */
+export const loadTransport = (offset: number, length: number): Fields =>
+  expression('payload', { 1: REGISTER, 2: 2, 3: offset, 4: length })
+
 /** Bytes of the IP header. */
 export const loadHeader = (offset: number, length: number): Fields =>
   expression('payload', { 1: REGISTER, 2: 1, 3: offset, 4: length })
@@ -118,6 +134,13 @@ export const loadAddressType = (field: 'saddr' | 'daddr'): Fields =>
 export const compare = (operator: (typeof operators)[number], value: Uint8Array): Fields =>
   expression('cmp', { 1: REGISTER, 2: operators.indexOf(operator), 3: { 1: value } })
 export const isIn = (set: string): Fields => expression('lookup', { 1: set, 2: REGISTER })
+/** `update @SET { KEY timeout T }`, for the loaded key. */
+export const update = (set: string, timeoutMs: number): Fields =>
+  expression('dynset', { 1: set, 3: 1, 4: REGISTER, 6: BigInt(timeoutMs) })
+/** `delete @SET { KEY }` */
+export const deleteFrom = (set: string): Fields => expression('dynset', { 1: set, 3: 2, 4: REGISTER })
+/** `reject with tcp reset` */
+export const reset: Fields = expression('reject', { 1: 1 })
 export const drop: Fields = verdict({ 1: 0 })
 export const accept: Fields = verdict({ 1: 1 })
 export const jump = (chain: string): Fields => verdict({ 1: -3, 2: chain })

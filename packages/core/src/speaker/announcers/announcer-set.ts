@@ -43,6 +43,7 @@ export interface ApplyOptions extends Pick<AnnouncePolicy, 'isPaused' | 'probesF
 const prepareMs = 2000
 
 const noAdvertisements: readonly Advertisement[] = []
+const noAddresses: ReadonlySet<string> = new Set()
 
 const withoutStandby = (advertisement: Advertisement): Advertisement => ({
   ...advertisement,
@@ -166,8 +167,9 @@ export class AnnouncerSet implements AsyncDisposable {
     this.#probesFirst = probesFirst
     this.#plan = plan
     this.#options.delivery?.setPlan?.(plan)
+    const barred = this.#options.barred?.() ?? noAddresses
     const affected = new Set(
-      this.vips.update(plan.advertisementsFor(this.#options.node, 'one'), { isPaused, probesFirst }),
+      this.vips.update(plan.advertisementsFor(this.#options.node, 'one'), { isPaused, probesFirst, barred }),
     )
     let isChanged = affected.size > 0
     // Order matters: enable conflict detection before adding addresses, and disable it only after withdrawing
@@ -179,7 +181,7 @@ export class AnnouncerSet implements AsyncDisposable {
       // Only single-owner protocols are paused. With BGP, several nodes announce an address by design.
       const isMuted = isPaused && role.speakers === 'one'
       const before = runner.desired
-      const planned = isMuted ? noAdvertisements : this.#plannedFor(runner, plan)
+      const planned = isMuted ? noAdvertisements : this.#plannedFor(runner, plan, barred)
       const accepted = this.acceptance?.filter(runner, planned) ?? planned
       const own = this.#routers.includes(runner) ? routes : accepted
       const advertisements = isStandingBy(role) && !standsBy ? own.map(withoutStandby) : own
@@ -210,11 +212,12 @@ export class AnnouncerSet implements AsyncDisposable {
     return route ? addressesBehind(route, this.#plan) : [withoutHostPrefix(address)]
   }
 
-  #plannedFor(runner: AnnouncerRunner, plan: Plan): readonly Advertisement[] {
+  #plannedFor(runner: AnnouncerRunner, plan: Plan, barred: ReadonlySet<string>): readonly Advertisement[] {
     const { vips } = this
-    if (!answersLocally(runner.announcer) || vips.probers.includes(runner))
-      return plan.advertisementsFor(this.#options.node, roleOf(runner.announcer))
-    return this.#delivering.includes(runner) ? vips.accepted : vips.held
+    if (answersLocally(runner.announcer) && !vips.probers.includes(runner))
+      return this.#delivering.includes(runner) ? vips.accepted : vips.held
+    const planned = plan.advertisementsFor(this.#options.node, roleOf(runner.announcer))
+    return barred.size > 0 ? planned.filter(({ address }) => !barred.has(address)) : planned
   }
 
   /** The routes for BGP peers: the planned routes whose traffic this host accepts, or the routes that it is draining. */

@@ -5,7 +5,7 @@ import { differingElements, holdsVip, sameSet, sortedIndexOf } from '@carillon/r
 import type { AnnouncePolicy } from '../inputs/rejoin/policy.ts'
 import type { AnnouncerRunner } from './announcer-runner.ts'
 
-type Policy = Pick<AnnouncePolicy, 'isPaused' | 'probesFirst'>
+type Policy = Pick<AnnouncePolicy, 'isPaused' | 'probesFirst'> & { readonly barred: ReadonlySet<string> }
 
 /**
  * Decides for which of its elected VIPs this node does the owner's work. While the node probes first, that follows the VIP state
@@ -31,7 +31,7 @@ export class HeldVips {
     return this.#withheld
   }
 
-  /** Whether this node is elected for the VIP, but is paused, probing or deferring. */
+  /** Whether this node is elected for the VIP, but is paused, barred, probing or deferring. */
   withholds(address: string): boolean {
     return this.#withheld.has(address)
   }
@@ -90,9 +90,14 @@ export class HeldVips {
   /** The elected VIPs that this node does not hold, and those of them that it does not accept either. */
   #restrictions(
     elected: readonly Advertisement[],
-    { isPaused, probesFirst }: Policy,
+    { isPaused, probesFirst, barred }: Policy,
   ): Record<'withheld' | 'refused', ReadonlySet<string>> {
-    const withheld = new Set(isPaused ? elected.map(({ address }) => address) : [])
+    const silent = isPaused
+      ? elected
+      : barred.size > 0
+        ? elected.filter(({ address }) => barred.has(address))
+        : []
+    const withheld = new Set(silent.map(({ address }) => address))
     const refused = new Set(withheld)
     for (const runner of probesFirst ? this.probers : []) {
       const statusOf = runner.statusFinder()

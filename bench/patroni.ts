@@ -1,0 +1,39 @@
+import { stderr } from 'node:process'
+import { PatroniLab, patroniFaults } from '../test/lab/support/patroni-lab.ts'
+import type { BenchResult } from './support/result.ts'
+import { count } from './support/settings.ts'
+import { summary } from './support/statistics.ts'
+
+/** Debian packages that Carillon is compared with, or runs beside. */
+export const peers = ['patroni', 'vip-manager']
+
+/** Runs `CARILLON_BENCH_RUNS` rounds (20) of faults on two Patroni clusters at the same time, one for each manager of the VIP. */
+export async function run(): Promise<BenchResult[]> {
+  const measurements = [measure('carillon', 'Carillon'), measure('vip-manager', 'vip-manager')]
+  // If one fails, the other must still remove its hosts.
+  await Promise.allSettled(measurements)
+  return (await Promise.all(measurements)).flat()
+}
+
+async function measure(manager: 'carillon' | 'vip-manager', product: string): Promise<BenchResult[]> {
+  await using lab = await PatroniLab.build(manager)
+  const runs = count('CARILLON_BENCH_RUNS', 20)
+  const times = new Map<string, number[]>()
+  for (let round = 0; round < runs; round++) {
+    const fault = patroniFaults[round % patroniFaults.length] ?? 'switchover'
+    const ms = await lab.round(fault)
+    if (ms !== undefined) times.set(fault, [...(times.get(fault) ?? []), ms])
+    stderr.write(
+      `${product}, ${fault}: ${ms === undefined ? '-' : Math.round(ms)} ms; two holders for ${lab.twoHoldersMs} ms so far\n`,
+    )
+  }
+  return [
+    { name: 'time with two holders', product, value: lab.twoHoldersMs / 1000, unit: 's', runs },
+    ...Array.from(times, ([fault, values]) => ({
+      name: `${fault}: promotion to first commit`,
+      product,
+      ...summary(values),
+      unit: 'ms',
+    })),
+  ]
+}
