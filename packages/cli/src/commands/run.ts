@@ -135,7 +135,9 @@ async function announce(
   const host = new HostShutdown(node, () => source.current())
   const local = await openNode({
     ...withAnnouncers(announced),
-    ...(accept && { accept: { how: accept, checksEndpoints: options.checkPorts === 'on' } }),
+    ...(accept && {
+      accept: { how: accept, checksEndpoints: options.checkPorts === 'on', pinned: () => running.routedVips },
+    }),
     ...(isDirect && { directReturn: 'annotated' }),
     ...definedFields({ loadBalancerClass: options.lbClass }),
     node,

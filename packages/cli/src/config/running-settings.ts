@@ -47,6 +47,14 @@ export class RunningSettings implements ChangingText {
     return [...checks, ...leased.map(address => vipLeases.checkFor(address))]
   }
 
+  /** The VIPs that may get routes. */
+  get routedVips(): readonly string[] {
+    const vips = this.#settings.addresses?.vips ?? []
+    return vips.flatMap(({ address, prefixLength, interfaces, routes }) =>
+      (prefixLength && interfaces) || routes?.length ? address : [],
+    )
+  }
+
   read(): string {
     return this.#settings.addresses?.text(this.#leases?.current) ?? ''
   }

@@ -87,6 +87,7 @@ export function serve(port: ThreadPort, host: NetworkThreadHost): void {
   const procedures: WorkerProcedures = {
     start,
     want: (...change) => addresses?.want(...change),
+    pin: pinned => addresses?.pin(pinned),
     abandon: refused => addresses?.abandon(refused),
     restore: async () => (await addresses?.restore()) ?? 0,
     async close() {
@@ -106,6 +107,7 @@ export function acceptInThread(context: AnnouncerContext): OpenInThread | undefi
   if (!connect) return undefined
   return (settings, events) => {
     const wanted = new Set<string>()
+    let pinned: readonly string[] = []
     let hasPlan = false
     let isClosed = false
     let channel: Channel<WorkerProcedures> | undefined
@@ -133,6 +135,7 @@ export function acceptInThread(context: AnnouncerContext): OpenInThread | undefi
       }
       if (isClosed) return opening.close()
       channel = opening
+      channel.tell('pin', pinned)
       if (hasPlan) channel.tell('want', [...wanted], [])
     }
 
@@ -143,6 +146,10 @@ export function acceptInThread(context: AnnouncerContext): OpenInThread | undefi
         for (const address of removed) wanted.delete(address)
         for (const address of added) wanted.add(address)
         channel?.tell('want', added, removed, handedOver)
+      },
+      pin(addresses) {
+        pinned = addresses
+        channel?.tell('pin', pinned)
       },
       abandon: addresses => channel?.tell('abandon', addresses),
       restore: async () => (await channel?.ask('restore')) ?? 0,

@@ -22,6 +22,8 @@ export interface AcceptedAddresses {
   start(): Promise<void>
   /** @param handedOver the part of `removed` that another node is elected for */
   want(added: readonly string[], removed: readonly string[], handedOver?: readonly string[]): void
+  /** See `LoopbackOptions.pinned`. */
+  pin(addresses: readonly string[]): void
   /** Ends the retries of addresses that the kernel has refused. */
   abandon(addresses: readonly string[]): void
   /** Restores the VIPs that were removed, for example by a network restart. Resolves to their number. */
@@ -180,6 +182,10 @@ export class AddressReconciler implements AcceptedAddresses {
     for (const address of addresses) this.#toRenew.add(address)
     this.#toVerify ??= 'addresses'
     this.#run()
+  }
+
+  pin(addresses: readonly string[]): void {
+    this.#store.pinned = new Set(addresses)
   }
 
   abandon(addresses: readonly string[]): void {

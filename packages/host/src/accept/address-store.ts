@@ -24,6 +24,8 @@ const asCarillonError = (error: unknown): CarillonError =>
 
 /** The VIPs that one speaker has put into the kernel, as addresses of lo or as local routes. Calls must not overlap. */
 export class AddressStore {
+  /** The VIPs that must be addresses, however many there are. */
+  pinned: ReadonlySet<string> = new Set()
   readonly #loopback: Loopback
   readonly #localRoutes: LocalRoutes
   readonly #settings: StoreSettings
@@ -60,7 +62,9 @@ export class AddressStore {
   /** Resolves to one result per address. `EEXIST` means that another program has added the address. */
   async add(addresses: readonly string[]): Promise<Errors> {
     const room = Math.max(0, maxAddresses - this.#addresses.size)
-    const surplus = addresses.filter((address, i) => i >= room && familyOf(address) === 4)
+    const surplus = addresses.filter(
+      (address, i) => i >= room && familyOf(address) === 4 && !this.pinned.has(address),
+    )
     if (surplus.length > 0 && this.#anchor === 'unknown') await this.#createAnchor()
     const routed = this.#anchor === 'present' ? surplus : []
     const errors = await this.#attempt(routed, () =>

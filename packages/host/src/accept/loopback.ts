@@ -1,6 +1,6 @@
 import type { Plan } from '@carillon/model'
 import type { CarillonError, Clock, Logger } from '@carillon/runtime'
-import type { ArpSettings, Loopback } from '@carillon/runtime/unstable'
+import { type ArpSettings, type Loopback, sameList } from '@carillon/runtime/unstable'
 import { localTable } from '@carillon/sockets/unstable'
 import type { KernelReconciler } from '../reconciler/kernel-reconciler.ts'
 import type { KernelRefusal } from '../refusals/kernel-refusal.ts'
@@ -27,6 +27,8 @@ export interface LoopbackOptions {
   readonly lifetimeSeconds?: number | undefined
   /** @default the addresses are added and renewed in this thread */
   readonly openInThread?: OpenInThread | undefined
+  /** The VIPs that are the source of a route. They are never local routes, because Linux removes such a route only with an address. */
+  readonly pinned?: (() => readonly string[]) | undefined
   /** Fences the addresses from before they are added until they are removed. Another program's address is then an error, because it would outlast the fence. */
   readonly openFence?: ((loopback: Loopback, mark: number) => Promise<AsyncDisposable>) | undefined
   /** Restores the addresses and ARP settings if another program changes them. Absent: nothing is restored. */
@@ -63,6 +65,7 @@ export class LoopbackBackend implements DeliveryBackend {
   #addresses: AcceptedAddresses | undefined
   #starting: Promise<void> | undefined
   #plan: Plan | undefined
+  #pinned: readonly string[] = []
   #wanted: ReadonlySet<string> | undefined
   #originalArp: ArpSettings = { ignore: 0, announce: 0 }
   #fence: AsyncDisposable | undefined
@@ -165,7 +168,11 @@ export class LoopbackBackend implements DeliveryBackend {
 
   async planned(plan: Plan): Promise<void> {
     this.#plan = plan
-    await this.#start(this.#options.openInThread)
+    const started = this.#start(this.#options.openInThread)
+    const pinned = this.#options.pinned?.() ?? []
+    if (!sameList(pinned, this.#pinned)) this.#addresses?.pin(pinned)
+    this.#pinned = pinned
+    await started
     if (this.#errors.size === 0) return
     const served = new Set(servedAddresses(plan).map(({ address }) => address))
     this.#addresses?.abandon([...this.#errors.keys()].filter(address => !served.has(address)))

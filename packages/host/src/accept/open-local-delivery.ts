@@ -41,7 +41,8 @@ export interface LocalDeliveryOptions {
 }
 
 /** Options of `openKernelDelivery`. */
-export type KernelDeliveryOptions = LocalDeliveryOptions & Pick<LoopbackOptions, 'openInThread' | 'openFence'>
+export type KernelDeliveryOptions = LocalDeliveryOptions &
+  Pick<LoopbackOptions, 'openInThread' | 'openFence' | 'pinned'>
 
 function createBackend({
   how,
@@ -53,6 +54,7 @@ function createBackend({
   lifetimeSeconds,
   openInThread,
   openFence,
+  pinned,
   keeper = openKernelReconciler({ log }),
 }: KernelDeliveryOptions): DeliveryBackend {
   const common = {
@@ -80,6 +82,7 @@ function createBackend({
       lifetimeSeconds,
       openInThread,
       openFence,
+      pinned,
       loopback: kernelLoopback(),
     }),
     common,

@@ -41,7 +41,7 @@ export interface NodeOptions
    * `gossipPort` marks the kernel state, and defaults to the port of `gossip`.
    */
   readonly accept?: Pick<KernelDeliveryOptions, 'how'> &
-    Partial<Pick<KernelDeliveryOptions, 'checksEndpoints' | 'lifetimeSeconds' | 'gossipPort'>> & {
+    Partial<Pick<KernelDeliveryOptions, 'checksEndpoints' | 'lifetimeSeconds' | 'gossipPort' | 'pinned'>> & {
       readonly openFence?: (report: ReportRefusals) => KernelDeliveryOptions['openFence']
     }
   /** The Services that use direct server return. */
