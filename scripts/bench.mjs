@@ -35,7 +35,7 @@ await main(async () => {
       : [...new Set(patterns.flatMap(part => all.filter(topic => topic.includes(part))))]
   if (topics.length === 0) throw new Stop(`No benchmark matches. Available topics: ${all.join(', ')}.`, 2)
   const needsCluster = topics.some(topic => inCluster.includes(topic))
-  await setUp(['build', 'bench', ...(needsCluster ? ['cluster'] : [])])
+  await setUp(['bench', ...(needsCluster ? ['cluster'] : [])])
   await build()
   // `leaders` compares with etcd.
   if (needsCluster || topics.includes('leaders'))

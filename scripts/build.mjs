@@ -5,7 +5,7 @@ import { main } from './lib/run.mjs'
 import { setUp } from './lib/setup.mjs'
 
 await main(async () => {
-  await setUp(['build'])
+  await setUp()
   await build()
   console.log(
     'Built. `node_modules/.bin/carillon --help` lists the commands; README.md says how to install it.',

@@ -191,7 +191,9 @@ function checkImport(name, folder, file, { from, typeOnly, names }, declared) {
   if (dependency.startsWith('@carillon/')) {
     const sibling = dependency.slice('@carillon/'.length)
     if (!(siblings[name] ?? []).includes(sibling)) return report(file, `${name} may not import ${dependency}`)
-    if (isTestOnly(from) && !isTest && !['test-support', 'testing'].includes(inside[0]))
+    // The demo falls back to the simulated machines of the tests.
+    const isSimulatedDemo = name === 'cli' && inside[0] === 'lab' && inside[1] === 'simulated'
+    if (isTestOnly(from) && !isTest && !isSimulatedDemo && !['test-support', 'testing'].includes(inside[0]))
       report(file, `${from} is for tests`)
     if (wireRoot !== undefined && !isTest && from === '@carillon/runtime')
       for (const symbol of names.filter(symbol => !wireNames.has(symbol)))

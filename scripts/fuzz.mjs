@@ -17,7 +17,7 @@ await main(async () => {
   for (const option of /** @type {const} */ (['seconds', 'seed']))
     if (!(Number(values[option]) >= 0))
       throw new Stop(`--${option} ${values[option]}: expected a non-negative number.`, 2)
-  await setUp(['build'])
+  await setUp()
   await build()
   const { code } = await run(process.execPath, [
     '--import',

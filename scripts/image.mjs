@@ -89,7 +89,7 @@ async function saveWithoutEngine({ folder, names, platform, file }) {
  * @param {{ engine: string, name: string, folder: string }} options
  */
 async function testImage({ engine, name, folder }) {
-  await setUp(['build', 'lab', 'image'])
+  await setUp(['lab', 'image'])
   await build()
   const root = join(folder, 'root')
   mkdirSync(root)

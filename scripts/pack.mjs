@@ -6,20 +6,24 @@ import { join, resolve } from 'node:path'
 import { build } from './lib/build.mjs'
 import { libraries, packPackages, published, withSiblings } from './lib/pack.mjs'
 import { packJoined } from './lib/pack-joined.mjs'
+import { isLinux } from './lib/platform.mjs'
 import { at } from './lib/project.mjs'
 import { main } from './lib/run.mjs'
 import { setUp } from './lib/setup.mjs'
 
 /**
- * Quotes a path for a POSIX shell, if necessary.
+ * Quotes a path for the user's shell, if necessary.
  *
  * @param {string} path
  */
-const quoted = path => (/^[\w/.@-]+$/.test(path) ? path : `'${path.replaceAll("'", "'\\''")}'`)
+function quoted(path) {
+  if (/^[\w/.@-]+$/.test(path)) return path
+  return process.platform === 'win32' ? `"${path}"` : `'${path.replaceAll("'", "'\\''")}'`
+}
 
 await main(async () => {
   const folder = resolve(process.argv[2] ?? at())
-  await setUp(['build'])
+  await setUp()
   await build()
   const tarball = await packJoined(folder)
   const tarballs = await packPackages(join(folder, 'npm'))
@@ -30,6 +34,7 @@ await main(async () => {
   }
   const list = join(folder, 'npm', 'install.txt')
   writeFileSync(list, published().map(instructions).join('\n'))
+  if (!isLinux) console.log('Skipped: making the tarballs reproducible, which needs GNU tar and gzip.\n')
   console.log('To install one package, without the dependencies of the command line:\n')
   for (const name of libraries()) console.log(instructions({ name }))
   console.log(`The commands for all packages are in ${list}`)

@@ -30,5 +30,5 @@ if (process.env.CARILLON_SETUP === undefined)
         true,
       )
     await bundleProgram(true)
-    joinPackages()
+    await joinPackages()
   })

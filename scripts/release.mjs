@@ -27,7 +27,7 @@ await main(async () => {
     console.error(
       'The working tree has uncommitted changes, or git status failed: this release is not reproducible.',
     )
-  await setUp(['build', 'release'], { fatal: ['release'] })
+  await setUp(['release'], { fatal: ['release'] })
   await build()
   if (
     compare === undefined &&

@@ -32,7 +32,7 @@ await main(async () => {
   if (!['files', 'kubernetes', 'files,kubernetes'].includes(source))
     throw new Stop(`--source ${source}: expected files or kubernetes. Omit the option to run both.`, 2)
   process.env.CARILLON_SOAK_SOURCE = source
-  await setUp(['build', 'lab', 'soak'])
+  await setUp(['lab', 'soak'])
   await build()
   const { failed, skipped } = summed(await vitest(process.execPath, ['--project', 'soak']))
   for (const { name, reason } of skipped) console.error(`Not run: ${name}: ${reason}`)

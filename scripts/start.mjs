@@ -6,7 +6,7 @@ import { main, run } from './lib/run.mjs'
 import { setUp } from './lib/setup.mjs'
 
 await main(async () => {
-  await setUp(['build', 'start'], { fatal: ['start'] })
+  await setUp()
   await build()
   const { code } = await run(process.execPath, [
     at('packages/cli/bin/carillon.js'),

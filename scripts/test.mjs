@@ -10,6 +10,7 @@ import { unpackKernel } from './lib/distribution-kernel.mjs'
 import { guestRunner } from './lib/guest.mjs'
 import { installedKubernetes, installKubernetes } from './lib/kubernetes.mjs'
 import { nodeBinary, otherReleases } from './lib/node-binaries.mjs'
+import { isLinux, linuxOnlyTests, portableChecks } from './lib/platform.mjs'
 import { main, run, Stop } from './lib/run.mjs'
 import { setUp } from './lib/setup.mjs'
 import { Results } from './lib/tally.mjs'
@@ -20,8 +21,9 @@ import { testFiles, vitest } from './lib/vitest.mjs'
 
 await main(async () => {
   const { suites, patterns, isPart, kernel, newestKubernetes } = parseSelection(process.argv.slice(2))
+  if (isPart && !isLinux) throw new Stop('The parts of the full suite need Linux. `npm test` runs here.')
   const needs = isPart ? suites.flatMap(suite => suite.needs ?? []) : []
-  await stage('set-up', () => setUp(['build', ...needs], { fatal: needs }))
+  await stage('set-up', () => setUp(needs, { fatal: needs }))
   const selected = patterns.length === 0 ? suites : narrowed(suites, patterns, await testFiles())
   await stage('types and build', () => build({ capture: true }))
 
@@ -47,7 +49,13 @@ await main(async () => {
  * @param {Results} results
  */
 async function runSuite({ scripts = {}, runs, isRandom }, patterns, env, results) {
-  await Promise.all(Object.entries(scripts).map(([name, args]) => stage(name, () => check(name, args))))
+  const checks = Object.entries(scripts).filter(([name]) => isLinux || portableChecks.includes(name))
+  await Promise.all(checks.map(([name, args]) => stage(name, () => check(name, args))))
+  if (!isLinux) {
+    for (const name of Object.keys(scripts))
+      if (!portableChecks.includes(name)) results.skip(name, 'needs Linux')
+    for (const [glob, why] of Object.entries(linuxOnlyTests)) results.skip(`the tests in ${glob}`, why)
+  }
   const seed = process.env.CARILLON_SEED ?? (isRandom ? String(randomInt(1_000_000)) : undefined)
   if (seed !== undefined) console.log(`CARILLON_SEED=${seed}`)
   for (const projects of runs) {

@@ -19,3 +19,18 @@ jobs:
         with: { init-shell: none }
       - run: .ci/run
       - run: npm run docs
+  # These jobs have not run yet. The scripts were tested on Linux only, with process.platform set to darwin.
+  laptop:
+    strategy:
+      fail-fast: false
+      matrix:
+        os: [macos-latest, windows-latest]
+    runs-on: ${{ matrix.os }}
+    timeout-minutes: 20
+    steps:
+      - uses: actions/checkout@v4
+      - uses: actions/setup-node@v4
+        with: { node-version: 20 }
+      - run: npm start
+      - run: npm test
+      - run: npm run pack

@@ -30,17 +30,19 @@ export async function build({ capture = false } = {}) {
 }
 
 /**
- * Builds the native addon. Exit code 3 (no Linux or no compiler) is not fatal: only announcing needs the
- * addon, and a prebuilt binary may exist.
+ * Builds the native addon. Exit code 3 (no compiler) is not fatal: only announcing needs the addon, and the repository has
+ * binaries for common machines.
  *
  * @param {boolean} capture
  */
 async function buildAddon(capture) {
   const script = at('packages/sockets/scripts/build-native.mjs')
-  if (!existsSync(script)) return
-  const { code, output } = await run(process.execPath, [script], { capture })
-  if (code === 3) process.stderr.write(output)
-  else if (code !== 0) throw new Stop(`${output}The native addon does not build.`)
+  if (process.platform !== 'linux' || !existsSync(script)) return
+  const { code, output } = await run(process.execPath, [script], { capture: true })
+  if (code !== 0 && code !== 3) throw new Stop(`${output}The native addon does not build.`)
+  if (code === 0 && !capture) process.stdout.write(output)
+  // With --install, the script complains only if no prebuilt binary loads.
+  if (code === 3) await run(process.execPath, [script, '--install'])
 }
 
 /**
@@ -86,6 +88,8 @@ export async function step(failure, args, capture) {
 
 /** Links the CLI binaries into `node_modules/.bin`. pnpm does so only if they existed at install time. */
 function linkPrograms() {
+  // Windows needs a privilege for symbolic links, and does not run a script through one.
+  if (process.platform === 'win32') return
   for (const name of ['carillon', 'kubectl-carillon']) {
     const program = at(`packages/cli/bin/${name}.js`)
     const link = at(`node_modules/.bin/${name}`)

@@ -1,5 +1,6 @@
 import { cpSync, existsSync, mkdirSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { basename, dirname, join, posix, relative } from 'node:path'
+import { bundleLibrary } from './bundle-library.mjs'
 import { copyHeaders, published } from './pack.mjs'
 import { at, readJson } from './project.mjs'
 
@@ -40,17 +41,22 @@ export function joinedDependencies() {
 const specifier = /(\bfrom\s*|\bimport\s*\(?\s*|\bimport\.meta\.resolve\(\s*)(['"])(@carillon\/[^'"]+)\2/g
 
 /**
- * Writes lib/ from the current build, and rewrites `@carillon/*` imports to relative paths. No line moves, so
- * the source maps stay valid.
+ * Writes lib/ from the current build, rewrites `@carillon/*` imports to relative paths, and bundles the libraries. No line
+ * moves, so the source maps stay valid.
  */
-export function joinPackages() {
+export async function joinPackages() {
   rmSync(lib, { recursive: true, force: true })
   copyHeaders()
   const files = joinedExports()
-  for (const { folder, name, version } of published()) {
+  for (const { folder, name, version, bin } of published()) {
     const to = join(lib, shortName(name))
     mkdirSync(to, { recursive: true })
-    writeFileSync(join(to, 'package.json'), `${JSON.stringify({ name, version, type: 'module' })}\n`)
+    // Importing a library module changes nothing outside it, so the bundler may leave out the unused ones.
+    const sideEffects = bin !== undefined
+    writeFileSync(
+      join(to, 'package.json'),
+      `${JSON.stringify({ name, version, type: 'module', sideEffects })}\n`,
+    )
     for (const part of ['bin', 'dist', 'prebuilds', 'include', 'native', 'scripts'])
       if (existsSync(join(folder, part)))
         cpSync(join(folder, part), join(to, part), { recursive: true, filter: isShipped })
@@ -69,6 +75,13 @@ export function joinPackages() {
     })
     if (changed !== text) writeFileSync(path, changed)
   }
+  // The program has a bundle of its own.
+  const libraries = published().flatMap(({ name, bin }) => (bin ? [] : shortName(name)))
+  const entries = Object.values(files).map(file => posix.relative('lib', file.default))
+  await bundleLibrary(
+    libraries,
+    entries.filter(entry => libraries.includes(entry.split('/')[0])),
+  )
 }
 
 /**
@@ -94,5 +107,5 @@ function copySources(from, to) {
  */
 const isShipped = path =>
   !/\.test\.|\.tsbuildinfo$|\.sha256$|\/dist\/page$|\/(build-page|bundle|code-cache)\.mjs$|\/(rehearsal|test-support)$/.test(
-    path,
+    path.replaceAll('\\', '/'),
   )

@@ -3,6 +3,7 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { gzip } from './gzip.mjs'
 import { joinPackages } from './one-package.mjs'
+import { isLinux } from './platform.mjs'
 import { at, manifest } from './project.mjs'
 import { run, Stop } from './run.mjs'
 import { tar } from './tar.mjs'
@@ -13,7 +14,7 @@ import { tar } from './tar.mjs'
  * @param {string} folder
  */
 export async function packJoined(folder) {
-  joinPackages()
+  await joinPackages()
   // The V8 code cache is valid only for this Node version.
   const bundles = at('lib/cli/dist/bundle')
   for (const name of readdirSync(bundles).filter(file => file.endsWith('.cache'))) rmSync(join(bundles, name))
@@ -22,7 +23,8 @@ export async function packJoined(folder) {
   const { code, output } = await run('npm', args, { cwd: at(), capture: true })
   if (code !== 0) throw new Stop(`npm could not pack the package carillon.\n${output}`)
   const tarball = join(folder, `${manifest.name}-${manifest.version}.tgz`)
-  await normalize(tarball)
+  // Needs GNU tar.
+  if (isLinux) await normalize(tarball)
   return tarball
 }
 

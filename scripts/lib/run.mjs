@@ -1,4 +1,5 @@
 import { spawn } from 'node:child_process'
+import { dirname, join } from 'node:path'
 import { root } from './project.mjs'
 
 /**
@@ -7,6 +8,19 @@ import { root } from './project.mjs'
  * @property {boolean} [capture]
  * @property {string} [cwd]
  */
+
+/**
+ * On Windows, npm and npx are batch files, which need a shell. Their scripts are next to Node, and need no quoting.
+ *
+ * @param {string} command
+ * @param {readonly string[]} args
+ * @returns {[string, readonly string[]]}
+ */
+export function withoutShell(command, args, platform = process.platform) {
+  if (platform !== 'win32' || !['npm', 'npx'].includes(command)) return [command, args]
+  const script = join(dirname(process.execPath), 'node_modules', 'npm', 'bin', `${command}-cli.js`)
+  return [process.execPath, [script, ...args]]
+}
 
 /**
  * Runs a command, by default in the repository root. Resolves to its exit code and, with `capture`, its
@@ -20,7 +34,7 @@ import { root } from './project.mjs'
  */
 export function run(command, args, { env = {}, capture = false, cwd = root } = {}) {
   return new Promise(resolve => {
-    const child = spawn(command, args, {
+    const child = spawn(...withoutShell(command, args), {
       cwd,
       env: { ...process.env, ...env },
       stdio: capture ? ['ignore', 'pipe', 'pipe'] : 'inherit',

@@ -41,10 +41,10 @@ export async function installDependencies() {
  * Prepares a fresh clone for building and running. `purposes` selects the system packages to install. Returns
  * the programs that are still missing, and aborts if one is needed for a purpose in `fatal`.
  *
- * @param {string[]} purposes
+ * @param {string[]} [purposes]
  * @param {{ fatal?: string[] }} [options]
  */
-export async function setUp(purposes, { fatal = [] } = {}) {
+export async function setUp(purposes = [], { fatal = [] } = {}) {
   const missing = await provideSystemPackages(purposes)
   const required = missing.filter(program => program.for.some(purpose => fatal.includes(purpose)))
   if (required.length > 0)

@@ -5,11 +5,11 @@ import { run } from './run.mjs'
 
 /** System dependencies: the command (or a path that proves installation), its Debian package, and its purposes. */
 export const programs = [
-  { command: 'g++', debian: 'g++', for: ['build'], why: 'builds the native addon' },
+  { command: 'g++', debian: 'g++', for: ['lab', 'release'], why: 'builds the native addon' },
   {
     command: 'ip',
     debian: 'iproute2',
-    for: ['start', 'lab', 'bench'],
+    for: ['lab', 'bench'],
     why: 'builds the network of the lab',
   },
   {
@@ -24,8 +24,8 @@ export const programs = [
   {
     command: 'python3',
     debian: 'python3',
-    for: ['build', 'lab'],
-    why: 'builds the native addon, and is a client in lab tests',
+    for: ['lab'],
+    why: 'is a client in lab tests',
   },
   { command: 'radvd', debian: 'radvd', for: ['hosts'], why: 'gives the hosts of a lab another IPv6 prefix' },
   { command: 'tcpdump', debian: 'tcpdump', for: ['lab'], why: 'records frames in lab tests' },
@@ -324,7 +324,7 @@ export async function provideSystemPackages(purposes) {
   for (const { command, debian: name, why } of missing)
     console.error(`Missing: ${command} (package ${name}): ${why}.`)
   const names = missing.map(program => program.debian).join(' ')
-  if (names !== '') {
+  if (names !== '' && process.platform === 'linux') {
     console.error(`To install on Debian or Ubuntu: sudo apt-get install --no-install-recommends ${names}`)
   }
   process.env.CARILLON_MISSING = missing.map(program => program.command).join(',')

@@ -12,6 +12,17 @@ export class Results {
   #files = []
   /** @type {Finding[]} */
   #failed = []
+  /** @type {Finding[]} */
+  #skipped = []
+
+  /**
+   * Records something that was not started.
+   * @param {string} name
+   * @param {string} reason
+   */
+  skip(name, reason) {
+    this.#skipped.push({ name, reason })
+  }
 
   /** @param {Tally} tally */
   add({ files, failed }) {
@@ -25,7 +36,7 @@ export class Results {
    */
   summary({ skippedIsFailed }) {
     const failed = [...this.#failed, ...this.#files.flatMap(file => file.failed)]
-    const skipped = this.#files.flatMap(file => file.skipped)
+    const skipped = [...this.#skipped, ...this.#files.flatMap(file => file.skipped)]
     const passed = this.#files.reduce((sum, file) => sum + file.passed, 0)
     const slowest = this.#files.toSorted((a, b) => b.ms - a.ms).slice(0, slowestCount)
     /** @param {string} label @param {readonly Finding[]} findings */

@@ -157,6 +157,8 @@ function main(options) {
     return
   }
   const installing = options.includes('--install')
+  // Other systems have no use for the addon.
+  if (installing && process.platform !== 'linux') return
   try {
     if (process.platform !== 'linux')
       throw new MissingPrerequisite(`there is nothing to build for ${process.platform}, only for Linux`)

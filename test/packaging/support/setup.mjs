@@ -19,7 +19,7 @@ async function npm(cwd, ...words) {
 export default async function setup({ provide }) {
   // Outside the repository, because any directory inside it could resolve the workspace packages.
   const folder = mkdtempSync(join(tmpdir(), 'carillon-packages-'))
-  joinPackages()
+  await joinPackages()
   await npm(at(), 'pack', '--ignore-scripts', '--pack-destination', folder)
   const project = join(folder, 'project')
   mkdirSync(project)

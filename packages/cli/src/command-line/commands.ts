@@ -89,7 +89,7 @@ export const doctor: Command = command({
 
 export const lab: Command = command({
   name: 'lab',
-  summary: 'Run a failover demo with a small cluster in network namespaces on this host',
+  summary: 'Run a failover demo with a small cluster, in network namespaces or on simulated machines',
   flags: labFlags,
   run: async (options, terminal) => (await import('../commands/lab.ts')).lab(options, terminal),
 })

@@ -92,9 +92,10 @@ export async function serveHttp(
       return JSON.stringify(await served.status(request.query.of))
     },
   )
-  if (served.feed) {
+  const { feed } = served
+  if (feed) {
     serveDashboard(app)
-    serveFeed(app, served.feed)
+    serveFeed(app, () => feed)
   }
   try {
     await app.ready()

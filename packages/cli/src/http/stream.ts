@@ -30,19 +30,19 @@ const streamQuery = {
   },
 }
 
-/** Serves the dashboard's API: events, failover order and explanations. */
-export function serveFeed(app: FastifyInstance, feed: Feed): void {
+/** Serves the dashboard's API: events, failover order and explanations. `feed` is called for each request. */
+export function serveFeed(app: FastifyInstance, feed: () => Feed): void {
   app.get<{ Querystring: { of: string } }>(
     '/api/v1/succession',
     { schema: { querystring: successionQuery } },
-    async request => feed.successions(request.query.of.split(',').slice(0, maxAddresses)),
+    async request => feed().successions(request.query.of.split(',').slice(0, maxAddresses)),
   )
   app.get<{ Querystring: { address: string } }>(
     '/api/v1/explanation',
     { schema: { querystring: addressQuery } },
     async (request, reply) => {
       const { address } = request.query
-      const answer = feed.explanation(address)
+      const answer = feed().explanation(address)
       if (!answer) reply.code(404)
       return answer ?? { message: `${address} is assigned to no Service` }
     },
@@ -53,7 +53,7 @@ export function serveFeed(app: FastifyInstance, feed: Feed): void {
     (request, reply) => {
       const header = request.headers['last-event-id']
       const last = request.query.since ?? (typeof header === 'string' ? header : '')
-      const source = request.query.only === 'events' ? feed.eventStream : feed
+      const source = request.query.only === 'events' ? feed().eventStream : feed()
       if (!stream(reply, source, last === '' ? undefined : last)) {
         reply.code(503).header('retry-after', '10')
         return reply.send({ message: 'too many clients: close another dashboard tab' })

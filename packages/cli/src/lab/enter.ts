@@ -10,30 +10,36 @@ const advice =
 /** Whether this process runs in the namespaces that `enter` makes. */
 export const inside = (): boolean => process.env[marker] === '1'
 
+const namespaces = [
+  ...(process.getuid?.() === 0 ? [] : ['--user', '--map-root-user']),
+  ...['--mount', '--net', '--pid', '--fork', '--kill-child', '--mount-proc'],
+]
+
+/** The programs that a lab runs, with their Debian packages. */
+const tools = { unshare: 'util-linux', ip: 'iproute2', sysctl: 'procps' }
+
+/** Returns why this host cannot build a lab of network namespaces, or undefined if it can. */
+export async function whyNoNamespaces(): Promise<CarillonError | undefined> {
+  const unavailable = (message: string, details = {}): CarillonError =>
+    new CarillonError('LAB_UNAVAILABLE', message, details)
+  if (process.platform !== 'linux')
+    return unavailable('the lab needs network namespaces, which only Linux has')
+  for (const [tool, debian] of Object.entries(tools)) {
+    const { code } = await execute('sh', ['-c', `command -v ${tool}`])
+    if (code !== 0)
+      return unavailable(`the lab needs the program "${tool}" (Debian package ${debian})`, { tool })
+  }
+  const { code, stderr } = await execute('unshare', [...namespaces, 'true'])
+  return code === 0
+    ? undefined
+    : unavailable(`this user cannot create namespaces (${stderr.trim()}): ${advice}`)
+}
+
 /**
  * Re-runs this command in new network, mount and PID namespaces, plus a user namespace if not root. The
- * kernel removes everything when the first process exits. Returns the exit code. Throws `LAB_UNAVAILABLE`.
+ * kernel removes everything when the first process exits. Returns the exit code.
  */
 export async function enter(): Promise<number> {
-  if (process.platform !== 'linux') {
-    throw new CarillonError('LAB_UNAVAILABLE', 'the lab needs network namespaces, which only Linux has')
-  }
-  for (const tool of ['unshare', 'ip', 'sysctl']) {
-    const { code } = await execute('sh', ['-c', `command -v ${tool}`])
-    if (code === 0) continue
-    const debian = { unshare: 'util-linux', ip: 'iproute2', sysctl: 'procps' }[tool]
-    throw new CarillonError(
-      'LAB_UNAVAILABLE',
-      `the lab needs the program "${tool}" (Debian package ${debian})`,
-      { tool },
-    )
-  }
-  const user = process.getuid?.() === 0 ? [] : ['--user', '--map-root-user']
-  const namespaces = [...user, '--mount', '--net', '--pid', '--fork', '--kill-child', '--mount-proc']
-  const probe = await execute('unshare', [...namespaces, 'true'])
-  if (probe.code !== 0) {
-    throw new CarillonError('LAB_UNAVAILABLE', `cannot make namespaces (${probe.stderr.trim()}): ${advice}`)
-  }
   const script = 'mount -t tmpfs tmpfs /run && exec "$0" "$@"'
   const child = spawn(
     'unshare',

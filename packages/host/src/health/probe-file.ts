@@ -1,7 +1,6 @@
 import { readFileSync } from 'node:fs'
-import { validateHeaderValue } from 'node:http'
+import { yaml } from '@carillon/core/unstable'
 import { isRecord, type UnknownRecord } from '@carillon/runtime/unstable'
-import { load, YAMLException } from 'js-yaml'
 import { type Check, serviceNamed, type Timing } from './check.ts'
 import { grpcProbe } from './grpc-probe.ts'
 import { clientCertificate, commandProbe, type HealthProbe, httpProbe, tcpProbe } from './probe.ts'
@@ -34,9 +33,9 @@ export function readProbes(text: string): readonly Probe[] {
 
 function parseYaml(text: string): unknown {
   try {
-    return load(text)
+    return yaml().load(text)
   } catch (error) {
-    if (!(error instanceof YAMLException)) throw error
+    if (!(error instanceof yaml().YAMLException)) throw error
     // The parser's own message quotes the surrounding lines, which may contain credentials.
     const place = error.mark ? ` in line ${error.mark.line + 1}` : ''
     throw new Error(`${error.reason}${place}`)
@@ -105,6 +104,7 @@ function httpAction(
     .flat()
     .filter(isRecord)
     .map(({ name, value }) => [String(name), String(value)] as const)
+  const { validateHeaderValue } = process.getBuiltinModule('node:http')
   for (const [name, value] of headers) validateHeaderValue(name, value)
   // As in the kubelet, the path may lack the leading slash and contain unescaped characters.
   const { pathname, search } = new URL(`http://host/${String(path).replace(/^\//, '')}`)

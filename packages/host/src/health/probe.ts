@@ -1,6 +1,4 @@
 import { readFileSync } from 'node:fs'
-import { request as httpRequest } from 'node:http'
-import { request as httpsRequest } from 'node:https'
 import { connect } from 'node:net'
 import type { TlsOptions } from 'node:tls'
 import { CarillonError } from '@carillon/runtime'
@@ -64,6 +62,8 @@ export function httpProbe({ scheme, host, port, path, headers, ca, client }: Htt
   const isSuccess = (status: number): boolean =>
     (status >= 200 && status < 400) || (status === 401 && !hasCredentials)
   const isTls = scheme === 'HTTPS'
+  // Loaded on first use: most programs have no HTTP check.
+  const http = isTls ? process.getBuiltinModule('node:https') : process.getBuiltinModule('node:http')
   const target = redactUrl(
     `${scheme.toLowerCase()}://${host.includes(':') ? `[${host}]` : host}:${port}${path}`,
   )
@@ -87,7 +87,7 @@ export function httpProbe({ scheme, host, port, path, headers, ca, client }: Htt
         agent: false,
         ...(isTls && { ...tls, ...credentials }),
       }
-      const request = (isTls ? httpsRequest : httpRequest)(options, response => {
+      const request = http.request(options, response => {
         const { statusCode = 0 } = response
         response.destroy()
         resolve(isSuccess(statusCode) ? undefined : `${target} answers ${statusCode}`)

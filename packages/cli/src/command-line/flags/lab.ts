@@ -10,6 +10,10 @@ const ownFlags = {
   },
   pair: { description: 'two nodes instead of three', default: false },
   keep: { description: 'keep the lab running until Ctrl-C', default: false },
+  dashboard: {
+    description: 'run simulated nodes until Ctrl-C, with a dashboard where you fail and restore them',
+    default: false,
+  },
 } as const
 
 type LabFlags = typeof ownFlags & typeof jsonFlag

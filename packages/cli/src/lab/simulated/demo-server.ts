@@ -1,0 +1,85 @@
+import { isOwnHost } from '@carillon/runtime/unstable'
+import { contentSecurityPolicy } from '@carillon/web'
+import { type FastifyInstance, fastify } from 'fastify'
+import type { Feed } from '../../dashboard/feed.ts'
+import { serveDashboard } from '../../http/dashboard.ts'
+import { querySchemas } from '../../http/query-schema.ts'
+import { serveFeed } from '../../http/stream.ts'
+import { type Answer, sumUp } from '../answers.ts'
+import { controlFiles } from './control-page.ts'
+import type { SimulatedLab } from './simulated-lab.ts'
+import type { SimulatedNode } from './simulated-node.ts'
+
+const loopback = '127.0.0.1'
+/** The control page frames the dashboard. */
+const policy = contentSecurityPolicy.replace(
+  "frame-ancestors 'none'",
+  "frame-ancestors 'self'; frame-src 'self'",
+)
+/** The client counts as served if its last response is this recent, in milliseconds. */
+const servedMs = 50
+
+const actions: Readonly<Record<string, (node: SimulatedNode) => Promise<void> | void>> = {
+  cut: node => node.cut(true),
+  kill: node => node.signal('SIGKILL'),
+  freeze: node => node.signal('SIGSTOP'),
+  stop: node => node.signal('SIGTERM'),
+  restore: node => {
+    node.cut(false)
+    node.signal('SIGCONT')
+    return node.start()
+  },
+}
+
+/** @param since the time of the last action */
+function describeClient(answers: readonly Answer[], now: number, since: number): string {
+  const last = answers.at(-1)
+  if (!last || now - last.at > servedMs) return 'The client gets no response.'
+  const beforeAction = answers.findLastIndex(({ at }) => at <= since)
+  const served = `The client is served by ${last.node}.`
+  if (beforeAction === -1) return served
+  const gapMs = sumUp(answers.slice(beforeAction))?.gapMs ?? 0
+  return `${served} Longest time without a response since the last click: ${Math.round(gapMs)} ms.`
+}
+
+function feedOf({ feed }: SimulatedNode): Feed {
+  if (feed) return feed
+  throw Object.assign(new Error('the speaker is not running'), { statusCode: 503 })
+}
+
+/** Serves the control page and the dashboard of each node, on a free loopback port. */
+export async function serveDemo(lab: SimulatedLab): Promise<FastifyInstance> {
+  const app = fastify({ schemaController: querySchemas, forceCloseConnections: true })
+  let actedAt = Number.NEGATIVE_INFINITY
+  app.addHook('onRequest', async ({ headers: { host, origin } }, reply) => {
+    // Other sites in the user's browser can reach loopback too.
+    const isOwnPage = origin === undefined || origin === `http://${host}`
+    if (!isOwnPage || !isOwnHost(host, { bound: loopback, local: loopback })) return reply.code(403).send()
+    return undefined
+  })
+  app.addHook('onSend', async (_request, reply) => {
+    reply.header('content-security-policy', policy).header('cache-control', 'no-store')
+  })
+  for (const [path, { type, body }] of Object.entries(controlFiles))
+    app.get(path, async (_request, reply) => reply.type(type).send(body))
+  app.get('/state', async () => ({
+    nodes: lab.nodes.map(name => ({ name, state: lab.node(name).state })),
+    client: describeClient(lab.answers, lab.now(), actedAt),
+  }))
+  for (const name of lab.nodes) {
+    const node = lab.node(name)
+    const routes = async (scope: FastifyInstance): Promise<void> => {
+      serveDashboard(scope)
+      serveFeed(scope, () => feedOf(node))
+      for (const [action, act] of Object.entries(actions))
+        scope.post(`/${action}`, async (_request, reply) => {
+          actedAt = lab.now()
+          await act(node)
+          return reply.code(204).send()
+        })
+    }
+    await app.register(routes, { prefix: `/nodes/${name}` })
+  }
+  await app.listen({ host: loopback, port: 0 })
+  return app
+}

@@ -1,0 +1,102 @@
+// Bundles the libraries in lib/. Node spends about a millisecond on each module, and `import 'carillon'` reaches 900.
+// All entry points share the chunks of one build, so a class is the same object through each of them.
+import { mkdirSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
+import { createRequire } from 'node:module'
+import { dirname, join, posix, relative, sep } from 'node:path'
+import { at } from './project.mjs'
+
+const lib = at('lib')
+
+/** The modules that a thread loads by URL. They are entry points too. */
+const threadModules = [
+  'arp/dist/thread/serve.js',
+  'bgp/dist/bfd/worker.js',
+  'gossip/dist/thread/serve.js',
+  'host/dist/accept/accept-thread.js',
+  'runtime/dist/thread/lease-guard.js',
+  'runtime/dist/thread/stall-guard.js',
+  'runtime/dist/thread/worker.js',
+]
+
+/**
+ * Modules locate the addon, the dashboard and the threads relative to their own URL, so each is given the URL that it had.
+ * If a program bundles the package again, there is no such place, and the module sees the URL of that bundle.
+ */
+const originalUrl = `export const originalUrl = path =>
+  /\\/lib\\/bundle\\/[^/]+$/.test(import.meta.url) ? new URL('../' + path, import.meta.url).href : import.meta.url`
+
+/** @param {string} path */
+const placeOf = path => relative(lib, path).split(sep).join('/')
+
+/** @type {import('../../packages/cli/node_modules/esbuild/lib/main.js').Plugin} */
+const keepPlaces = {
+  name: 'keep places',
+  setup({ onLoad, onResolve }) {
+    const namespace = 'original-url'
+    onResolve({ filter: /^original-url$/ }, ({ path }) => ({ path, namespace, sideEffects: false }))
+    onLoad({ filter: /./, namespace }, () => ({ contents: originalUrl }))
+    onLoad({ filter: /\.js$/, namespace: 'file' }, ({ path }) => {
+      const text = readFileSync(path, 'utf8')
+      if (!text.includes('import.meta')) return undefined
+      const place = placeOf(path)
+      const contents = text
+        .replaceAll('import.meta.url', `originalUrl('${place}')`)
+        .replace(
+          /import\.meta\.resolve\('(\.[^']+)'\)/g,
+          (_, target) => `originalUrl('${posix.join(posix.dirname(place), target)}')`,
+        )
+      // On the first line, so that the source map keeps its lines.
+      return { contents: `import { originalUrl } from 'original-url';${contents}` }
+    })
+  },
+}
+
+/**
+ * Replaces the modules of some packages by lib/bundle/. Each entry point keeps its path, and re-exports its bundle.
+ *
+ * @param {readonly string[]} packages folders in lib/
+ * @param {readonly string[]} exported their entry points, relative to lib/
+ */
+export async function bundleLibrary(packages, exported) {
+  /** @type {typeof import('../../packages/cli/node_modules/esbuild/lib/main.js')} */
+  const esbuild = createRequire(at('packages/cli/package.json'))('esbuild')
+  const entries = [...new Set([...exported, ...threadModules])]
+  /** @param {string} entry */
+  const nameOf = entry => entry.replace(/\/dist|(\/index)?\.js$/g, '').replaceAll('/', '.')
+  await esbuild.build({
+    absWorkingDir: lib,
+    entryPoints: entries.map(entry => ({ in: `./${entry}`, out: nameOf(entry) })),
+    outdir: 'bundle',
+    bundle: true,
+    splitting: true,
+    format: 'esm',
+    platform: 'node',
+    target: 'node20.19',
+    packages: 'external',
+    // V8 keeps the source text in memory, with two bytes per character unless it is Latin-1. Stack traces keep their names.
+    minifySyntax: true,
+    minifyWhitespace: true,
+    lineLimit: 200,
+    charset: 'ascii',
+    sourcemap: true,
+    sourcesContent: false,
+    plugins: [keepPlaces],
+    logLevel: 'warning',
+  })
+  for (const name of packages) removeModules(join(lib, name, 'dist'))
+  for (const entry of entries) {
+    const target = posix.relative(posix.dirname(entry), `bundle/${nameOf(entry)}.js`)
+    mkdirSync(dirname(join(lib, entry)), { recursive: true })
+    writeFileSync(join(lib, entry), `export * from '${target}'\n`)
+  }
+}
+
+/**
+ * Removes the compiled modules and their source maps. The declarations and the dashboard's files stay.
+ *
+ * @param {string} dist
+ */
+function removeModules(dist) {
+  for (const file of readdirSync(dist, { recursive: true, encoding: 'utf8' }))
+    if (/\.js(\.map)?$/.test(file) && !file.startsWith(`bundle${sep}`)) rmSync(join(dist, file))
+}
