@@ -1,6 +1,5 @@
 // The folder of a test selects its project. scripts/lib/suites.mjs groups the projects into `npm test` and the parts.
-import { defaultExclude, defineConfig, type TestProjectInlineConfiguration } from 'vitest/config'
-import { isLinux, linuxOnlyTests } from './scripts/lib/platform.mjs'
+import { defineConfig, type TestProjectInlineConfiguration } from 'vitest/config'
 
 type Settings = NonNullable<TestProjectInlineConfiguration['test']>
 
@@ -19,7 +18,6 @@ const deterministic: Settings = {
   ...common,
   maxWorkers: '100%',
   setupFiles: 'test/support/seeds.ts',
-  exclude: [...defaultExclude, ...(isLinux ? [] : Object.keys(linuxOnlyTests))],
   // Most tests run too briefly to repay V8's inlining, which costs a tenth of the CPU time.
   execArgv: ['--no-turbo-inlining'],
 }

@@ -3,7 +3,7 @@
 // - for the Helm chart: copies of the CRDs and alerts, and the documentation of its values
 // - for the test API server: the field tables of the built-in Kubernetes kinds
 // - from the stored benchmark results: docs/benchmarks.md and the README's table of failover times
-// - after compiling the packages: the API reports, and the references of flags and of the configuration file
+// - after compiling the packages: the API reports, and the references of the flags, the configuration file and the library
 // With --check it writes nothing, lists stale files and exits 1 if there are any. The last two are then
 // compared with the last build.
 import { existsSync, mkdirSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
@@ -14,6 +14,7 @@ import { configFiles } from './generate/config.mjs'
 import { crd } from './generate/crd.mjs'
 import { flagReference } from './generate/flags.mjs'
 import { kubernetesModels } from './generate/kubernetes-models.mjs'
+import { libraryReference } from './generate/library.mjs'
 import { reference } from './generate/reference.mjs'
 import { loadSchemas } from './generate/schemas.mjs'
 import { structuresModule } from './generate/structures.mjs'
@@ -81,7 +82,11 @@ await main(async () => {
   const obsolete = committed.map(name => `api/${name}`).filter(name => !reports.has(name))
   const reportsOk = update(reports, obsolete)
   const flagsOk = update(
-    new Map([['docs/reference/flags.md', await flagReference()], ...(await configFiles())]),
+    new Map([
+      ['docs/reference/flags.md', await flagReference()],
+      ['docs/reference/library.md', await libraryReference()],
+      ...(await configFiles()),
+    ]),
     [],
   )
   return filesOk && reportsOk && flagsOk ? 0 : 1

@@ -60,7 +60,8 @@ async function runSuite({ scripts = {}, runs, isRandom }, patterns, env, results
   if (seed !== undefined) console.log(`CARILLON_SEED=${seed}`)
   for (const projects of runs) {
     const node = isRandom && projects.includes('unit') ? await newestNode() : process.execPath
-    const args = [...projects.flatMap(project => ['--project', project]), ...patterns]
+    const excluded = isLinux ? [] : Object.keys(linuxOnlyTests).map(glob => `--exclude=${glob}`)
+    const args = [...projects.flatMap(project => ['--project', project]), ...excluded, ...patterns]
     results.add(await stage(projects.join(', '), () => vitest(node, args, { ...env, CARILLON_SEED: seed })))
   }
 }

@@ -159,13 +159,14 @@ A product loses a history if its total outage for either client is more than 0.5
     title: 'Embedded speaker',
     topic: 'embedded',
     method: `Three hosts. The first rows are the downtime of one VIP, with a request every 5 ms. The others have 10,000 addresses. CPU is that of each main
-thread from the call until 1.5 s after the announcement, so it includes the row "no call", which is mostly the renewal of the addresses on lo.`,
+thread from the call until 1.5 s after the announcement, so it includes the row "no call".`,
     products: ['createSpeaker', 'carillon run'],
     rows: [
       { name: 'link cut' },
       { name: 'kill -9' },
       { name: 'SIGTERM' },
       ...[
+        'link cut, the program blocks for 200 ms at a time',
         'all at once: until every node reports all as announced',
         'all at once: addresses acquired twice',
         'CPU: no call',
@@ -175,6 +176,18 @@ thread from the call until 1.5 s after the announcement, so it includes the row 
         'CPU: AddressPool.assign, all new',
         'requests for one shared health check URL',
       ].map(name => ({ name, only: ['createSpeaker'] })),
+    ],
+  },
+  {
+    title: 'Cost of the library',
+    topic: 'library',
+    method:
+      "What `import 'carillon'` adds to a Node.js process, and a whole process whose speaker has held one VIP for 30 s. The separate packages,\nsuch as `@carillon/speaker`, are not bundled, and cost about as much as 0.2.0.",
+    products: ['Carillon', '0.2.0', 'carillon run'],
+    rows: [
+      ...['import: CPU', 'import: RSS'].map(name => ({ name, only: ['Carillon', '0.2.0'] })),
+      { name: 'idle speaker: RSS' },
+      { name: 'idle speaker: memory that no file backs' },
     ],
   },
   {

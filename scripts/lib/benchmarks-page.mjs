@@ -16,6 +16,8 @@ iptables, and settings are the defaults unless stated. \`npm run bench -- <topic
 
 const readmeTable = /(?<=<!-- benchmarks:start -->\n).*?(?=<!-- benchmarks:end -->)/s
 
+const readmeHeadline = /(?<=<!-- headline:start -->).*?(?=<!-- headline:end -->)/s
+
 /** @param {string[]} cells */
 const line = cells => `| ${cells.join(' | ')} |`
 
@@ -133,8 +135,7 @@ export function withHeadlines(readme, load) {
     const measurement = load(topic)
     if (!measurement) return []
     /** @param {string} product */
-    const seconds = product =>
-      `${Number((findFigure(measurement, name, product).value / 1000).toPrecision(2))} s`
+    const seconds = product => inSeconds(findFigure(measurement, name, product))
     const others = Object.entries(peers).map(([product, text]) => `${text}: ${seconds(product)}`)
     return [line([label, seconds('Carillon'), others.join('; ')])]
   })
@@ -142,9 +143,27 @@ export function withHeadlines(readme, load) {
     line(["Median after a node's link is cut", 'Carillon, default settings', 'Compared with']),
     '|---|---|---|',
   ]
-  return readme.replace(readmeTable, () =>
-    rows.length === 0 ? '' : `\n${[...head, ...rows].join('\n')}\n\n`,
+  return readme
+    .replace(readmeHeadline, () => headlineSentence(load))
+    .replace(readmeTable, () => (rows.length === 0 ? '' : `\n${[...head, ...rows].join('\n')}\n\n`))
+}
+
+/** @param {ProductFigure} figure in milliseconds */
+const inSeconds = ({ value }) => `${Number((value / 1000).toPrecision(2))} s`
+
+/**
+ * The first headline, for the opening of the README.
+ *
+ * @param {Load} load
+ */
+function headlineSentence(load) {
+  const [{ topic, name }] = headlines
+  const measurement = load(topic)
+  if (!measurement) return ''
+  const [ours, theirs] = ['Carillon', 'MetalLB'].map(product =>
+    inSeconds(findFigure(measurement, name, product)),
   )
+  return `**When a node's link is cut, its VIP is back in ${ours};** MetalLB's defaults [take ${theirs}](#failover-times).`
 }
 
 /** Returns the text of the files that show stored results, by path. */

@@ -365,10 +365,10 @@ describe('Helm chart', () => {
     const warning = (image: string): string =>
       `WARNING: image.repository is not set, and no public registry has ${image}.`
     try {
-      expect(await notes()).toContain(warning('carillon:0.2.0'))
-      expect(await notes('image.tag=0.2.0-1a2b3c4')).toContain(warning('carillon:0.2.0-1a2b3c4'))
+      expect(await notes()).toContain(warning('carillon:0.3.0'))
+      expect(await notes('image.tag=0.3.0-1a2b3c4')).toContain(warning('carillon:0.3.0-1a2b3c4'))
       expect(await notes('controller.image.repository=registry.example/carillon')).toContain(
-        warning('carillon:0.2.0'),
+        warning('carillon:0.3.0'),
       )
       expect(await notes('image.repository=registry.example/carillon')).not.toContain('WARNING')
       expect(await notes('image.pullPolicy=Never')).not.toContain('WARNING')

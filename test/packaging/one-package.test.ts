@@ -23,6 +23,21 @@ describe('the carillon package', () => {
     await must('npm', ['install', tarball], cwd)
     for (const { path } of nodes) await expectWorking(cwd, await path())
   })
+
+  it('installs without a warning about the Node version', async () => {
+    const cwd = project(join(folder, 'strict'))
+    expect(await must('npm', ['install', '--engine-strict', tarball], cwd)).not.toMatch(/warn/i)
+  })
+
+  it('has the same classes through every entry point', async () => {
+    const cwd = project(join(folder, 'classes'))
+    await must('npm', ['install', tarball], cwd)
+    const program = `
+      const [main, core, runtime, group] = await Promise.all(['', '/core', '/runtime', '/group'].map(path => import('carillon' + path)))
+      const error = await import('carillon/arp').then(({ decodeArp }) => decodeArp(new Uint8Array(1))).catch(error => error)
+      console.log([main, core, runtime].every(({ CarillonError }) => error instanceof CarillonError), main.Group === group.Group)`
+    expect(await must(process.execPath, ['--input-type=module', '--eval', program], cwd)).toBe('true true\n')
+  })
 })
 
 it('the printed command installs @carillon/group with the packages that it needs', async () => {

@@ -6,7 +6,7 @@ import { execPath } from 'node:process'
 import { fileURLToPath } from 'node:url'
 import { promisify } from 'node:util'
 
-const commit = '420cbd9d'
+const commit = '65b9505a'
 const repository = fileURLToPath(new URL('../../', import.meta.url))
 /** Outside the repository, where the checkout could resolve the current packages. Later runs reuse the build. */
 const folderOf = (release: string): string => join(tmpdir(), `carillon-release-${release}`)
@@ -20,7 +20,7 @@ const run = (command: string, args: readonly string[], cwd: string): Promise<unk
 export const previousRelease = {
   program: join(folder, 'packages/cli/bin/carillon.js'),
   kustomization: join(folder, 'deploy/kustomize/base'),
-  image: `carillon:0.1.0-${commit.slice(0, 7)}`,
+  image: `carillon:0.2.0-${commit.slice(0, 7)}`,
   archive: archiveOf(commit),
 } as const
 

@@ -197,4 +197,28 @@ describeLab('an upgrade of a cluster from the previous release', programs, () =>
       })
     }
   })
+
+  it('loses no new connection while the controllers and each node are rolled back', {
+    timeout: 900_000,
+  }, async () => {
+    using clients = await SteadyClients.start(cluster.net, targets)
+    await cluster.apply(...manifests(previousRelease.kustomization, previousRelease.image))
+    await cluster.kubectl('rollout', 'status', 'deployment/carillon-controller', ...system, '--timeout=100s')
+    for (const node of cluster.nodes) {
+      await cluster.kubectl('label', 'node', node, `${exclusionLabel}=`)
+      await expectRoute(node, false)
+      await cluster.kubectl('delete', ...speakerOn(node))
+      await eventually(
+        `the previous speaker on ${node}`,
+        () =>
+          cluster.kubectl('get', ...speakerOn(node), '-o', 'jsonpath={.items[*].spec.containers[0].image}'),
+        image => image === previousRelease.image,
+      )
+      await waitUntilUp(node)
+      await cluster.kubectl('label', 'node', node, `${exclusionLabel}-`)
+      await expectRoute(node, true)
+      await clients.waitForRetransmissions()
+      await clients.expectNoLoss(`after the rollback of ${node}`)
+    }
+  })
 })

@@ -1,7 +1,7 @@
 import { expect, it } from 'vitest'
 import { describeLab } from '../lab/support/needs.ts'
 import { bin, SpeakerLab } from '../lab/support/speaker-lab.ts'
-import { buildRelease, previousRelease } from '../support/previous-release.ts'
+import { buildRelease } from '../support/previous-release.ts'
 
 const vip = '10.77.0.100'
 
@@ -13,7 +13,7 @@ describeLab('an upgrade of hosts whose key file has a comment', ['arping'], () =
       const keyFile = await lab.file('gossip.key', `${comment}\n${'k'.repeat(44)}\n`)
       const peers = lab.nodes.flatMap(node => ['--gossip-join', lab.address(node)])
       const flags = ['--address', vip, '--gossip-key-file', keyFile, ...peers]
-      lab.program = previousRelease.program
+      lab.program = await buildRelease('420cbd9d')
       await lab.start(lab.nodes, flags)
       lab.program = bin
       for (const node of lab.nodes) {

@@ -59,7 +59,7 @@ export class HealthReport {
     this.#failingGauge = metrics.gauge(
       'carillon_health_check_failing',
       '1 while a health check for the address fails on this node',
-      ['service', 'ip'],
+      ['service', 'ip', 'strict'],
     )
     this.#failureCounter = metrics.counter(
       'carillon_health_check_failures_total',
@@ -94,15 +94,19 @@ export class HealthReport {
 
   #publish(plan: Plan): void {
     const own = this.#failures.get(this.#node)
-    const inputs = own ? [own, plan.addresses] : []
+    const strict = plan.nodes.get(this.#node)?.inability?.strict
+    const inputs = own ? [own, strict, plan.addresses] : []
     if (sameList(inputs, this.#published)) return
     this.#published = inputs
     for (const labels of this.#series) this.#failingGauge.remove(labels)
     const ranges = segmentsOf(own?.keys() ?? [])
+    const strictRanges = segmentsOf(strict ?? [])
     this.#series = addressesIn(ranges, plan).flatMap(ip =>
       (plan.addresses.get(ip)?.services ?? []).map(key => ({
         service: plan.services.get(key)?.entryKey ?? key,
         ip,
+        // The check of a database primary fails on each healthy replica, so the alert leaves strict checks out.
+        ...(rangesHave(strictRanges, ip) && { strict: 'true' }),
       })),
     )
     for (const labels of this.#series) this.#failingGauge.set(1, labels)
