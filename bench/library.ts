@@ -26,9 +26,8 @@ async function packaged(checkout: string): Promise<string> {
 }
 
 const embedding = (url: string): readonly string[] => [
-  '--input-type=module',
   '--eval',
-  `const speaker = await (await import('${url}')).createSpeaker(); speaker.setAddresses([{ address: '${vip}' }])`,
+  `import('${url}').then(carillon => carillon.createSpeaker()).then(speaker => speaker.setAddresses([{ address: '${vip}' }]))`,
 ]
 
 /** The memory of a process that has been idle for `idleMs`, in MB. */

@@ -16,7 +16,7 @@ it.each([
   [checkElectionOptions, { quorumLeaseMs: 500 }, 'requires the option quorum'],
   [checkLeadOptions, { weight: 1 }, 'lead: unknown option "weight"; the options are sticky, priority'],
   [checkLeadOptions, { stiky: true }, 'did you mean "sticky"?'],
-  [checkLeadOptions, true, 'lead takes the options { sticky, priority }'],
+  [checkLeadOptions, true, 'lead takes the options { sticky, priority, healthCheck, healthCheckIntervalMs }'],
   [checkLeadOptions, { sticky: 1 }, 'true or false'],
   [checkLeadOptions, { priority: -1 }, 'priority must be'],
   [checkHandOverOptions, 'b', 'handOver takes the options { to }'],

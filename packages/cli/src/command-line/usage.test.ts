@@ -40,8 +40,8 @@ it('lists the most common commands first', async () => {
     ...['lab', 'run', 'plan', 'status', 'explain', 'doctor', 'help'],
   ])
   const [, options = ''] = /^Options:\n(.*?)\n\n/ms.exec(await printed('run', '--help')) ?? []
-  expect(options.match(/^ {2}--[\w-]+/gm)?.slice(0, 4)).toEqual([
-    ...['  --address', '  --gossip-join', '  --check', '  --accept'],
+  expect(options.match(/^ {2}--[\w-]+/gm)?.slice(0, 5)).toEqual([
+    ...['  --config', '  --address', '  --gossip-join', '  --check', '  --accept'],
   ])
 })
 

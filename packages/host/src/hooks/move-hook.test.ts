@@ -53,7 +53,7 @@ it('notifies again for all held VIPs on affirm', async () => {
   told.length = 0
   hook.affirm()
   await clock.advanceAsync(10_000)
-  expect(told).toEqual([{ address: '10.0.0.1', service: 'default/web', from: null, to: 'a' }])
+  expect(told).toEqual([{ again: true, address: '10.0.0.1', service: 'default/web', from: null, to: 'a' }])
   hook[Symbol.dispose]()
 })
 

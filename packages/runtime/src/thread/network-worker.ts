@@ -36,6 +36,8 @@ function start(program: URL): NetworkWorker {
   const worker = new Worker(program, {
     name: 'carillon-wire',
     env: SHARE_ENV,
+    // A worker inherits this flag of `node --eval`, and then refuses to run a file.
+    ...(process.execArgv.some(arg => arg.startsWith('--input-type')) && { execArgv: [] }),
     resourceLimits: { maxYoungGenerationSizeMb: youngGenerationMb, maxOldGenerationSizeMb: oldGenerationMb },
   })
   const thread: NetworkWorker = { worker, users: 0 }

@@ -10,6 +10,7 @@ const RTA_PRIORITY = 6
 const RTPROT_STATIC = 4
 const RT_SCOPE_HOST = 254
 const RTN_LOCAL = 2
+/** RT_TABLE_LOCAL: the routing table of the addresses that this host accepts. */
 export const localTable = 255
 // linux/if_link.h
 const IFLA_ADDRESS = 1

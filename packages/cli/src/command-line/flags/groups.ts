@@ -2,7 +2,6 @@
 const groups: Readonly<Record<string, readonly string[]>> = {
   'Options:': [
     'config',
-    'printConfig',
     'address',
     'gossipJoin',
     'check',
@@ -10,6 +9,7 @@ const groups: Readonly<Record<string, readonly string[]>> = {
     'onMove',
     'onRelease',
     'node',
+    'printConfig',
     'cleanUp',
   ],
   'Manifests:': ['filename', 'recursive', 'manifests', 'printManifests'],
