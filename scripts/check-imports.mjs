@@ -40,6 +40,7 @@ const siblings = {
     'model',
     'core',
     'gossip',
+    'group',
     'arp',
     'bgp',
     'vrrp',

@@ -63,7 +63,8 @@ describeLab('--accept local', ['arping', 'curl', 'nft'], () => {
     expect([await get(vip), await get(`[${second}]`)]).toEqual([owner, owner])
     expect(await lab.arping(vip)).toEqual([await lab.mac(owner)])
     // A node that has held the VIP while the cluster formed accepts it for another second.
-    for (const node of nodes) await expect.poll(async () => (await traces(node)).includes(vip)).toBe(node === owner)
+    for (const node of nodes)
+      await expect.poll(async () => (await traces(node)).includes(vip)).toBe(node === owner)
   })
 
   it('"carillon doctor" reports no problem', async () => {

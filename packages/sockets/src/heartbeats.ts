@@ -1,4 +1,3 @@
-import { hrtime } from 'node:process'
 import type { Endpoint, Heartbeats, HeartbeatsSeen, RunningHeartbeats } from '@carillon/runtime'
 import { littleEndian } from './linux.ts'
 
@@ -23,7 +22,7 @@ const headerOffsets = {
 const peerOffsets = { heard: 0, count: 8, receives: 16, sends: 20, nameLength: 24, length: 28, name: 32 }
 
 /** CLOCK_MONOTONIC in milliseconds, the time base of the addon. */
-const monotonicMs = (): number => Number(hrtime.bigint()) / 1e6
+const monotonicMs = (): number => Number(process.hrtime.bigint()) / 1e6
 
 /**
  * Builds the memory that is shared with the addon's heartbeat thread: a `struct Heartbeats`, then a `struct

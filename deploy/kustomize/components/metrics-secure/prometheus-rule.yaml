@@ -92,7 +92,7 @@ spec:
           annotations:
             summary: "{{ $labels.peer }} has been down or unreachable for five minutes"
         - alert: CarillonHealthCheckFailing
-          expr: count without (service, ip) (carillon_health_check_failing) > 0
+          expr: count without (service, ip) (carillon_health_check_failing{strict!="true"}) > 0
           for: 1m
           labels:
             severity: warning

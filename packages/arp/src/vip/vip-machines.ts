@@ -1,4 +1,3 @@
-import assert from 'node:assert'
 import { formatAddress, formatMac } from '@carillon/runtime'
 import { holdsVip } from '@carillon/runtime/unstable'
 import type { BurstSender } from '../burst-sender.ts'
@@ -129,10 +128,8 @@ export class VipMachines {
     const machine = this.#machineOf(entry)
     const before = machine.state
     const { state, send, timerMs } = vipStep(before, event, this.#linkOf(responder).reception)
-    assert(
-      holdsVip(state) || (state.owesAnnouncement && (send ?? 'probe') === 'probe'),
-      'only a holder announces',
-    )
+    const onlyProbes = state.owesAnnouncement && (send ?? 'probe') === 'probe'
+    if (!holdsVip(state) && !onlyProbes) throw new Error('only a holder announces')
     machine.state = state
     if (timerMs !== undefined || (state.probes === 0 && !state.isWaiting)) machine.cancel?.()
     if (state.probes === 0) machine.isEarly = false
