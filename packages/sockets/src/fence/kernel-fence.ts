@@ -33,6 +33,8 @@ export class KernelFence implements Fence {
   #creating: Promise<void> | undefined
   #remainingMs = (): number => 0
   #wasOpen = false
+  /** The table has the rules for connections that DNAT has redirected. */
+  #coversNat = false
   #resets: Promise<unknown> | undefined
   #timer: NodeJS.Timeout | undefined
 
@@ -96,6 +98,7 @@ export class KernelFence implements Fence {
           if (!hasCode(error, 'ENOENT')) throw error
           return this.#commit(commands)
         })
+        this.#coversNat = treatment !== 'none'
         break
       } catch (error) {
         if (treatment === 'none' || !hasCode(error, 'ENOENT', 'EOPNOTSUPP', 'ENOTSUP')) throw error
@@ -118,11 +121,11 @@ export class KernelFence implements Fence {
     clearTimeout(this.#timer)
     this.#slots = undefined
     this.#commands.close()
-    // Without connection tracking, no connection is redirected.
+    // The kernel may track connections that it cannot list, without the module nf_conntrack_netlink.
     const isRedirected = await hasConnection(
       ({ to, by, isClosed }) =>
         this.#addresses.includes(to.address) && by.address !== to.address && !isClosed,
-    ).catch(() => false)
+    ).catch(() => this.#coversNat)
     await this.#commit(rules.isIPv4 && !isRedirected ? rules.delete() : rules.disarm()).catch(error => {
       if (!hasCode(error, 'ENOENT')) throw error
     })
