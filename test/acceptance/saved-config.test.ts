@@ -33,3 +33,9 @@ it.each([
   expect(expected).toEqual({ code: 0, out: expect.stringContaining('tcp://127.0.0.1:80') })
   expect(await printed(content)).toEqual(expected)
 })
+
+it('refuses a value that is not UTF-8', async () => {
+  const text = `${clean}onMove: /bin/echo Größe\n`
+  expect((await printed(text)).code).toBe(0)
+  expect(await printed(Buffer.from(text, 'latin1'))).toEqual({ code: 1, out: '' })
+})

@@ -26,10 +26,10 @@ const maxLength = 4 * 2 ** 20
 
 /** Whether a file is meant as a configuration file: a Kubernetes object has a `kind`. */
 export function isConfigFile(file: ManifestFile): boolean {
-  if (/^\s*(?:- )?["']?(?:apiVersion|kind)["']?\s*:/m.test(file.text) || file.text.includes('"kind"'))
-    return false
+  const text = file.lossyText ?? file.text
+  if (/^\s*(?:- )?["']?(?:apiVersion|kind)["']?\s*:/m.test(text) || text.includes('"kind"')) return false
   const keys = Array.from(
-    file.text.matchAll(/(?:^|^\s*\{\s*|^\s+(?="))["']?([\w-]+)["']?\s*:/gm),
+    text.matchAll(/(?:^|^\s*\{\s*|^\s+(?="))["']?([\w-]+)["']?\s*:/gm),
     ([, key = '']) => key,
   )
   return keys.some(key => nearest(key, ['addresses', 'peers', 'keyFile']) !== undefined)
@@ -65,7 +65,7 @@ export function parseConfig(file: ManifestFile, flags: RunOptions = defaultOptio
     message,
     code: 'badValue',
   })
-  if (file.problem) return { problems: [file.problem] }
+  if (file.problem) return parseLossy(file, flags) ?? { problems: [file.problem] }
   if (file.text.length > maxLength) return { problems: [problem('', `${file.path} is larger than 4 MiB`)] }
   const texts = [...documentsIn(file)].map(text => ({ text, ...readDocument(text) }))
   const syntax = texts.flatMap(({ problem }) => problem ?? [])
@@ -101,6 +101,14 @@ export function parseConfig(file: ManifestFile, flags: RunOptions = defaultOptio
     })),
   ]
   return config && problems.length === 0 ? { config } : { problems }
+}
+
+/** The encoding of comments does not matter. Undefined if a value is affected, because a guess could alter a path or a password. */
+function parseLossy({ path, lossyText }: ManifestFile, flags: RunOptions): ConfigResult | undefined {
+  if (lossyText === undefined) return undefined
+  const result = parseConfig({ path, text: lossyText }, flags)
+  const values = 'config' in result ? result.config.document : result.problems
+  return JSON.stringify(values).includes('\ufffd') ? undefined : result
 }
 
 function combine(document: ConfigDocument, flags: RunOptions, mistakes: Mistake[]): Config {

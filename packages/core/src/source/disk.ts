@@ -74,9 +74,9 @@ export function manifestsOnDisk(
     try {
       const { bytes, modifiedAt } = await inputs.read(path)
       const decoded = decodeText(bytes)
-      return 'text' in decoded
-        ? { path: name, text: decoded.text, modifiedAt }
-        : unusable(name, 'is not valid UTF-8: save it in that encoding', decoded.invalid)
+      if ('text' in decoded) return { path: name, text: decoded.text, modifiedAt }
+      const { invalid, ...lossy } = decoded
+      return { ...unusable(name, 'is not valid UTF-8: save it in that encoding', invalid), ...lossy }
     } catch (error) {
       if (error instanceof TooLarge) return unusable(name, error.message)
       // A file may be deleted between listing and reading, which is an error only if it was named explicitly.

@@ -10,6 +10,8 @@ export interface ManifestFile {
   readonly modifiedAt?: number
   /** Why the file cannot be used. `text` is then empty. */
   readonly problem?: Problem
+  /** If the problem is only that the file has another encoding: its text, with U+FFFD for each byte that is not UTF-8. */
+  readonly lossyText?: string
 }
 
 /** Manifest files that can be read and watched: on disk, or simulated in a test. */

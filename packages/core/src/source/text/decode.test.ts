@@ -17,8 +17,14 @@ it.each<[string, Buffer]>([
   expect(decodeText(bytes)).toEqual({ text })
 })
 
+it('locates the first invalid character in Latin-1, and keeps the others', () => {
+  expect(decodeText(Buffer.from(text, 'latin1'))).toEqual({
+    invalid: { line: 2, column: 9 },
+    lossyText: text.replace(/[\x80-\xff]/g, '\ufffd'),
+  })
+})
+
 it.each<[string, Buffer, number, number]>([
-  ['Latin-1', Buffer.from(text, 'latin1'), 2, 9],
   ['a file after a crash', Buffer.from(`${text}\0\0\0`), 5, 1],
   ['the colours of a terminal', Buffer.from('kind: \x1b[36mNode'), 1, 7],
   ['gzip', Buffer.from([0x1f, 0x8b, 8]), 1, 2],

@@ -1,8 +1,8 @@
 import { Buffer, isUtf8 } from 'node:buffer'
 import { placeAt, type TextPlace } from './text-place.ts'
 
-/** The text of a file, or the location of its first invalid character. */
-export type Decoded = { readonly text: string } | { readonly invalid: TextPlace }
+/** The text of a file, or the location of its first invalid character; see `ManifestFile.lossyText`. */
+export type Decoded = { readonly text: string } | { readonly invalid: TextPlace; readonly lossyText?: string }
 
 /**
  * Converts UTF-16 to UTF-8, and returns other input unchanged. Without a byte order mark, UTF-16 is
@@ -32,5 +32,6 @@ export function decodeText(bytes: Buffer): Decoded {
     .replace(/\r\n?/g, '\n')
     .replace(/^\ufeff/gm, '')
   const invalid = isUtf8(unified) ? text.search(control) : text.indexOf('\ufffd')
-  return invalid < 0 ? { text } : { invalid: placeAt(text, invalid) }
+  if (invalid < 0) return { text }
+  return { invalid: placeAt(text, invalid), ...(!control.test(text) && { lossyText: text }) }
 }
