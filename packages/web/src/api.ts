@@ -103,6 +103,8 @@ export interface SpeakerInfo {
 
 /** Cluster-wide counts of Services and addresses. */
 export interface Totals {
+  /** All Services and pools are generated, from `--address` or the configuration file. The dashboard then shows only VIPs. */
+  readonly areGenerated?: true
   readonly services: number
   readonly pending: number
   readonly addresses: number

@@ -1,3 +1,4 @@
+import { randomBytes } from 'node:crypto'
 import { rm, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { afterAll, beforeAll, expect, it } from 'vitest'
@@ -10,15 +11,17 @@ const nodes = ['node-a', 'node-b']
 const joining = ['--gossip-join', '10.77.0.11', '--gossip-join', '10.77.0.12']
 const poll = { timeout: 30_000, interval: 300 }
 
-describeLab('the verdict of a VIP on a pair of hosts', ['chromium', 'arping'], () => {
+describeLab('the verdict of a VIP on a pair of hosts', ['chromium', 'arping', 'bird'], () => {
   let lab: SpeakerLab
   let browser: LabBrowser
+  let screenshots = 0
   const marker = (node: string): string => join(lab.folder, `${node}.broken`)
-  const start = (node: string) =>
+  const start = (node: string, ...flags: string[]) =>
     lab.start(
       [node],
       [
         ...joining,
+        ...flags,
         '--address',
         vip,
         '--prefer',
@@ -42,7 +45,8 @@ describeLab('the verdict of a VIP on a pair of hosts', ['chromium', 'arping'], (
     await using viewer = node === 'node-a' ? undefined : await LabBrowser.start(lab.net.namespace(node))
     const page = await (viewer ?? browser).open('http://127.0.0.1:7472/')
     await page.locator('table.addresses').getByText(label, { exact: true }).waitFor()
-    await browser.screenshot(page, `verdict-${state}-${cause}`)
+    await browser.screenshot(page, `verdict-${++screenshots}-${state}`)
+    expect(await page.locator('body').textContent()).not.toMatch(/Service|pool/i)
     await page.close()
     const { code, stdout } = await lab.carillon(node, 'status', '--check')
     expect(code).toBe(['serving', 'noStandby'].includes(state) ? 0 : 1)
@@ -98,6 +102,25 @@ describeLab('the verdict of a VIP on a pair of hosts', ['chromium', 'arping'], (
     await expect.poll(() => verdictOn('node-b'), poll).toMatchObject({ state: 'serving' })
   })
 
+  it('is unknown on a host with the wrong key, which does not claim to announce the VIP', async () => {
+    await lab.stop('node-b')
+    await start(
+      'node-b',
+      '--gossip-key-file',
+      await lab.file('wrong.key', randomBytes(32).toString('base64')),
+    )
+    await expect
+      .poll(async () => (await verdictOn('node-b'))?.message, poll)
+      .toContain('leaves the VIP to another host')
+    await expectVerdict('node-b', 'unknown', 'isolated')
+    const { stdout } = await lab.carillon('node-b', 'doctor')
+    expect(stdout).toContain('leaves the VIP to another host')
+    expect(stdout).not.toContain('is announced by this node')
+    await lab.stop('node-b')
+    await start('node-b')
+    await lab.waitForCluster(nodes)
+  })
+
   it('is degraded while another device has the IP', async () => {
     await lab.net.ipIn('client', 'address', 'add', `${vip}/24`, 'dev', 'eth0')
     await expect
@@ -107,5 +130,29 @@ describeLab('the verdict of a VIP on a pair of hosts', ['chromium', 'arping'], (
       }, poll)
       .toBe('conflict')
     await expectVerdict('node-a', 'degraded', 'conflict')
+  })
+
+  it('is degraded while only one host has a BGP session, and drain protects that host', async () => {
+    const router = `router id 10.77.0.1; protocol device {}
+protocol bgp { local as 64513; passive; neighbor 10.77.0.11 as 64512; ipv4 { import all; export none; }; }`
+    lab.launch('client', [
+      'bird',
+      '-f',
+      '-c',
+      await lab.file('bird.conf', router),
+      '-s',
+      join(lab.folder, 'bird.ctl'),
+    ])
+    const config = `bgp: { asn: 64512, peers: [{ address: 10.77.0.1, asn: 64513 }] }
+addresses: [{ address: 198.51.100.10, layer2: false }]`
+    for (const node of nodes) await lab.stop(node)
+    await lab.start(nodes, ['--config', await lab.file('carillon.conf', config)])
+    const cause = 'node-b: the BGP session with 10.77.0.1 is down'
+    expect(await expectVerdict('node-a', 'degraded', 'announcementFailed')).toContain(cause)
+    expect(await lab.carillon('node-a', 'drain', 'node-a')).toMatchObject({
+      code: 1,
+      stdout: expect.stringContaining(`198.51.100.10 would go down: ${cause}`),
+    })
+    expect((await lab.carillon('node-a', 'drain', 'node-b')).code).toBe(0)
   })
 })

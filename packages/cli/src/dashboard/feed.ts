@@ -1,5 +1,6 @@
 import type { Speaker } from '@carillon/core'
 import type { Plan } from '@carillon/model'
+import { isGeneratedPool } from '@carillon/model/unstable'
 import type { Clock } from '@carillon/runtime'
 import type { GossipHealth, Reports } from '@carillon/speaker/unstable'
 import type {
@@ -179,9 +180,10 @@ export class Feed implements Disposable {
       pools,
       events,
     })
+    const areGenerated = pools.length > 0 && pools.every(({ name }) => isGeneratedPool(name))
     return {
       seen: { node, version, startedAt, configuration, standing, plan: this.#plans },
-      totals,
+      totals: { ...totals, ...(areGenerated && { areGenerated }) },
       nodes,
       sessions,
       pools,

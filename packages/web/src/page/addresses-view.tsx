@@ -45,8 +45,8 @@ function ServiceName({ of }: { of: string }): JSX.Element {
   const [namespace, name] = of.split('/')
   return (
     <span class="service-name" title={of}>
-      <span class="quiet">{namespace}/</span>
-      <span>{name}</span>
+      <span class="name-part quiet">{namespace}/</span>
+      <span class="name-part">{name}</span>
     </span>
   )
 }

@@ -5,7 +5,7 @@ import { AddressesView, useAddresses } from './addresses-view.tsx'
 import { AlertList, findAlerts } from './alert-list.tsx'
 import { Details } from './details.tsx'
 import type { FailoverOrderCache } from './failover-order-cache.ts'
-import { duration, number, timeOfDay } from './format.ts'
+import { duration, number, timeOfDay, unitOf } from './format.ts'
 import { LiveRegion } from './live-region.tsx'
 import { findNodes, NodesView } from './nodes-view.tsx'
 import { findPools, PoolsView } from './pools-view.tsx'
@@ -112,17 +112,21 @@ function AlertsButton({ items }: { items: readonly Alert[] }): JSX.Element | nul
 function Tabs({
   view,
   counts,
+  hasPools,
 }: {
+  hasPools: boolean
   view: View
   counts: Readonly<Record<View, ComponentChildren>>
 }): JSX.Element {
   return (
     <nav aria-label="Views">
-      {views.map(tab => (
-        <a key={tab} href={`#${tab}`} aria-current={tab === view ? 'page' : undefined}>
-          {titles[tab]} <span class="count">{counts[tab]}</span>
-        </a>
-      ))}
+      {views
+        .filter(tab => hasPools || tab !== 'pools')
+        .map(tab => (
+          <a key={tab} href={`#${tab}`} aria-current={tab === view ? 'page' : undefined}>
+            {titles[tab]} <span class="count">{counts[tab]}</span>
+          </a>
+        ))}
     </nav>
   )
 }
@@ -230,7 +234,7 @@ export function App({
           </section>
           <div class="body">
             <main>
-              <Tabs view={view} counts={counts} />
+              <Tabs view={view} counts={counts} hasPools={!parts.totals.areGenerated} />
               {view === 'addresses' && (
                 <AddressesView
                   store={store}
@@ -259,7 +263,7 @@ export function App({
             <aside aria-label="Details, alerts and events">
               {selected !== undefined && <Details store={store} address={selected} close={close} />}
               <AlertList items={alerts} searching={search !== ''} find={find} />
-              <TimelineList items={timeline} now={store.now()} />
+              <TimelineList items={timeline} unit={unitOf(parts.totals)} now={store.now()} />
             </aside>
           </div>
         </>

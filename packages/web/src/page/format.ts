@@ -50,3 +50,7 @@ export function truncatedList(names: readonly string[], limit = 4): string {
   if (names.length <= limit + 1) return names.join(', ')
   return `${names.slice(0, limit).join(', ')} and ${number(names.length - limit)} more`
 }
+
+/** The noun for what fails over. */
+export const unitOf = (totals: { readonly areGenerated?: true } | undefined): string =>
+  totals?.areGenerated ? 'VIP' : 'Service'

@@ -1,7 +1,7 @@
 import type { JSX } from 'preact'
 import { useEffect, useRef, useState } from 'preact/hooks'
 import type { TimelineEntry } from '../api.ts'
-import { plural } from './format.ts'
+import { plural, unitOf } from './format.ts'
 import type { Store } from './store.ts'
 
 /** Moves are collected for this many milliseconds and then read out together. */
@@ -13,10 +13,10 @@ const maxMoves = 3
 const moves = ({ parts }: Store): readonly TimelineEntry[] =>
   parts?.timeline.filter(({ type, from }) => type === 'moved' && from !== undefined) ?? []
 
-function describeMoves(entries: readonly TimelineEntry[]): string {
+function describeMoves(entries: readonly TimelineEntry[], unit: string): string {
   const sentences = entries
     .slice(0, maxMoves)
-    .map(({ message, count = 1 }) => `${message}: ${plural(count, 'Service')} moved.`)
+    .map(({ message, count = 1 }) => `${message}: ${plural(count, unit)} moved.`)
   const more = entries.length - sentences.length
   return [...sentences, ...(more > 0 ? [`${plural(more, 'earlier move')}.`] : [])].join(' ')
 }
@@ -44,7 +44,7 @@ export function LiveRegion({ store }: { store: Store }): JSX.Element {
       const since = lastAnnouncedId.current ?? 0
       const fresh = moves(store).filter(entry => entry.id > since)
       lastAnnouncedId.current = fresh[0]?.id ?? since
-      setText(describeMoves(fresh))
+      setText(describeMoves(fresh, unitOf(store.parts?.totals)))
     }, delayMs)
   }, [id, loaded])
   return (

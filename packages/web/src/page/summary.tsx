@@ -1,6 +1,6 @@
 import type { ComponentChildren, JSX } from 'preact'
 import type { Parts } from '../api.ts'
-import { duration, number, plural, shortDuration } from './format.ts'
+import { duration, number, plural, shortDuration, unitOf } from './format.ts'
 
 function Tile({
   title,
@@ -36,7 +36,7 @@ function verdictSummary({ verdicts = {} }: Parts['totals']): {
   return { note: noStandby ? `${number(noStandby)} without standby` : 'all serving', tone: '' }
 }
 
-/** Five tiles that summarize the state of the cluster. */
+/** The tiles that summarize the state of the cluster. */
 export function Summary({ parts, now }: { parts: Parts; now: number }): JSX.Element {
   const { totals, nodes, sessions, timeline, pools } = parts
   const alive = nodes.filter(({ liveness }) => liveness === 'alive').length
@@ -51,13 +51,15 @@ export function Summary({ parts, now }: { parts: Parts; now: number }): JSX.Elem
       <Tile title="Addresses" {...addresses}>
         {number(totals.addresses)}
       </Tile>
-      <Tile
-        title="Services"
-        tone={totals.pending > 0 ? 'warn' : ''}
-        note={totals.pending > 0 ? `${number(totals.pending)} pending` : 'all assigned'}
-      >
-        {number(totals.services)}
-      </Tile>
+      {!totals.areGenerated && (
+        <Tile
+          title="Services"
+          tone={totals.pending > 0 ? 'warn' : ''}
+          note={totals.pending > 0 ? `${number(totals.pending)} pending` : 'all assigned'}
+        >
+          {number(totals.services)}
+        </Tile>
+      )}
       <Tile
         title="Nodes"
         tone={down > 0 ? 'bad' : absent > 0 ? 'warn' : ''}
@@ -72,7 +74,7 @@ export function Summary({ parts, now }: { parts: Parts; now: number }): JSX.Elem
         {number(alive)}
         {alive < nodes.length && <small> of {number(nodes.length)}</small>}
       </Tile>
-      {sessions.length > 0 ? (
+      {sessions.length > 0 && (
         <Tile
           title="BGP sessions"
           tone={up < sessions.length ? 'bad' : ''}
@@ -81,7 +83,8 @@ export function Summary({ parts, now }: { parts: Parts; now: number }): JSX.Elem
           {number(up)}
           {up < sessions.length && <small> of {number(sessions.length)}</small>}
         </Tile>
-      ) : (
+      )}
+      {sessions.length === 0 && !totals.areGenerated && (
         <Tile title="Free addresses" note={`IPv4, in ${plural(pools.length, 'pool')}`}>
           {number(free)}
         </Tile>
@@ -91,7 +94,7 @@ export function Summary({ parts, now }: { parts: Parts; now: number }): JSX.Elem
         note={
           moved === undefined
             ? 'since this speaker started'
-            : `${plural(moved.count ?? 1, 'Service')}${
+            : `${plural(moved.count ?? 1, unitOf(totals))}${
                 moved.gapMs === undefined || moved.gapMs === 0
                   ? ''
                   : `, downtime about ${shortDuration(moved.gapMs)}`

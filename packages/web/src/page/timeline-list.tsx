@@ -54,25 +54,21 @@ function Destinations({ to = [] }: Pick<TimelineEntry, 'to'>): JSX.Element {
   )
 }
 
-function Entry({ entry, now }: { entry: TimelineEntry; now: number }): JSX.Element {
+function Entry({ entry, now, unit }: { entry: TimelineEntry; now: number; unit: string }): JSX.Element {
   const { at, type, message, to, count = 1, addresses = [], from } = entry
   const lost = to?.some(({ node }) => node === undefined) ?? false
   return (
     <li class={lost && from !== undefined ? 'bad' : (classByType[type] ?? 'plain')}>
       <time dateTime={at}>{timeOfDay(at, now)}</time>
       <p class="what">
-        {type === 'moved'
-          ? from === undefined
-            ? `${plural(count, 'Service')} ${message}`
-            : message
-          : message}
+        {type === 'moved' ? (from === undefined ? `${plural(count, unit)} ${message}` : message) : message}
         {type !== 'moved' && count > 1 && <span class="quiet"> ×{number(count)}</span>}
       </p>
       {type === 'moved' && (
         <p class="how">
           {from !== undefined && (
             <>
-              {count === 1 ? addresses[0] : plural(count, 'Service')}
+              {count === 1 ? addresses[0] : plural(count, unit)}
               <span class="arrow" role="img" aria-label="moved to">
                 {' → '}
               </span>
@@ -101,7 +97,15 @@ export function findEntries(entries: readonly TimelineEntry[], search: string): 
 }
 
 /** Recent events, newest first. */
-export function TimelineList({ items, now }: { items: readonly TimelineEntry[]; now: number }): JSX.Element {
+export function TimelineList({
+  items,
+  now,
+  unit,
+}: {
+  items: readonly TimelineEntry[]
+  now: number
+  unit: string
+}): JSX.Element {
   return (
     <section
       class="timeline"
@@ -115,7 +119,7 @@ export function TimelineList({ items, now }: { items: readonly TimelineEntry[]; 
       ) : (
         <ol>
           {items.slice(0, maxEntries).map(entry => (
-            <Entry key={entry.id} entry={entry} now={now} />
+            <Entry key={entry.id} entry={entry} now={now} unit={unit} />
           ))}
         </ol>
       )}

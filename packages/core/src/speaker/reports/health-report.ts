@@ -58,7 +58,7 @@ export class HealthReport {
     this.#report = report
     this.#failingGauge = metrics.gauge(
       'carillon_health_check_failing',
-      '1 while a health check for the address fails on this node',
+      '1 while a health check for the address fails on this node. A strict check raises no alert while another node serves the VIP',
       ['service', 'ip', 'strict'],
     )
     this.#failureCounter = metrics.counter(
