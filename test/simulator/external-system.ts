@@ -1,4 +1,6 @@
 import type { Clock } from '@carillon/core'
+import type { Situation } from './checkers/situation.ts'
+import { nameOf } from './scenario.ts'
 import type { Trace } from './trace.ts'
 
 type Writer = 'hook' | 'event' | 'announcer'
@@ -23,6 +25,9 @@ export class ExternalSystem {
   /** By writer and address: when each node has claimed it last. */
   readonly #claimedAt = new Map<string, Map<string, number>>()
   #startedAt = 0
+  #situation: Situation | undefined
+  /** When each node was last without its peers or its clients. */
+  readonly #cutOffAt = new Map<string, number>()
 
   constructor(trace: Trace, clock: Clock) {
     this.#clock = clock
@@ -47,14 +52,41 @@ export class ExternalSystem {
     return this.#roles.get(`${node} ${address}`) === 'move'
   }
 
+  /** Call with each check. */
+  observe(situation: Situation): void {
+    this.#situation = situation
+    const { reachable, isolated } = situation.from('lan')
+    for (const node of situation.running)
+      if (isolated.includes(node) || !reachable.includes(node) || situation.affects(node))
+        this.#cutOffAt.set(node.name, this.#clock.now())
+  }
+
+  /** One fault has cut the node off, and another may keep a peer from reporting whether it took over. */
+  #mayLackReport(node: string): boolean {
+    const { recent = [], faults = [] } = this.#situation ?? {}
+    const hasOneOfSeveralEnded = recent.length > Math.max(1, faults.length)
+    return (
+      hasOneOfSeveralEnded &&
+      this.#clock.now() - (this.#cutOffAt.get(node) ?? Number.NEGATIVE_INFINITY) <= reportMs
+    )
+  }
+
+  /** A report also waits for the main thread of its receiver. */
+  #reportDelayMs(node: string): number {
+    const blocks = (this.#situation?.recent ?? []).filter(
+      fault => fault.kind === 'blockMainThread' && nameOf(fault.node) === node,
+    )
+    return blocks.reduce((sum, { ms }) => sum + ms, reportMs)
+  }
+
   /** A repeat needs a peer's claim. Without a state directory, a peer that has started may also have forgotten one. */
   #checkRepeat(writer: Writer, address: string, node: string, isRepeat: boolean): void {
     const times = this.#claimedAt.get(`${writer} ${address}`) ?? new Map<string, number>()
-    const since = (times.get(node) ?? 0) - reportMs
+    const since = (times.get(node) ?? 0) - this.#reportDelayMs(node)
     const hasReason =
       [...times].some(([other, at]) => other !== node && at > since) ||
       (writer === 'event' && this.#startedAt > since)
-    if (isRepeat && !hasReason)
+    if (isRepeat && !hasReason && !this.#mayLackReport(node))
       this.#trace.violate('needlessRepeat', `${writer}: ${node} claims ${address} again`)
     this.#claimedAt.set(`${writer} ${address}`, times.set(node, this.#clock.now()))
   }

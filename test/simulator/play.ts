@@ -47,6 +47,7 @@ async function runFaults(cluster: Cluster): Promise<readonly number[]> {
       deadlines.setSituation(situation)
       phases = nodes.map(({ phase }) => phase)
     }
+    cluster.external.observe(situation)
     for (const vip of vips) vip.check(situation)
     order.check()
     for (const checkRoute of routes) checkRoute(situation)

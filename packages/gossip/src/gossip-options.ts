@@ -83,6 +83,7 @@ export interface GossipOptions {
    * @default none: the worker keeps the member alive
    */
   readonly stallTimeoutMs?: number
+  /** For tests: a `FakeClock`. */
   readonly clock?: Clock
   /** Returns a random number in [0, 1). */
   readonly random?: () => number

@@ -74,7 +74,7 @@ export interface LeadOptions {
    * `false`, throws, or takes two intervals.
    */
   readonly healthCheck?: ((signal: AbortSignal) => unknown) | undefined
-  /** @default 1000 */
+  /** Time between two runs of `healthCheck`. @default 1000 */
   readonly healthCheckIntervalMs?: number | undefined
 }
 

@@ -14,7 +14,7 @@ export interface JoinOptions<Schema extends GroupSchema = GroupSchema>
     Partial<
       Omit<GossipOptions, 'name' | 'bind' | 'join' | 'meta' | 'takePart' | 'delegate' | 'delegateVersions'>
     > {
-  /** @default the hostname */
+  /** The name of this member. @default the hostname */
   readonly name?: string | undefined
   /**
    * Seed members: IPs, or a DNS name that resolves to all members, each with an optional `:port`. One
@@ -35,7 +35,7 @@ export interface JoinOptions<Schema extends GroupSchema = GroupSchema>
   readonly placement?: 'fast' | 'sha256'
   /** Carries the trace context of messages and requests to their listeners and handlers. @default none */
   readonly propagation?: ContextPropagation
-  /** @default 0.0.0.0:7947 */
+  /** Where gossip listens, on UDP and TCP. @default 0.0.0.0:7947 */
   readonly bind?: Partial<Endpoint>
   /** Groups with different labels ignore each other. @default 'group' */
   readonly label?: string

@@ -10,6 +10,7 @@ export type { BgpPeerOptions }
 export interface BgpAnnouncerOptions extends Omit<BgpOptions, 'bfdNetwork'> {
   /** The local AS number. */
   readonly asn?: number | undefined
+  /** The routers. */
   readonly peers?: readonly BgpPeerOptions[] | undefined
 }
 

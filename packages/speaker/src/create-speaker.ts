@@ -45,7 +45,7 @@ export interface CreateSpeakerOptions<Data = unknown>
       bind: Optional<{ address: string; port: number }>
       /** Where peers reach this node, if that differs from `bind`. */
       advertise: Optional<{ address: string; port: number }>
-      /** A file with the secret that encrypts gossip, as for `carillon run --gossip-key-file`. It is watched for key rotation. */
+      /** A file with the secret that encrypts gossip, as for `carillon run`. It is watched for key rotation. */
       keyFile: string
       /** The content of such a file, instead of `keyFile`. */
       key: string | Uint8Array

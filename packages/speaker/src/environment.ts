@@ -24,14 +24,14 @@ import type { Optional } from './virtual-address.ts'
 export type HostOptions = Optional<{
   /** The name of this node. @default the hostname */
   name: string
-  /** @default [arp(), ndp()] */
+  /** The protocols that announce the addresses. @default [arp(), ndp()] */
   announcers: readonly AnnouncerFactory[]
   /**
    * Adds each announced address to `lo`, so that programs on this host receive its connections. Needs CAP_NET_ADMIN.
    * @default true, unless `source` is set, or a `network` that is not of a `MemoryProcess`
    */
   accept: boolean
-  /** @default 1000 */
+  /** Time between two runs of a health check. @default 1000 */
   healthCheckIntervalMs: number
   /**
    * If the main thread is blocked for this many milliseconds, this node gives up its addresses until the thread runs again. At

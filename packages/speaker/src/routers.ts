@@ -10,13 +10,13 @@ export interface BgpPeerOptions
   extends Optional<{
     /** For `bgp.peers` of an address. @default derived from the address */
     name: string
-    /** @default 179 */
+    /** The router's TCP port. @default 179 */
     port: number
     /** Local IP of the session. */
     sourceAddress: string
     /** TCP-MD5 key. */
     password: string
-    /** @default 90 */
+    /** The session ends after this time without a message. @default 90 */
     holdTimeSeconds: number
     /** The router is in another AS and more than one hop away. */
     ebgpMultiHop: boolean
@@ -27,6 +27,7 @@ export interface BgpPeerOptions
     /** Monitors the session with BFD: `true` for the defaults, or the fields of MetalLB's BFDProfile. */
     bfd: boolean | BFDProfileSpec
   }> {
+  /** The router's IP. */
   readonly address: string
   /** The router's AS number. */
   readonly asn: number

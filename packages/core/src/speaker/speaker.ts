@@ -282,7 +282,11 @@ export class Speaker implements AsyncDisposable {
     // 4. Reports
     this.#reports.applied(vips, plan, liveness.alive)
     this.events.emit('plan:changed', plan)
-    this.#claims.update(plan, this.#announcers.vips.held)
+    const { rejoin, uplinks } = this.#inputs
+    this.#claims.update(plan, this.#announcers.vips.held, {
+      isIsolated: rejoin.policy.isIsolated,
+      doUplinksReply: uplinks.doAllReply,
+    })
   }
 
   /** Passes a plan to the announcers, and the VIPs that this node then holds to the parts that watch over them. */

@@ -38,6 +38,9 @@ export const maxKubeProxyWaitMs = 60_000
 /** How long a node of a small cluster is isolated before it assumes that all its peers have failed together. */
 export const survivorMs = 700
 
+/** After an outage of this node, the peers that still run have rejoined within this time, and the others are declared dead. */
+export const missingPeerMs = 2000
+
 /** In a clean handover, the previous owner releases a VIP within this time of its takeover. */
 export const handoverMs = 50
 

@@ -4,6 +4,7 @@ import { changedKeys, Debounce, diffLists } from '@carillon/runtime/unstable'
 import { encodeMessage, SpeakerMessages } from '../../speaker-messages.ts'
 import type { Peers } from '../inputs/peers.ts'
 import { handoverMs } from '../timeouts.ts'
+import { type Connectivity, MissingPeers } from './missing-peers.ts'
 
 /** What counts as a claim: the moment at which this node tells an external system that it owns a VIP. */
 export interface ClaimSettings {
@@ -44,7 +45,7 @@ export const runIdOf = ({ earlier }: ClaimSettings, startedAt: Date): string =>
  *
  * A node that no longer holds a VIP reports the age of its last claim to the owner, which claims again if its own claim is older.
  * Ages need no common clock, and a report can be sent any number of times. Without a report, the owner repeats only if the peer cannot
- * know: its process has failed and forgotten its claims, or its version sends no reports.
+ * send one: its process has forgotten its claims, its version sends no reports, or it is one of the `MissingPeers`.
  */
 export class ClaimOrder implements Disposable {
   readonly #context: ClaimOrderContext
@@ -54,7 +55,10 @@ export class ClaimOrder implements Disposable {
   readonly #unreported = new Set<string>()
   /** The `run` of each peer that has not left on purpose. */
   readonly #runs = new Map<string, string>()
+  /** Since when each VIP in `#claims` has been missing from the plan, oldest first. */
+  readonly #unplanned = new Map<string, number>()
   readonly #resends: Debounce
+  readonly #missingPeers: MissingPeers
   #list: readonly Advertisement[] = []
   #plan: Plan | undefined
   #isClosed = false
@@ -63,6 +67,11 @@ export class ClaimOrder implements Disposable {
     const { clock, membership, earlier = [] } = context
     this.#context = context
     this.#resends = new Debounce(clock, () => this.#report())
+    this.#missingPeers = new MissingPeers({
+      clock,
+      membership,
+      mayHaveClaimed: () => this.#repeat(undefined),
+    })
     for (const [address, date] of earlier) {
       const at = clock.now() - Math.max(0, clock.date().getTime() - date.getTime())
       this.#claims.set(address, { startedAt: at, endedAt: at, running: 0 })
@@ -94,7 +103,7 @@ export class ClaimOrder implements Disposable {
   }
 
   /** Call after each plan. */
-  update(plan: Plan, held: readonly Advertisement[]): void {
+  update(plan: Plan, held: readonly Advertisement[], connectivity: Connectivity): void {
     const before = this.#plan
     const { removed, added } = diffLists(this.#list, held)
     this.#plan = plan
@@ -112,6 +121,7 @@ export class ClaimOrder implements Disposable {
       this.#report()
     }
     this.#checkRestarts()
+    this.#missingPeers.update(connectivity)
   }
 
   /** Call when a peer may have announced these VIPs of this node, or any. */
@@ -162,8 +172,9 @@ export class ClaimOrder implements Disposable {
       const claim = this.#claims.get(address)
       const planned = this.#plan?.addresses.get(address)
       const isExpired = clock.now() - (claim?.reported?.at ?? Number.POSITIVE_INFINITY) > retentionMs
-      // The VIP of an earlier process may be missing only from the first plans, but that process's claims are few.
-      if (isExpired || (!planned && !this.#context.earlier?.has(address))) this.#claims.delete(address)
+      if (isExpired) this.#claims.delete(address)
+      this.#unplanned.delete(address)
+      if (claim && !planned) this.#unplanned.set(address, clock.now())
       const owner = planned?.node ?? node
       if (!claim || isExpired || this.#held.has(address) || owner === node || owner === claim.reported?.to)
         continue
@@ -173,7 +184,17 @@ export class ClaimOrder implements Disposable {
     }
     // A later change of the owner adds a VIP again.
     this.#unreported.clear()
+    this.#forgetUnplanned()
     for (const [owner, addresses] of byOwner) void this.#send(owner, addresses)
+  }
+
+  /** A VIP may be missing only from this node's plan, while its list is outdated or not read yet. So its claim is kept for a while. */
+  #forgetUnplanned(): void {
+    for (const [address, since] of this.#unplanned) {
+      if (this.#context.clock.now() - since <= retentionMs) return
+      this.#unplanned.delete(address)
+      this.#claims.delete(address)
+    }
   }
 
   async #send(to: string, addresses: readonly string[]): Promise<void> {
@@ -198,5 +219,6 @@ export class ClaimOrder implements Disposable {
   [Symbol.dispose](): void {
     this.#isClosed = true
     this.#resends.cancel()
+    this.#missingPeers[Symbol.dispose]()
   }
 }

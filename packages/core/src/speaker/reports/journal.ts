@@ -17,7 +17,7 @@ export class Journal {
   readonly #events: EventEmitter<SpeakerEvents>
   /** The `ownerChanged` events of the current plan. */
   #moves: SpeakerEvent[] = []
-  /** A failover has an event for each address, most of them within the same millisecond. */
+  /** Announcers report each address of a failover, most of them within the same millisecond. */
   #time = { ms: Number.NaN, text: '' }
 
   constructor(options: SpeakerOptions, startedAt: Date, events: EventEmitter<SpeakerEvents>) {
@@ -29,14 +29,19 @@ export class Journal {
   }
 
   readonly report = (event: Omit<SpeakerEvent, 'at'>): void => {
-    const now = this.#options.clock.date()
-    if (now.getTime() !== this.#time.ms) this.#time = { ms: now.getTime(), text: now.toISOString() }
-    const dated = { at: this.#time.text, ...event }
+    // The moves of one plan are one failover, however long it takes to report them.
+    const dated = { at: this.#moves[0]?.at ?? this.#now(), ...event }
     if (event.type === 'ownerChanged') this.#moves.push(dated)
     else this.#remember(dated)
     this.failoverLog.countMove(event)
     this.failoverMetrics.countMove(event)
     this.#events.emit('speaker:event', dated)
+  }
+
+  #now(): string {
+    const now = this.#options.clock.date()
+    if (now.getTime() !== this.#time.ms) this.#time = { ms: now.getTime(), text: now.toISOString() }
+    return this.#time.text
   }
 
   /** Call after the moves of a plan. A large failover becomes one entry, so that it does not erase the history. */

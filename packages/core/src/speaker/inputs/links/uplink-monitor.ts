@@ -99,6 +99,12 @@ export class UplinkMonitor implements Disposable {
     )
   }
 
+  /** False if any uplink was silent in its last check. Undefined if no neighbour is known. */
+  get doAllReply(): boolean | undefined {
+    const known = [...this.#results.values()].filter(({ replies }) => replies !== undefined)
+    return known.length === 0 ? undefined : known.every(({ replies }) => replies)
+  }
+
   /** Whether the default gateway on the VIP's link, or on any link, is silent or was silent in the outage that has just ended. */
   hasLostGateway(vip?: string): boolean {
     const results = vip === undefined ? [...this.#results.values()] : [this.#resultFor(vip)]

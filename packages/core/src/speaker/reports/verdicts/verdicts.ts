@@ -38,13 +38,17 @@ function byAddress(faults: readonly AddressFault[]): Observations['faults'] {
   return found
 }
 
+/** Equal for equal verdicts. `serving` is by far the most frequent, and has nothing but its nodes. */
+const keyOf = (verdict: VipVerdict): string =>
+  verdict.state === 'serving' ? verdict.nodes.join('\n') : JSON.stringify(verdict)
+
 /** Keeps the verdict of each VIP. A verdict is decided again when it is read, if one of its inputs has changed. */
 export class Verdicts implements Disposable {
   readonly #options: VerdictsOptions
   readonly #metrics: VerdictMetrics
   readonly #updates: Debounce
   #verdicts = VersionedMap.empty<VipVerdict>()
-  /** Most VIPs have one of a few verdicts. By JSON text. */
+  /** Most VIPs have one of a few verdicts. By `keyOf`. */
   #shared = new Map<string, VipVerdict>()
   readonly #stale = new Set<string>()
   #plan: Plan | undefined
@@ -117,7 +121,10 @@ export class Verdicts implements Disposable {
     this.#last = { plan, faults, conditions }
     const stale = new Set([...this.#stale, ...changedKeys(last?.plan.addresses, plan.addresses)])
     this.#stale.clear()
-    if (!last || !sameList(conditions, last.conditions)) return new Set([...stale, ...plan.addresses.keys()])
+    if (!last || !sameList(conditions, last.conditions)) {
+      for (const address of plan.addresses.keys()) stale.add(address)
+      return stale
+    }
     for (const id of changedKeys(last.plan.services, plan.services))
       for (const address of plan.services.get(id)?.addresses ?? []) stale.add(address)
     if (faults !== last.faults) for (const { address } of [...last.faults, ...faults]) stale.add(address)
@@ -127,13 +134,12 @@ export class Verdicts implements Disposable {
   #intern(verdict: VipVerdict): VipVerdict {
     // Messages may name their VIP, so unused verdicts can pile up.
     if (this.#shared.size > 2 * (this.#plan?.addresses.size ?? 0) + 1000)
-      this.#shared = new Map(
-        Array.from(new Set(this.#verdicts.values()), known => [JSON.stringify(known), known]),
-      )
-    const text = JSON.stringify(verdict)
-    const shared = this.#shared.get(text) ?? verdict
-    this.#shared.set(text, shared)
-    return shared
+      this.#shared = new Map(Array.from(new Set(this.#verdicts.values()), known => [keyOf(known), known]))
+    const key = keyOf(verdict)
+    const shared = this.#shared.get(key)
+    if (shared) return shared
+    this.#shared.set(key, verdict)
+    return verdict
   }
 
   [Symbol.dispose](): void {

@@ -1,0 +1,79 @@
+import type { Clock, Membership } from '@carillon/runtime'
+import { Debounce } from '@carillon/runtime/unstable'
+import { missingPeerMs } from '../timeouts.ts'
+
+interface MissingPeersContext {
+  readonly clock: Clock
+  readonly membership: Membership | undefined
+  /** A peer may have claimed any VIP of this node, and cannot report that. */
+  readonly mayHaveClaimed: () => void
+}
+
+/** What this node knows about its own connection. */
+export interface Connectivity {
+  readonly isIsolated: boolean
+  /** Whether its gateways or clients reply. Undefined if it knows none. */
+  readonly doUplinksReply: boolean | undefined
+}
+
+/**
+ * Finds the peers that may have taken over during an outage of this node, and then failed.
+ *
+ * An outage lasts while an uplink is silent, or while this node is isolated and has no uplink to test. Peers that return afterwards
+ * report their own claims. If the uplinks reply throughout, there is no outage, so the failure of a standby repeats no hook.
+ */
+export class MissingPeers implements Disposable {
+  readonly #context: MissingPeersContext
+  readonly #timer: Debounce
+  #alive: ReadonlySet<string> | undefined
+  /** When each peer that is not alive was lost. */
+  readonly #lostAt = new Map<string, number>()
+  /** The start of the outage whose peers have not been checked yet. */
+  #outageAt: number | undefined
+  #wasUplinkSilent = false
+
+  constructor(context: MissingPeersContext) {
+    this.#context = context
+    this.#timer = new Debounce(context.clock, () => this.#check())
+  }
+
+  /** Call after each plan. */
+  update({ isIsolated, doUplinksReply }: Connectivity): void {
+    const now = this.#context.clock.now()
+    this.#followMembers(now)
+    const isConnected = doUplinksReply ?? !isIsolated
+    if (!isConnected) {
+      this.#outageAt ??= now
+      this.#wasUplinkSilent ||= doUplinksReply === false
+      this.#timer.cancel()
+    } else if (isIsolated && !this.#wasUplinkSilent) {
+      // The first client of a quiet segment is no sign that a link has recovered.
+      this.#outageAt = undefined
+    } else if (this.#outageAt !== undefined) this.#timer.within(missingPeerMs)
+  }
+
+  #followMembers(now: number): void {
+    const alive = this.#context.membership?.alive()
+    if (alive === this.#alive) return
+    for (const name of this.#alive ?? []) this.#lostAt.set(name, now)
+    for (const name of alive ?? []) this.#lostAt.delete(name)
+    this.#alive = alive
+  }
+
+  #check(): void {
+    const { membership, mayHaveClaimed } = this.#context
+    // Gossip notices an outage before the uplink check does.
+    const since = (this.#outageAt ?? Number.POSITIVE_INFINITY) - missingPeerMs
+    for (const { name, liveness } of membership?.members() ?? [])
+      if (liveness === 'left') this.#lostAt.delete(name)
+    const isAnyMissing = [...this.#lostAt.values()].some(at => at >= since)
+    this.#lostAt.clear()
+    this.#outageAt = undefined
+    this.#wasUplinkSilent = false
+    if (isAnyMissing) mayHaveClaimed()
+  }
+
+  [Symbol.dispose](): void {
+    this.#timer.cancel()
+  }
+}
