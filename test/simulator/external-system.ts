@@ -1,9 +1,15 @@
 import type { Clock } from '@carillon/core'
-import type { Situation } from './checkers/situation.ts'
-import { nameOf } from './scenario.ts'
+import { type Fault, nameOf } from './scenario.ts'
 import type { Trace } from './trace.ts'
 
 type Writer = 'hook' | 'event' | 'announcer'
+
+/** The part of `Situation` that decides whether a report can arrive. */
+interface FaultState {
+  readonly faults: readonly Fault[]
+  readonly recent: readonly Fault[]
+  readonly isNoisy: boolean
+}
 
 /** The report of a peer's claim may be delayed by this much, which makes the claim look that much newer. */
 const reportMs = 5000
@@ -25,7 +31,7 @@ export class ExternalSystem {
   /** By writer and address: when each node has claimed it last. */
   readonly #claimedAt = new Map<string, Map<string, number>>()
   #startedAt = 0
-  #situation: Situation | undefined
+  #situation: FaultState | undefined
   /** When each node was last without its peers or its clients. */
   readonly #cutOffAt = new Map<string, number>()
 
@@ -53,18 +59,16 @@ export class ExternalSystem {
   }
 
   /** Call with each check. */
-  observe(situation: Situation): void {
+  observe(situation: FaultState, cutOff: readonly { readonly name: string }[]): void {
     this.#situation = situation
-    const { reachable, isolated } = situation.from('lan')
-    for (const node of situation.running)
-      if (isolated.includes(node) || !reachable.includes(node) || situation.affects(node))
-        this.#cutOffAt.set(node.name, this.#clock.now())
+    for (const { name } of cutOff) this.#cutOffAt.set(name, this.#clock.now())
   }
 
   /** One fault has cut the node off, and another may keep a peer from reporting whether it took over. */
   #mayLackReport(node: string): boolean {
-    const { recent = [], faults = [] } = this.#situation ?? {}
-    const hasOneOfSeveralEnded = recent.length > Math.max(1, faults.length)
+    const { recent = [], faults = [], isNoisy = false } = this.#situation ?? {}
+    // Packet loss looks like outages that begin and end.
+    const hasOneOfSeveralEnded = recent.length > 1 && (isNoisy || recent.length > faults.length)
     return (
       hasOneOfSeveralEnded &&
       this.#clock.now() - (this.#cutOffAt.get(node) ?? Number.NEGATIVE_INFINITY) <= reportMs

@@ -47,7 +47,11 @@ async function runFaults(cluster: Cluster): Promise<readonly number[]> {
       deadlines.setSituation(situation)
       phases = nodes.map(({ phase }) => phase)
     }
-    cluster.external.observe(situation)
+    const { reachable, isolated } = situation.from('lan')
+    const cutOff = situation.running.filter(
+      node => isolated.includes(node) || !reachable.includes(node) || situation.affects(node),
+    )
+    cluster.external.observe(situation, cutOff)
     for (const vip of vips) vip.check(situation)
     order.check()
     for (const checkRoute of routes) checkRoute(situation)

@@ -157,6 +157,7 @@ export function assemble(
     // meanwhile, but a peer's verdict still ends that at once.
     toleratedMs: () => Math.max(pauseMs, Math.min(lag.stretch(pauseMs), failoverMs())),
     failoverMs: () => lag.stretch(failoverMs()),
+    hasOnePeer: () => swim.members.liveCount <= 2,
     hasPeers: () => swim.members.size > 1 || joiner.unanswered().length > 0,
     check,
     overlapMs: () => lag.stretch(checkPerMemberMs * swim.members.size),

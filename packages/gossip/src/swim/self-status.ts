@@ -17,6 +17,8 @@ interface SelfStatusOptions {
   readonly failoverMs: () => number
   /** Whether the member table or the join list has any peer. */
   readonly hasPeers: () => boolean
+  /** Whether at most one peer counts as alive. */
+  readonly hasOnePeer?: () => boolean
   readonly check: () => Promise<LivenessCheck>
   /** How long a check of an isolated node runs before another may start. */
   readonly overlapMs: () => number
@@ -174,7 +176,9 @@ export class SelfStatus {
         if (this.#stopped || epoch !== this.#epoch) return
         if (result === 'unanswered') unanswered++
         if (result === 'refuted') this.#peerHeard = true
-        if (unanswered >= maxUnanswered) this.#onUnanswered()
+        // A further check would only query the same peer again, while a `silent` node holds no VIP.
+        const isConclusive = this.#state === 'isolated' && this.#options.hasOnePeer?.()
+        if (unanswered >= (isConclusive ? 1 : maxUnanswered)) this.#onUnanswered()
         if (this.#needsCheck) await sleep(slowClock, retryMs)
       }
     } finally {

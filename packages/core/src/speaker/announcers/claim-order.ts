@@ -70,7 +70,7 @@ export class ClaimOrder implements Disposable {
     this.#missingPeers = new MissingPeers({
       clock,
       membership,
-      mayHaveClaimed: () => this.#repeat(undefined),
+      mayHaveClaimed: lostAt => this.#repeatOlderThan(lostAt),
     })
     for (const [address, date] of earlier) {
       const at = clock.now() - Math.max(0, clock.date().getTime() - date.getTime())
@@ -141,7 +141,17 @@ export class ClaimOrder implements Disposable {
       hasForgotten ||= (this.#runs.get(name) ?? run) !== run
       this.#runs.set(name, run)
     }
-    if (hasForgotten) this.#repeat(undefined)
+    // The peer's earlier process has ended before a claim that this node has only just made.
+    if (hasForgotten) this.#repeatOlderThan(this.#context.clock.now() - handoverMs)
+  }
+
+  #repeatOlderThan(time: number): void {
+    const older = [...this.#held].filter(address => this.#claimedAt(address) < time)
+    if (older.length > 0) this.#repeat(new Set(older))
+  }
+
+  #claimedAt(address: string): number {
+    return this.#claims.get(address)?.startedAt ?? Number.NEGATIVE_INFINITY
   }
 
   #receive(ages: unknown): void {
@@ -151,8 +161,7 @@ export class ClaimOrder implements Disposable {
     for (const row of ages) {
       const [address, ageMs] = Array.isArray(row) ? row : []
       if (!this.#held.has(address) || typeof ageMs !== 'number') continue
-      const ownAt = this.#claims.get(address)?.startedAt ?? Number.NEGATIVE_INFINITY
-      if (now - ageMs > ownAt - handoverMs) overtaken.add(address)
+      if (now - ageMs > this.#claimedAt(address) - handoverMs) overtaken.add(address)
     }
     if (overtaken.size > 0) this.#repeat(overtaken)
   }

@@ -5,8 +5,8 @@ import { missingPeerMs } from '../timeouts.ts'
 interface MissingPeersContext {
   readonly clock: Clock
   readonly membership: Membership | undefined
-  /** A peer may have claimed any VIP of this node, and cannot report that. */
-  readonly mayHaveClaimed: () => void
+  /** A peer may have claimed any VIP of this node after this time, and cannot report that. */
+  readonly mayHaveClaimed: (lostAt: number) => void
 }
 
 /** What this node knows about its own connection. */
@@ -66,11 +66,11 @@ export class MissingPeers implements Disposable {
     const since = (this.#outageAt ?? Number.POSITIVE_INFINITY) - missingPeerMs
     for (const { name, liveness } of membership?.members() ?? [])
       if (liveness === 'left') this.#lostAt.delete(name)
-    const isAnyMissing = [...this.#lostAt.values()].some(at => at >= since)
+    const lostAt = Math.max(...this.#lostAt.values())
     this.#lostAt.clear()
     this.#outageAt = undefined
     this.#wasUplinkSilent = false
-    if (isAnyMissing) mayHaveClaimed()
+    if (lostAt >= since) mayHaveClaimed(lostAt)
   }
 
   [Symbol.dispose](): void {

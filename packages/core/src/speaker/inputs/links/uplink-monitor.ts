@@ -99,10 +99,10 @@ export class UplinkMonitor implements Disposable {
     )
   }
 
-  /** False if any uplink was silent in its last check. Undefined if no neighbour is known. */
+  /** False if an uplink was silent in its last two checks: one reply may be lost. Undefined if no neighbour is known. */
   get doAllReply(): boolean | undefined {
     const known = [...this.#results.values()].filter(({ replies }) => replies !== undefined)
-    return known.length === 0 ? undefined : known.every(({ replies }) => replies)
+    return known.length === 0 ? undefined : known.every(({ misses }) => misses < 2)
   }
 
   /** Whether the default gateway on the VIP's link, or on any link, is silent or was silent in the outage that has just ended. */
@@ -186,6 +186,7 @@ export class UplinkMonitor implements Disposable {
     const { clock, reannounce, changed } = this.#context
     const before = this.#results
     const wasCutOff = this.isCutOff
+    const didAllReply = this.doAllReply
     this.#results = results
     const flipped = [...results].filter(
       ([key, { replies }]) => before.has(key) && before.get(key)?.replies !== replies,
@@ -193,7 +194,7 @@ export class UplinkMonitor implements Disposable {
     if (flipped.length > 0) this.#changedAt = clock.now()
     const hasRecovered = [...results.values()].some(result => result.hasRecovered)
     if (hasRecovered || flipped.some(([, { replies }]) => replies)) reannounce()
-    if (flipped.length > 0 || wasCutOff !== this.isCutOff) changed()
+    if (flipped.length > 0 || wasCutOff !== this.isCutOff || (didAllReply && !this.doAllReply)) changed()
   }
 
   [Symbol.dispose](): void {

@@ -279,16 +279,19 @@ export class OwnerMonitor implements Disposable {
         this.#faults.reportSilent(other, path, this.#faults.reachableFrom(target))
   }
 
-  /** Returns the owner's other targets with the same address family and interfaces. */
+  /** Returns the owner's other targets with the same address family, on the same links. A path says nothing about other links. */
   #similar(target: ProbeTarget): readonly ProbeTarget[] {
-    const { address, owner, interfaces } = target
+    const { address, owner } = target
+    const linksOf = ({ standby, interfaces }: ProbeTarget): string =>
+      String(this.#options.probeInterfaces(standby.advertisement, interfaces))
+    const links = linksOf(target)
     return this.#targets
       .of(owner)
       .filter(
         other =>
           other.address !== address &&
           familyOf(other.address) === familyOf(address) &&
-          String(other.interfaces) === String(interfaces),
+          linksOf(other) === links,
       )
   }
 
