@@ -12,6 +12,7 @@ import type { Trace } from './trace.ts'
 
 /** The inputs of a node's program. The numbers count active faults. */
 export interface NodeInputs {
+  readonly machine: { accepts(address: string): boolean }
   readonly isWitness: boolean
   unhealthy: number
   drained: number
@@ -105,10 +106,15 @@ async function deployEmbedded(
     accept: !scenario.noDelivery,
   })
   const { speaker } = instance
-  speaker.on(
-    'acquired',
-    ({ address, again }) => address === routedVip || external.claim('event', address, name, again),
-  )
+  speaker.on('acquired', ({ address, again }) => {
+    if (address === routedVip) return
+    external.claim('event', address, name, again)
+    // A main thread that was blocked reads outdated reports.
+    const isCurrent =
+      !again && !scenario.faults.some(({ kind }) => kind === 'blockMainThread' || kind === 'pause')
+    if (isCurrent && !scenario.noDelivery && !node.machine.accepts(address))
+      context.trace.violate('announcedFirst', `${name} acquires ${address}, but does not accept it`)
+  })
   speaker.on('released', ({ address }) => address === routedVip || external.release('event', address, name))
   const healthCheck = scenario.healthChecks ? () => node.unhealthy === 0 : undefined
   const strictHealthCheck = healthCheck && scenario.strictChecks

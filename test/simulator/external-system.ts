@@ -13,6 +13,8 @@ interface FaultState {
 
 /** The report of a peer's claim may be delayed by this much, which makes the claim look that much newer. */
 const reportMs = 5000
+/** These can delay a TCP connection between nodes that count each other as alive. */
+const pathFaults: readonly Fault['kind'][] = ['cutOneWay', 'cutPath', 'closeInboundPort', 'closeOutboundPort']
 
 /** A floating IP or DNS record for each VIP and kind of writer. All nodes reach it at all times, and the last write wins. */
 export class ExternalSystem {
@@ -75,10 +77,11 @@ export class ExternalSystem {
     )
   }
 
-  /** A report also waits for the main thread of its receiver. */
+  /** A report also waits for the main thread of its receiver, and for a path between two members. */
   #reportDelayMs(node: string): number {
     const blocks = (this.#situation?.recent ?? []).filter(
-      fault => fault.kind === 'blockMainThread' && nameOf(fault.node) === node,
+      fault =>
+        (fault.kind === 'blockMainThread' && nameOf(fault.node) === node) || pathFaults.includes(fault.kind),
     )
     return blocks.reduce((sum, { ms }) => sum + ms, reportMs)
   }

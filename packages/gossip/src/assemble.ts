@@ -178,6 +178,11 @@ export function assemble(
       clock,
       lag,
       settings: watch,
+      // The member's gossip is lost too, including changes of its metadata. In a large cluster or an overload, this would cost too much.
+      onStreamOnly: peer => {
+        const record = swim.members.get(peer)
+        if (record && swim.dissemination.isSmallCluster && lag.ms === 0) void pushPull.syncWith(record, false)
+      },
       onPeerSilent: options.onPeerSilent,
     })
   const isolationDetector = watch ? undefined : new IsolationDetector({ swim, prober, selfStatus, check })

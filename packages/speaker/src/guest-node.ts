@@ -23,8 +23,8 @@ export async function openGuestNode(options: NodeOptions & Environment): Promise
       // The state of a key needs the owner's report.
       maxReportingMembers: Number.POSITIVE_INFINITY,
       metrics,
-      // The program learns of each VIP that this node acquires.
-      claims: {},
+      // The `acquired` events are the claims, and a new process does not know the earlier ones.
+      claims: { areExplicit: true },
     })
     return { ...node, close: () => node.close().finally(cleanUp), abort: () => node.abort().finally(cleanUp) }
   } catch (error) {

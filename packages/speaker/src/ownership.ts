@@ -10,8 +10,8 @@ export interface AddressEvent {
 /** Events of a `VipSpeaker` about ownership. */
 export interface OwnershipEvents {
   /**
-   * This node has started to announce the address. Emitted again, with `again: true`, after a partition, a pause or a join during which
-   * another node may have announced it: publish the owner again.
+   * This node has started to announce the address, and a server can bind to it. Emitted again, with `again: true`, if another node
+   * may have acquired it since, as in a partition: publish the owner again.
    */
   acquired: (event: AddressEvent & { readonly again: boolean }) => void
   /** This node has given the address up. A failed announcement alone does not cause this: see `stateChanged`. */

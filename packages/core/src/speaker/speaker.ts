@@ -158,6 +158,7 @@ export class Speaker implements AsyncDisposable {
       clock,
       membership,
       peers,
+      isOutdated: () => reconciler.outdated !== undefined,
       overtaken: this.#affirm,
     })
     this.claims = this.#claims

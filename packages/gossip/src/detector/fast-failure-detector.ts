@@ -26,6 +26,8 @@ interface FastFailureDetectorOptions {
   readonly clock: Clock
   readonly lag: LocalLag
   readonly settings: WatchSettings
+  /** Called about once a second for a watched member that responds only over TCP. */
+  readonly onStreamOnly?: (name: string) => void
   /** See `MemberOptions`. */
   readonly onPeerSilent?: ((peer: string) => void) | undefined
 }
@@ -90,6 +92,7 @@ export class FastFailureDetector {
     clock,
     lag,
     settings,
+    onStreamOnly,
     onPeerSilent,
   }: FastFailureDetectorOptions) {
     this.#onPeerSilent = onPeerSilent
@@ -140,7 +143,9 @@ export class FastFailureDetector {
       this.#lastSignAt = this.#now()
       target.onProof(this.#now())
       this.#onLifeSign(target, sign)
-      if (target.streamOnlyUntil > 0) this.#streamOnlyUntil = target.streamOnlyUntil
+      if (target.streamOnlyUntil === 0) return
+      this.#streamOnlyUntil = target.streamOnlyUntil
+      onStreamOnly?.(target.name)
     }
     this.#pings = new WatchPings({ swim, prober, settings, onLifeSign })
   }

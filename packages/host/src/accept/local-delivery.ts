@@ -109,6 +109,22 @@ export class LocalDelivery implements Delivery {
     return this.#backend.isSetUp?.(address) ?? this.#backend.stateOf(address) === 'accepted'
   }
 
+  /** Unstable. Resolves once the kernel accepts an address or has refused it, or on abort. */
+  settled(address: string, signal: AbortSignal): Promise<void> {
+    return new Promise(resolve => {
+      const check = (): void => {
+        const isPending = !this.isSetUp(address) && this.#backend.stateOf(address) === 'pending'
+        if (isPending && !signal.aborted) return
+        this.events.off('acceptance:changed', check)
+        signal.removeEventListener('abort', check)
+        resolve()
+      }
+      this.events.on('acceptance:changed', check)
+      signal.addEventListener('abort', check)
+      check()
+    })
+  }
+
   /** Whether an endpoint fails its TCP health check. */
   isFailed(endpoint: TargetEndpoint): boolean {
     return this.#backend.isFailed?.(endpoint) ?? false

@@ -34,6 +34,8 @@ interface HookContext {
   /** Absent: the roles are forgotten with the process. */
   readonly roles?: RoleStore | undefined
   readonly isHandover?: (from: string) => boolean
+  /** A move hook waits for it, because the script may start a server that binds to the VIP. */
+  readonly delivery?: { settled(address: string, signal: AbortSignal): Promise<void> } | undefined
 }
 
 type HookedSpeaker = Pick<Speaker, 'events' | 'node'> &
@@ -127,7 +129,11 @@ export class VipHooks implements Disposable {
 
   /** The call is on record before it begins, so that a crash cannot hide it from this host or from its peers. */
   async #claim(move: Move, signal: AbortSignal, tell: MoveNotifier): Promise<void> {
-    const ends = this.#groups.membersOf(move.address).map(address => this.#speaker.claims?.begin(address))
+    const { delivery } = this.#context
+    const addresses = this.#groups.membersOf(move.address)
+    if (delivery) for (const address of addresses) await delivery.settled(address, signal)
+    if (signal.aborted) return
+    const ends = addresses.map(address => this.#speaker.claims?.begin(address))
     const record = (): void =>
       this.#roles.set(move.address, { claimedAt: this.#context.clock.date().getTime() })
     try {

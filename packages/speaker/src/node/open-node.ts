@@ -145,6 +145,7 @@ async function openParts(
     clock,
     log,
     roles,
+    delivery,
     isHandover: from => isInContact(cluster, from),
   })
   reportUnmatchedSelectors(speaker, () => ({ 'health check': health.checks, hook: vipHooks.selectors }))

@@ -1,6 +1,6 @@
 import type { LocalOutcome, Messages } from '@carillon/core/unstable'
 import type { Clock } from '@carillon/runtime'
-import { changedKeys, cooldownFactor, Debounce } from '@carillon/runtime/unstable'
+import { changedKeys, coalesce, cooldownFactor, Debounce } from '@carillon/runtime/unstable'
 import type { AddressHealth } from '../address-health.ts'
 import type { AddressList } from '../addresses/address-list.ts'
 import type { AddressSource } from '../addresses/address-source.ts'
@@ -50,7 +50,11 @@ export class Observer {
     this.#parts = parts
     this.#adopt = adopt
     this.#updates = new Debounce(clock, () => this.#update())
-    this.#ownership = new Ownership(emit)
+    this.#ownership = new Ownership((name, event) => {
+      // The listeners may write the owner into an external system. That claim ends at once, as far as this node can know.
+      if (name === 'acquired') speaker.claims.begin(event.address)()
+      emit(name, event)
+    })
     this.#failures =
       failOverAfterMs === undefined
         ? undefined
@@ -67,6 +71,13 @@ export class Observer {
       this.#readAnnouncers()
       this.invalidate()
     })
+    // `acquired` waits for the network thread, but not for the states.
+    speaker.events.on(
+      'announcements:changed',
+      coalesce(() => {
+        if (!this.#isStopped) this.#readAnnouncers()
+      }),
+    )
     speaker.events.on('outcomes:changed', addresses => {
       this.#states.invalidate(addresses)
       this.invalidate()

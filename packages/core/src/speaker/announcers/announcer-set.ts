@@ -18,7 +18,7 @@ import { AcceptanceGate } from './acceptance-gate.ts'
 import { addressesBehind, withoutHostPrefix } from './announcement.ts'
 import { AnnouncerRunner } from './announcer-runner.ts'
 import { HeldVips } from './held-vips.ts'
-import { Layer2Acceptance } from './layer2-acceptance.ts'
+import { Layer2Acceptance, runsInThread } from './layer2-acceptance.ts'
 import { hasRoutes, RouteDrain } from './route-drain.ts'
 
 /** Dependencies of `AnnouncerSet` besides the speaker's options. */
@@ -139,6 +139,11 @@ export class AnnouncerSet implements AsyncDisposable {
   /** Whether an announcer only makes this host accept traffic. */
   isDelivery(name: string): boolean {
     return this.#delivering.some(({ announcer }) => announcer.name === name)
+  }
+
+  /** Whether an announcer runs in the network thread. */
+  isThreaded(name: string): boolean {
+    return this.runners.some(({ announcer }) => announcer.name === name && runsInThread(announcer))
   }
 
   /** Resolves when every announcer has started or failed to start. */

@@ -19,6 +19,8 @@ interface ClaimOrderContext extends ClaimSettings {
   readonly clock: Clock
   readonly membership: Membership | undefined
   readonly peers: Peers
+  /** Whether the plan lacks VIPs, because the address list of this node is outdated. */
+  readonly isOutdated: () => boolean
   /** A peer may have claimed these VIPs after this node. Undefined: any VIP. */
   readonly overtaken: (addresses: ReadonlySet<string> | undefined) => void
 }
@@ -175,7 +177,7 @@ export class ClaimOrder implements Disposable {
 
   #report(): void {
     if (this.#isClosed) return
-    const { node, clock } = this.#context
+    const { node, clock, peers, isOutdated } = this.#context
     const byOwner = new Map<string, string[]>()
     for (const address of this.#unreported) {
       const claim = this.#claims.get(address)
@@ -184,12 +186,16 @@ export class ClaimOrder implements Disposable {
       if (isExpired) this.#claims.delete(address)
       this.#unplanned.delete(address)
       if (claim && !planned) this.#unplanned.set(address, clock.now())
-      const owner = planned?.node ?? node
-      if (!claim || isExpired || this.#held.has(address) || owner === node || owner === claim.reported?.to)
-        continue
-      const addresses = byOwner.get(owner) ?? []
-      addresses.push(address)
-      byOwner.set(owner, addresses)
+      if (!claim || isExpired || this.#held.has(address)) continue
+      // Any peer may own a VIP that this node withholds.
+      const owners =
+        !planned && isOutdated() ? peers.others().map(({ name }) => name) : [planned?.node ?? node]
+      for (const owner of owners) {
+        if (owner === node || owner === claim.reported?.to) continue
+        const addresses = byOwner.get(owner) ?? []
+        addresses.push(address)
+        byOwner.set(owner, addresses)
+      }
     }
     // A later change of the owner adds a VIP again.
     this.#unreported.clear()

@@ -4,7 +4,8 @@ import { AcceptanceGate } from './acceptance-gate.ts'
 import type { AnnouncerRunner } from './announcer-runner.ts'
 import type { Delivery } from './delivery.ts'
 
-const runsInThread = (announcer: Announcer): announcer is Announcer & AcceptsInThread =>
+/** Whether an announcer runs in the network thread. */
+export const runsInThread = (announcer: Announcer): announcer is Announcer & AcceptsInThread =>
   'acceptWith' in announcer
 
 /**

@@ -89,6 +89,7 @@ export class Reports implements Disposable {
       membership,
       maxMembers: options.maxReportingMembers ?? 64,
       finderFor: context.finderFor,
+      isThreaded: name => announcers.isThreaded(name),
       isDelivery: name => announcers.isDelivery(name),
       sessions,
       changed: addresses => {

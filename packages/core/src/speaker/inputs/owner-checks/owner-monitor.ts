@@ -246,13 +246,17 @@ export class OwnerMonitor implements Disposable {
 
   #recovered(target: ProbeTarget): void {
     this.#unconfirmedSince.delete(target)
+    const failedInterface = this.#faults.pathFor(target.address)?.interface
     this.#faults.recovered(target)
-    // The owner's other addresses have probably recovered too, so probe them soon.
-    const silent = this.#faults.unansweredOf(target.owner)
-    if (silent.length === 0) return
+    const silent = new Set(this.#faults.unansweredOf(target.owner))
+    if (silent.size === 0) return
     const now = this.#options.clock.now()
-    for (const other of this.#targets.of(target.owner))
-      if (silent.includes(other.address)) this.#targets.prioritize(other, now)
+    for (const other of this.#targets.of(target.owner)) {
+      if (!silent.has(other.address)) continue
+      this.#targets.prioritize(other, now)
+      // Addresses that failed on the same link have probably recovered too. Probing each of them first could take minutes.
+      if (this.#faults.pathFor(other.address)?.interface === failedInterface) this.#faults.recovered(other)
+    }
   }
 
   /**

@@ -12,7 +12,8 @@ import { type LocalOutcome, localOutcomeReader, type OutcomeSources } from './lo
 import { type Outcome, sameOutcome } from './outcome.ts'
 import { OutcomeExchange } from './outcome-exchange.ts'
 
-export interface ClusterOutcomesOptions extends Pick<OutcomeSources, 'finderFor' | 'isDelivery'> {
+export interface ClusterOutcomesOptions
+  extends Pick<OutcomeSources, 'finderFor' | 'isDelivery' | 'isThreaded'> {
   readonly node: string
   readonly clock: Clock
   readonly membership: Membership | undefined

@@ -14,6 +14,8 @@ export interface OutcomeSources {
   readonly finderFor: (protocol: Protocol) => (address: string) => readonly Announcement[]
   /** Whether an announcer only makes this host accept traffic. */
   readonly isDelivery: (announcer: string) => boolean
+  /** Whether an announcer runs in the network thread. */
+  readonly isThreaded: (announcer: string) => boolean
   /** By BGP peer, why its session is down. A session that is only starting is absent. */
   readonly sessionFailures: ReadonlyMap<string, string>
 }
@@ -28,6 +30,7 @@ export function localOutcomeReader({
   plan,
   finderFor,
   isDelivery,
+  isThreaded,
   sessionFailures,
 }: OutcomeSources): (address: string, before: LocalOutcome | undefined) => LocalOutcome | undefined {
   const findLayer2 = finderFor('layer2')
@@ -44,8 +47,16 @@ export function localOutcomeReader({
     return { state, message: error?.message ?? `${announcer} has not announced ${address} yet` }
   }
 
+  /** A program may bind to an address, or publish its owner, as soon as it has acquired it. The network thread must have it by then. */
+  function isBeingSetUp({ announcer = '', status }: Announcement): boolean {
+    const isUntouched = status.state === 'pending' && !status.vip && !status.error
+    return isUntouched && (isDelivery(announcer) || isThreaded(announcer))
+  }
+
   return (address, before) => {
     const worst: { [protocol in Protocol]?: Outcome } = {}
+    const layer2 = findLayer2(address)
+    const isArriving = layer2.some(isBeingSetUp)
     let keys = noKeys
 
     /** The announcers of local delivery come last. */
@@ -55,7 +66,7 @@ export function localOutcomeReader({
       // A route counts only once a router has it.
       const acquires =
         outcome.state === 'announced' || (outcome.state === 'pending' && !found.advertisement.options.peers)
-      const acquired = acquires ? ownKeys : ownKeys.filter(key => before?.keys.includes(key))
+      const acquired = acquires && !isArriving ? ownKeys : ownKeys.filter(key => before?.keys.includes(key))
       if (isOwn && acquired.length > 0)
         keys = keys === noKeys ? acquired : [...new Set([...keys, ...acquired])]
       const known = worst[protocol]
@@ -64,7 +75,7 @@ export function localOutcomeReader({
       if (known || isOwn || outcome.state === 'failed') worst[protocol] = outcome
     }
 
-    for (const found of findLayer2(address)) {
+    for (const found of layer2) {
       const { key, services } = found.advertisement
       add('layer2', found, key === undefined ? services : [key])
     }

@@ -99,7 +99,9 @@ function serviceOf(findings: NodeFindings, { faults, advice }: VipFindings): Ser
   // A report of success may follow a `failed` fault before that is resolved.
   if (lost && (lost.code !== 'failed' || !outcome)) {
     const cause = lost.code === 'failed' ? 'announcementFailed' : 'unreachable'
-    return { serves: 'no', cause, message: lost.message, advice: lost.advice }
+    // Until a second node confirms the silence, the port of the probing node may be at fault.
+    const isUnconfirmed = lost.code === 'silent' && !hasLinkProblem
+    return { serves: isUnconfirmed ? 'unknown' : 'no', cause, message: lost.message, advice: lost.advice }
   }
   if (hasLinkProblem) return { serves: 'unknown', ...linkProblem(findings) }
   if (outcome?.state === 'announced' || outcome?.isPartial) return { serves: 'yes' }
