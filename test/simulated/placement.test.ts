@@ -164,3 +164,20 @@ it('the types catch a misspelled event, and an announcer for other data', () => 
   }
   expectTypeOf(compiles).toBeFunction()
 })
+
+it('a healthy node with another list counts as the standby, and takes over when the check of the owner fails', async () => {
+  const { site, speaker } = await controllers([])
+  const failing = new Set<string>()
+  for (const name of names) {
+    const entry = { ...web, preferredNodes: ['a', 'b'], healthCheck: () => !failing.has(name) }
+    speaker(name).setAddresses(name === 'a' ? [entry, ...others] : [entry])
+  }
+  await site.run(8000)
+  expect(speaker('a').state('web')?.verdict).toMatchObject({ state: 'serving', nodes: ['a'] })
+  failing.add('a')
+  await site.run(4000)
+  expect(site.holders(web.address)).toEqual(['b'])
+  for (const name of ['c', 'b']) failing.add(name)
+  await site.run(8000)
+  expect(site.holders(web.address)).toEqual(['b'])
+})

@@ -81,6 +81,7 @@ export class Reconciler implements Disposable {
     | { readonly find: (applied: AppliedPlan) => ReadonlySet<string>; readonly ids: ReadonlySet<string> }
     | undefined
   #outdated: OutdatedList | undefined
+  #rivals: AppliedPlan['rivals']
   #divergentNodes = noNames
 
   constructor(options: SpeakerOptions, context: ReconcilerContext) {
@@ -167,6 +168,11 @@ export class Reconciler implements Disposable {
     return this.#divergentNodes
   }
 
+  /** For each address, the best of the divergent nodes. */
+  get rivals(): AppliedPlan['rivals'] {
+    return this.#rivals
+  }
+
   /** Returns the addresses of the latest plan that fail over to this node if their owner fails. */
   standbyAddresses(): readonly StandbyAddress[] {
     return this.#engine.standbyAddresses(this.#options.node)
@@ -217,6 +223,7 @@ export class Reconciler implements Disposable {
     }
     const fromPeers = this.#metadata.update(this.#conditions.own, { ...common, snapshot, specs })
     this.#divergentNodes = fromPeers.apart ?? noNames
+    this.#rivals = fromPeers.rivals
     // 3. Elect.
     const inputs: EngineInputs = {
       specs: this.#metadata.withoutOutdated(specs),
@@ -296,7 +303,7 @@ export class Reconciler implements Disposable {
   /** Call once the announcers have the plan. With sticky ownership, this claims the addresses that this node holds. */
   applied(plan: Plan, vips: HeldVips): void {
     this.#stickyOwners?.update(plan, vips)
-    this.#applied = { plan, vips }
+    this.#applied = { plan, vips, rivals: this.#rivals }
     // A peer may have recovered, which only this plan shows.
     const kept = this.#kept
     if (kept && !sameSet(kept.ids, kept.find(this.#applied))) this.#context.changed()

@@ -107,6 +107,7 @@ export class Reports implements Disposable {
       isUnconfirmed: () => inputs.rejoin.policy.isIsolated || inputs.rejoin.policy.isPaused,
       probes: () => announcers.vips.stateFinder(),
       // Labels also select the nodes of BGP advertisements, for which the engine has no version.
+      rivals: () => context.reconciler.rivals,
       selection: () =>
         this.#active?.vips.config.peers.length
           ? this.#active.plan.nodes

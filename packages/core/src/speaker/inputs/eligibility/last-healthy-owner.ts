@@ -1,5 +1,6 @@
 import type { Plan } from '@carillon/model'
 import { HealthCheckFailures, type VipSpecs } from '@carillon/model/unstable'
+import type { Winner } from '@carillon/runtime'
 import type { HeldVips } from '../../announcers/held-vips.ts'
 import type { Failure } from './unhealthy-addresses.ts'
 
@@ -7,6 +8,8 @@ import type { Failure } from './unhealthy-addresses.ts'
 export interface AppliedPlan {
   readonly plan: Plan
   readonly vips: Pick<HeldVips, 'withholds'>
+  /** For each address, the best of the nodes with another election config. They are no candidates of this plan. */
+  readonly rivals: ReadonlyMap<string, Winner> | undefined
 }
 
 /**
@@ -21,13 +24,15 @@ export function keptAsLastHealthyOwner(
   node: string,
   failures: ReadonlyMap<string, readonly Failure[]>,
   specs: VipSpecs,
-  { plan, vips }: AppliedPlan,
+  { plan, vips, rivals }: AppliedPlan,
 ): ReadonlySet<string> {
   const checks = HealthCheckFailures.in(plan.nodes)
 
   function mayKeep(id: string, { address, isStrict }: Failure): boolean {
     if (isStrict || plan.addresses.get(address)?.node !== node || vips.withholds(address)) return false
     const failing = new Set([node, ...checks.of(address).map(failure => failure.node)])
+    const rival = rivals?.get(address)
+    if (rival && !failing.has(rival.node)) return false
     const placement = plan.services.get(id)?.placements.find(({ addresses }) => addresses.includes(address))
     return placement?.succession().every(candidate => failing.has(candidate)) === true
   }

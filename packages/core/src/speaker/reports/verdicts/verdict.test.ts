@@ -44,7 +44,12 @@ it.each<[string, Partial<VipFindings>, string]>([
     { announcers: [node('a', { outcome: undefined })] },
     'unknown notReported',
   ],
-  ['a silent owner', { faults: [fault('silent')] }, 'down unreachable'],
+  ['an owner that is silent for one peer', { faults: [fault('silent')] }, 'unknown unreachable'],
+  [
+    'an owner whose silence is confirmed',
+    { faults: [fault('silent')], announcers: [node('a', { hasLinkProblem: true })] },
+    'down unreachable',
+  ],
   ['a silent former owner', { faults: [fault('silent', 'b')] }, 'serving'],
   ['a duplicate IP', { faults: [fault('conflict')] }, 'degraded conflict'],
   ['a failing hook', { faults: [fault('hook')] }, 'degraded hook'],

@@ -11,6 +11,7 @@ export interface VerdictsOptions extends Pick<Observations, 'node' | 'messages' 
   readonly metrics: Metrics
   readonly faults: () => readonly AddressFault[]
   readonly isUnconfirmed: () => boolean
+  readonly rivals: () => Observations['rivals']
   /** Returns `Observations.probeOf` for this moment. */
   readonly probes: () => Observations['probeOf']
   /** Changes if the labels of a node may have changed a verdict. */
@@ -88,7 +89,7 @@ export class Verdicts implements Disposable {
   #update(): void {
     const plan = this.#plan
     if (!plan) return
-    const { faults, isUnconfirmed, probes } = this.#options
+    const { faults, isUnconfirmed, probes, rivals } = this.#options
     const stale = this.#takeStale(plan)
     if (stale.size === 0) return
     const observations = {
@@ -96,6 +97,7 @@ export class Verdicts implements Disposable {
       plan,
       faults: byAddress(faults()),
       isUnconfirmed: isUnconfirmed(),
+      rivals: rivals(),
       probeOf: probes(),
     }
     const changes = new Map<string, VipVerdict | undefined>()
@@ -114,10 +116,10 @@ export class Verdicts implements Disposable {
   }
 
   #takeStale(plan: Plan): ReadonlySet<string> {
-    const { isUnconfirmed, selection, outcomes } = this.#options
+    const { isUnconfirmed, selection, outcomes, rivals } = this.#options
     const last = this.#last
     const faults = this.#options.faults()
-    const conditions = [isUnconfirmed(), outcomes.areExchanged, selection(), ...conditionsIn(plan)]
+    const conditions = [isUnconfirmed(), outcomes.areExchanged, selection(), rivals(), ...conditionsIn(plan)]
     this.#last = { plan, faults, conditions }
     const stale = new Set([...this.#stale, ...changedKeys(last?.plan.addresses, plan.addresses)])
     this.#stale.clear()

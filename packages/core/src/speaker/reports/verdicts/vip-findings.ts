@@ -14,6 +14,8 @@ export interface Observations {
   readonly outcomes: Pick<ClusterOutcomes, 'of' | 'areExchanged'>
   /** By address. */
   readonly faults: ReadonlyMap<string, readonly AddressFault[]>
+  /** For each address, the best of the nodes with another election config. */
+  readonly rivals: ReadonlyMap<string, { readonly node: string }> | undefined
   /** This node is isolated, or was paused. */
   readonly isUnconfirmed: boolean
   /** The result of this node's probes for a VIP. */
@@ -39,7 +41,7 @@ export function findingsFor(address: string, observations: Observations): VipFin
     outcome: outcomes.of(node, address),
   })
   const names = owner === undefined ? routersOf(address, services, observations) : [owner]
-  const standby = owner === undefined ? undefined : plan.standbyFor(address)
+  const standby = owner === undefined ? undefined : standbyOf(address, owner, observations)
   const announcers = names.map(findingsOf)
   return {
     announcers,
@@ -51,6 +53,12 @@ export function findingsFor(address: string, observations: Observations): VipFin
     isolation: isolationFor(address, owner, observations),
     advice: messages.advice,
   }
+}
+
+/** A node with another configuration takes over too, as during a rolling reload. */
+function standbyOf(address: string, owner: string, { plan, rivals }: Observations): string | undefined {
+  const rival = rivals?.get(address)?.node
+  return plan.standbyFor(address) ?? (rival === owner ? undefined : rival)
 }
 
 /** The nodes that should announce an address by BGP. */
