@@ -69,7 +69,7 @@ export function serve(port: ThreadPort, host: NetworkThreadHost): void {
   }
   const statusChanged = (status: AnnouncementStatus): void => {
     // Local programs must reach the host that this node defers to. Any other VIP is accepted while it is probed for.
-    if (status.vip?.name === 'deferring') claims?.release(status.address)
+    if (status.vip?.name === 'deferring') claims?.defer(status.address)
     else claims?.claim(status.address)
     report(status)
   }

@@ -8,6 +8,8 @@ const maxWaiting = 32
 export class VipClaims implements AcceptanceCheck {
   readonly #acceptance: Acceptance
   readonly #claims = new Set<string>()
+  /** Another host answers the clients for these. A frame on a second interface must not bring them back. */
+  readonly #deferred = new Set<string>()
   readonly #waiting = new Map<string, Map<unknown, () => void>>()
   readonly #unsent: string[] = []
   readonly #send = coalesce(() => this.#acceptance.emit('claimed', this.#unsent.splice(0)))
@@ -18,6 +20,7 @@ export class VipClaims implements AcceptanceCheck {
   }
 
   isAccepted(address: string): boolean {
+    if (this.#deferred.has(address)) return false
     // A VIP that is still on lo from an earlier time must not be removed now.
     this.claim(address)
     return this.#acceptance.isAccepted(address)
@@ -32,14 +35,24 @@ export class VipClaims implements AcceptanceCheck {
   claim(address: string): void {
     if (this.#claims.has(address)) return
     this.#claims.add(address)
+    this.#deferred.delete(address)
     this.#acceptance.claims.add(address)
     this.#notify(address)
+    // No report will follow for a VIP that has stayed on lo during its deferral.
+    this.#resume([address])
+  }
+
+  /** Releases a VIP until the next `claim`. */
+  defer(address: string): void {
+    this.release(address)
+    this.#deferred.add(address)
   }
 
   release(address: string): void {
+    this.#deferred.delete(address)
+    this.#waiting.delete(address)
     if (!this.#claims.has(address)) return
     this.#claims.delete(address)
-    this.#waiting.delete(address)
     this.#acceptance.claims.delete(address)
     this.#notify(address)
   }

@@ -282,12 +282,12 @@ export class Speaker implements AsyncDisposable {
     this.#announce(vips, plan, liveness.alive)
     // 4. Reports
     this.#reports.applied(vips, plan, liveness.alive)
-    this.events.emit('plan:changed', plan)
     const { rejoin, uplinks } = this.#inputs
     this.#claims.update(plan, this.#announcers.vips.held, {
       isIsolated: rejoin.policy.isIsolated,
       doUplinksReply: uplinks.doAllReply,
     })
+    this.events.emit('plan:changed', plan)
   }
 
   /** Passes a plan to the announcers, and the VIPs that this node then holds to the parts that watch over them. */
