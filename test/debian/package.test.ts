@@ -113,7 +113,7 @@ describeLab('Debian package', ['dpkg-deb', 'curl', 'nft', 'systemd-analyze', 'ns
   it('forwards connections with nftables when CARILLON_ACCEPT is forward', async () => {
     await onAll(manifests)
     const change =
-      "sed -i 's/--address [0-9.]* //; $ a Environment=CARILLON_ACCEPT=forward' /etc/carillon/service.conf"
+      "sed -i '/^addresses:/,$ d' /etc/carillon/carillon.yaml && echo Environment=CARILLON_ACCEPT=forward >> /etc/carillon/service.conf"
     await onAll(`${change} && systemctl daemon-reload && systemctl restart carillon`)
     const owner = await answer()
     expect(await net.ipIn(owner, '-br', 'address', 'show', 'lo')).not.toContain('192.168.1.240')

@@ -97,7 +97,9 @@ export class Lab implements AsyncDisposable {
     [command = '', ...args]: readonly string[],
     { name = host, ...options }: SpawnOptions & { readonly name?: string } = {},
   ): LabProcess {
-    const launched = new LabProcess(this.net.spawn(host, command, args, options))
+    // A speaker with hooks stores its roles, which must reach neither this machine's state nor a later test.
+    const env = { STATE_DIRECTORY: join(this.folder, 'state'), ...(options.env ?? process.env) }
+    const launched = new LabProcess(this.net.spawn(host, command, args, { ...options, env }))
     this.processes.set(name, launched)
     return launched
   }

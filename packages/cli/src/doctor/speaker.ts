@@ -28,8 +28,9 @@ export function checkSpeaker(status: SpeakerStatus | undefined): readonly Findin
     ({ verdict }) => !local.has(verdict.message),
   )
   return [
-    ...problems.map(({ subject, verdict: { state, message, advice } }) =>
-      finding('', state === 'down' ? 'error' : 'warning', `${subject}: ${message}`, advice),
+    // An error would change the exit code, which is about this host. The cause of a verdict may be elsewhere.
+    ...problems.map(({ subject, verdict: { message, advice } }) =>
+      finding('', 'warning', `${subject}: ${message}`, advice),
     ),
     ...(obstacles.length === 0
       ? [finding('', 'ok', 'eligible for all of its roles')]

@@ -37,9 +37,7 @@ export function AlertList({
       </h2>
       {items.length === 0 ? (
         <p class="calm">
-          {searching
-            ? 'No alert matches.'
-            : 'No alerts. Every Service has an address, and every address is announced.'}
+          {searching ? 'No alert matches.' : 'No alerts. Every address is assigned and announced.'}
         </p>
       ) : (
         <ul>
