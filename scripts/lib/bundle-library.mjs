@@ -34,10 +34,6 @@ const keepPlaces = {
   setup({ onLoad, onResolve }) {
     const namespace = 'original-url'
     onResolve({ filter: /^original-url$/ }, ({ path }) => ({ path, namespace, sideEffects: false }))
-    // A small CommonJS module, whose import would cost a twentieth of the total: Node must load a parser for it.
-    onResolve({ filter: /^eventemitter3$/ }, ({ path }) => ({
-      path: createRequire(at('package.json')).resolve(path),
-    }))
     onLoad({ filter: /./, namespace }, () => ({ contents: originalUrl }))
     onLoad({ filter: /\.js$/, namespace: 'file' }, ({ path }) => {
       const text = readFileSync(path, 'utf8')

@@ -177,7 +177,9 @@ it('a healthy node with another list counts as the standby, and takes over when 
   failing.add('a')
   await site.run(4000)
   expect(site.holders(web.address)).toEqual(['b'])
-  for (const name of ['c', 'b']) failing.add(name)
-  await site.run(8000)
+  for (const name of ['c', 'b']) {
+    failing.add(name)
+    await site.run(4000)
+  }
   expect(site.holders(web.address)).toEqual(['b'])
 })

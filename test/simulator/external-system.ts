@@ -13,8 +13,15 @@ interface FaultState {
 
 /** The report of a peer's claim may be delayed by this much, which makes the claim look that much newer. */
 const reportMs = 5000
-/** These can delay a TCP connection between nodes that count each other as alive. */
-const pathFaults: readonly Fault['kind'][] = ['cutOneWay', 'cutPath', 'closeInboundPort', 'closeOutboundPort']
+/** These can delay a report that its sender has already written. */
+const pathFaults: readonly Fault['kind'][] = [
+  'freeze',
+  'pause',
+  'cutOneWay',
+  'cutPath',
+  'closeInboundPort',
+  'closeOutboundPort',
+]
 
 /** A floating IP or DNS record for each VIP and kind of writer. All nodes reach it at all times, and the last write wins. */
 export class ExternalSystem {

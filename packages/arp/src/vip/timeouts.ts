@@ -23,6 +23,8 @@ export const timeouts = {
   deferMs: 300,
   /** From another host's announcement until this node probes. If a partition has just healed, gossip settles the conflict first. */
   contestMs: 500,
+  /** A host that defers keeps probing, even if it is overloaded. A probe after this much silence is from a host that was not deferring. */
+  unheardMs: 15_000,
   /** Interval and timeout of the requests that show whether a link works. */
   linkCheckMs: 400,
 } as const

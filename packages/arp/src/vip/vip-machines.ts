@@ -26,6 +26,8 @@ interface Machine {
   state: VipState
   readonly requests: Uint8Array[]
   cancel?: () => void
+  /** When another host has last probed for the VIP. */
+  otherProbeAt?: number
   /** The running series began as `EarlyProbes`, and keeps their timeouts. */
   isEarly?: boolean
 }
@@ -46,6 +48,7 @@ export class VipMachines {
   readonly #machines = new Map<InterfaceAddress, Machine>()
   readonly #links = new Map<InterfaceResponder, LinkMonitor>()
   readonly #early: ReadonlyMap<InterfaceResponder, EarlyProbes>
+  readonly #startedAt: number
   #staggerSlot = 0
 
   /** @param held the addresses that this node has served until now */
@@ -56,6 +59,7 @@ export class VipMachines {
   ) {
     this.#context = context
     this.#early = early
+    this.#startedAt = context.clock.now()
     for (const [responder, probes] of early) {
       const monitor = probes.takeLink()
       if (!monitor) continue
@@ -120,6 +124,12 @@ export class VipMachines {
   /** Another host probes for the VIP. */
   onProbe(entry: InterfaceAddress, mac: Uint8Array): void {
     if (Buffer.compare(mac, entry.responder.link.mac) < 0) this.handle(entry, 'lostTie')
+    const { clock, sender } = this.#context
+    const machine = this.#machineOf(entry)
+    const quietMs = clock.now() - Math.max(entry.announcedAt, machine.otherProbeAt ?? this.#startedAt)
+    machine.otherProbeAt = clock.now()
+    // That host may have had the clients while this node could not hear it, and will now defer to this node's reply.
+    if (machine.state.name === 'active' && quietMs > timeouts.unheardMs) sender.trigger([entry])
   }
 
   handle(entry: InterfaceAddress, event: VipEvent): void {
