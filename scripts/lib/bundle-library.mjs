@@ -32,12 +32,13 @@ const placeOf = path => relative(lib, path).split(sep).join('/')
 const keepPlaces = {
   name: 'keep places',
   setup({ onLoad, onResolve }) {
-    const namespace = 'original-url'
-    onResolve({ filter: /^original-url$/ }, ({ path }) => ({ path, namespace, sideEffects: false }))
-    onLoad({ filter: /./, namespace }, () => ({ contents: originalUrl }))
+    // A file, because the source maps refer to it.
+    const helper = join(lib, 'original-url.js')
+    writeFileSync(helper, originalUrl)
+    onResolve({ filter: /^original-url$/ }, () => ({ path: helper, sideEffects: false }))
     onLoad({ filter: /\.js$/, namespace: 'file' }, ({ path }) => {
       const text = readFileSync(path, 'utf8')
-      if (!text.includes('import.meta')) return undefined
+      if (path === helper || !text.includes('import.meta')) return undefined
       const place = placeOf(path)
       const contents = text
         .replaceAll('import.meta.url', `originalUrl('${place}')`)

@@ -60,9 +60,9 @@ describeLab('the allocating-controller example as a DaemonSet', programs, () => 
     )
     const found: string[] = []
     for (const node of cluster.nodes) {
-      const onLo =
-        (await cluster.net.ipIn(node, '-br', 'address', 'show', 'lo')).match(/(10\.89\.1\.|fd89::1:)\w+/g) ??
-        []
+      // Each address of lo has a local route, and the VIPs of a long list have only that.
+      const routes = await cluster.net.ipIn(node, 'route', 'show', 'table', 'all', 'type', 'local')
+      const onLo = routes.match(/(?<=^local )(10\.89\.1\.|fd89::1:)\w+/gm) ?? []
       const own = owners.flatMap(owner => (owner.node === node ? owner.address : []))
       if (String(onLo.toSorted()) !== String(own.sort())) found.push(`lo of ${node}`)
     }

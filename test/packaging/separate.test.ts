@@ -186,11 +186,14 @@ it.each([
   ['the package carillon', join(readersProject, 'node_modules', 'carillon', 'lib')],
 ])('every module of %s has a source map whose sources are shipped', (_, root) => {
   const modules = readdirSync(root, { recursive: true, encoding: 'utf8' }).filter(file =>
-    /^[^/]+\/dist\/(?!bundle\/).*\.(js|d\.ts)$/.test(file),
+    /^(bundle\/|[^/]+\/dist\/(?!bundle\/)).*\.(js|d\.ts)$/.test(file),
   )
   expect(modules).toContain('gossip/dist/index.js')
   const resolves = (module: string): boolean => {
-    const [, name = 'none'] = /^\/\/# sourceMappingURL=(.*)$/m.exec(readFileSync(module, 'utf8')) ?? []
+    const text = readFileSync(module, 'utf8')
+    // An entry point that only re-exports its bundle has no code of its own.
+    if (/^export \* from '[./]+bundle\/[^']+'\n$/.test(text)) return true
+    const [, name = 'none'] = /^\/\/# sourceMappingURL=(.*)$/m.exec(text) ?? []
     const map = join(dirname(module), name)
     if (!existsSync(map)) return false
     const { sources } = JSON.parse(readFileSync(map, 'utf8')) as { readonly sources: readonly string[] }
