@@ -13,15 +13,6 @@ interface FaultState {
 
 /** The report of a peer's claim may be delayed by this much, which makes the claim look that much newer. */
 const reportMs = 5000
-/** These can delay a report that its sender has already written. */
-const pathFaults: readonly Fault['kind'][] = [
-  'freeze',
-  'pause',
-  'cutOneWay',
-  'cutPath',
-  'closeInboundPort',
-  'closeOutboundPort',
-]
 
 /** A floating IP or DNS record for each VIP and kind of writer. All nodes reach it at all times, and the last write wins. */
 export class ExternalSystem {
@@ -84,11 +75,10 @@ export class ExternalSystem {
     )
   }
 
-  /** A report also waits for the main thread of its receiver, and for a path between two members. */
+  /** A report also waits for the main thread of its receiver. */
   #reportDelayMs(node: string): number {
     const blocks = (this.#situation?.recent ?? []).filter(
-      fault =>
-        (fault.kind === 'blockMainThread' && nameOf(fault.node) === node) || pathFaults.includes(fault.kind),
+      fault => fault.kind === 'blockMainThread' && nameOf(fault.node) === node,
     )
     return blocks.reduce((sum, { ms }) => sum + ms, reportMs)
   }

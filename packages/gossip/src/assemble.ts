@@ -168,6 +168,8 @@ export function assemble(
       if (now === 'confirmed') void pushPull.catchUp().then(() => pushPull.syncLater())
     },
   })
+  // Push/pull can stand in for blocked UDP, but costs too much in a large cluster or an overload.
+  const maySyncOften = (): boolean => swim.dissemination.isSmallCluster && lag.ms === 0
   const failureDetector =
     watch &&
     new FastFailureDetector({
@@ -178,10 +180,10 @@ export function assemble(
       clock,
       lag,
       settings: watch,
-      // The member's gossip is lost too, including changes of its metadata. In a large cluster or an overload, this would cost too much.
+      // The member's gossip is lost too, including changes of its metadata.
       onStreamOnly: peer => {
         const record = swim.members.get(peer)
-        if (record && swim.dissemination.isSmallCluster && lag.ms === 0) void pushPull.syncWith(record, false)
+        if (record && maySyncOften()) void pushPull.syncWith(record, false)
       },
       onPeerSilent: options.onPeerSilent,
     })
@@ -194,6 +196,8 @@ export function assemble(
     },
     refuted: again => {
       if (failureDetector && !again) swim.own.announce()
+      // The first refutation has not arrived, so a firewall may drop this node's UDP.
+      if (again && selfStatus.state === 'confirmed' && maySyncOften()) pushPull.syncLater()
       isolationDetector?.onSuspected()
       notifier.refuted()
     },

@@ -216,14 +216,19 @@ export class ClaimOrder implements Disposable {
     const { clock, membership } = this.#context
     const at = clock.now()
     const claims = addresses.map(address => [address, this.#claims.get(address) as Claim] as const)
-    const ages = claims.map(([address, { running, endedAt }]) => [
-      address,
-      running > 0 ? 0 : Math.floor(at - endedAt),
-    ])
     for (const [, claim] of claims) claim.reported = { to, at }
-    const isSent = await membership?.send?.(to, encodeMessage({ says: 'claimed', ages }))
-    // A message that took long made the claims look newer than they are, which is safe.
-    if (isSent !== false || this.#isClosed) return
+    const send = async (reported: typeof claims): Promise<boolean> => {
+      const now = clock.now()
+      const ages = reported.map(([address, { running, endedAt }]) => [
+        address,
+        running > 0 ? 0 : Math.floor(now - endedAt),
+      ])
+      return (await membership?.send?.(to, encodeMessage({ says: 'claimed', ages }))) !== false
+    }
+    // A report that waits for the end of an outage makes old claims look new. So an empty report waits in its place.
+    const isReachable = await send([])
+    const isSent = isReachable && (await send(claims))
+    if (isSent || this.#isClosed) return
     for (const [address, claim] of claims) {
       claim.reported = undefined
       this.#unreported.add(address)
