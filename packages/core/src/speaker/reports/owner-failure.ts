@@ -26,11 +26,10 @@ export function ownerFailure(
   if (drained) return {}
   const isIneligible = because === 'cannotAnnounce' || because === 'nodeNetworkUnavailable'
   const otherwise = isIneligible ? ({ failure: 'network' } as const) : {}
-  if (
-    !lost ||
-    !(isIneligible || because === 'notOwner' || because === 'otherSubnet' || because === 'syncGroup')
-  )
-    return otherwise
+  // A node with another election config is no candidate here, so its reason says nothing about why it lost.
+  const mayBeOutranked =
+    facts?.apart || because === 'notOwner' || because === 'otherSubnet' || because === 'syncGroup'
+  if (!lost || !(isIneligible || mayBeOutranked)) return otherwise
   const ranges = parsed.get(lost) ?? segmentsOf(lost)
   parsed.set(lost, ranges)
   const covering = ranges.filter(range => addresses.some(address => rangesHave([range], address)))
