@@ -55,5 +55,8 @@ export async function buildReleaseImage(
 /** A global setup for vitest. */
 export async function setup(): Promise<void> {
   // Without root, the upgrade tests are skipped.
-  if (process.getuid?.() === 0) await buildReleaseImage(commit)
+  if (process.getuid?.() !== 0) return
+  await buildReleaseImage(commit)
+  // A build can take longer than the test that needs it may.
+  for (const release of ['420cbd9d', '2bc3f564']) await buildRelease(release)
 }
