@@ -230,7 +230,7 @@ speakers run on a simulated clock, with \`accept: false\` and an announcer that 
     title: 'Patroni',
     topic: 'patroni',
     method:
-      "The [guide's](leased-vip.md#patroni) three hosts, and vip-manager with its defaults, each before a cluster of their own. Patroni has `ttl` 10,\n`loop_wait` 1, `retry_timeout` 4 and `master_start_timeout` 0. Two clients commit every 10 ms, one through DNAT. The rounds take turns with\nthe five faults below and a partition. The manager of the VIP is killed or stopped on the primary, and a switchover follows. Each fault lasts\nuntil 3 s after the promotion. A host counts as a holder while its own programs reach it at the VIP.",
+      "The [guide's](leased-vip.md#patroni) three hosts, and vip-manager with its defaults, each before a cluster of their own. Patroni has `ttl` 10,\n`loop_wait` 1, `retry_timeout` 4 and `master_start_timeout` 0. Two clients commit every 10 ms, one through DNAT. The rounds take turns with\nthe five faults below and a partition. The manager of the VIP is killed or stopped on the primary, and a switchover follows. Each fault lasts\nuntil 3 s after the promotion. A host counts as a holder while its own programs reach it at the VIP.\nCarillon waits for two passes of `/primary`, while vip-manager reads the leader's key in etcd. Other tests kept both cores busy during this run.",
     products: ['Carillon', 'vip-manager'],
     rows: [
       { name: 'time with two holders' },

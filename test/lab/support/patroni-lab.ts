@@ -24,6 +24,8 @@ export type PatroniFault = (typeof patroniFaults)[number]
 
 /** The part of a stay that a sample of `serves-vip.py` stands for. */
 const sampleMs = 20
+/** Replicas that do not stream after this time are copied from the primary again. */
+const repairMs = 30_000
 
 /** Patroni, etcd and PostgreSQL on three hosts, behind the leased VIP of docs/leased-vip.md or behind vip-manager. */
 export class PatroniLab extends Lab {
@@ -140,9 +142,15 @@ export class PatroniLab extends Lab {
 
   /** Resolves to the primary, once both replicas stream from it. */
   async #untilHealthy(): Promise<string> {
+    let repairAt = Date.now() + repairMs
     for (const end = Date.now() + 120_000; Date.now() < end; await pause(500)) {
       const leader = await this.#leaderIfHealthy()
       if (leader) return leader
+      if (Date.now() < repairAt) continue
+      repairAt = Date.now() + repairMs
+      // An old primary can be ahead of the new one even after its rewind. The leader refuses this request.
+      const request = ['-sm', '5', '-d', '{}', 'http://127.0.0.1:8008/reinitialize']
+      for (const host of hosts) await this.net.exec(host, 'curl', request)
     }
     throw new Error(
       `Patroni is not healthy:\n${hosts.map(host => this.log(`patroni ${host}`).slice(-2000)).join('\n')}`,
