@@ -8,6 +8,7 @@ import type { Json } from '../kube/support/json.ts'
 import { kustomized } from '../kube/support/kustomize.ts'
 import { describeLab } from '../lab/support/needs.ts'
 import { SteadyClients } from '../lab/support/steady-clients.ts'
+import { currentImage } from '../support/current-image.ts'
 import { eventually } from '../support/eventually.ts'
 import { previousRelease } from '../support/previous-release.ts'
 
@@ -22,7 +23,6 @@ const programs = [
 ]
 const system = ['--namespace', 'metallb-system']
 const exclusionLabel = 'node.kubernetes.io/exclude-from-external-load-balancers'
-const currentImage = 'carillon:0.2.0'
 const [nodeAs, routerAs] = [64_512, 64_513]
 /** FRR has graceful restart, and honours GRACEFUL_SHUTDOWN. BIRD has neither. */
 const routerAddresses = { frr: '10.89.0.21', bird: '10.89.0.22' } as const
@@ -117,7 +117,6 @@ describeLab('an upgrade of a cluster from the previous release', programs, () =>
   }
 
   beforeAll(async () => {
-    // The current image comes last, because both archives also have the tag of the manifests.
     const images = [previousRelease.archive, ...builtImages()]
     cluster = await KubernetesCluster.start(['iptables', 'nftables', 'iptables'], { images })
     daemons = await Routers.in(cluster.net)

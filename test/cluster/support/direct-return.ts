@@ -1,5 +1,6 @@
 import { readFileSync } from 'node:fs'
 import { fileURLToPath } from 'node:url'
+import { currentImage } from '../../support/current-image.ts'
 import { webService } from './objects.ts'
 import type { ScenarioCluster } from './scenario-cluster.ts'
 
@@ -25,7 +26,7 @@ export const streamServers: object = {
         containers: [
           {
             name: 'stream',
-            image: 'carillon:0.2.0',
+            image: currentImage,
             command: ['node', '--input-type=module', '-e', server, 'stream', '$(NODE)', '8443'],
             env: [{ name: 'NODE', valueFrom: { fieldRef: { fieldPath: 'spec.nodeName' } } }],
             resources: { requests: { cpu: '100m' } },

@@ -3,6 +3,7 @@ import { dirname, join } from 'node:path'
 import { env } from 'node:process'
 import { fileURLToPath } from 'node:url'
 import type { KubeLab } from '../../lab/support/kube-lab.ts'
+import { currentImage } from '../../support/current-image.ts'
 import type { KubernetesCluster } from './cluster.ts'
 
 const source = fileURLToPath(new URL('../../support/metallb-speaker/', import.meta.url))
@@ -69,7 +70,7 @@ const fromField = (variable: string, fieldPath: string): object => ({
 
 /** MetalLB's speakers as Pods, so that they get the same CPU share as Carillon's. The binary is mounted from the host. */
 function speakerObjects(kubeconfig: string, timers: MemberlistTimers): readonly object[] {
-  const image = 'carillon:0.2.0'
+  const image = currentImage
   const settings = `${name}-${timers}`
   const data = {
     secretkey: 'A'.repeat(22),

@@ -1,3 +1,5 @@
+import { currentImage } from '../../support/current-image.ts'
+
 const system = 'metallb-system'
 
 /** A metallb.io object in `metallb-system`. */
@@ -28,7 +30,7 @@ export const webServers = {
         containers: [
           {
             name: 'web',
-            image: 'carillon:0.2.0',
+            image: currentImage,
             command: ['node', '-e', server],
             env: [{ name: 'NODE', valueFrom: { fieldRef: { fieldPath: 'spec.nodeName' } } }],
             // Without a CPU request, the Pod has the lowest CPU weight on the node.
