@@ -166,6 +166,12 @@ describe('kubectl carillon', () => {
       async () => (await fetch(`http://127.0.0.1:${port}/readyz`).catch(() => undefined))?.ok === true,
       ok => ok,
     )
+    // The output changes once, when the session has taken too long.
+    await eventually(
+      'the VIP to count as down',
+      async () => (await fetch(`http://127.0.0.1:${port}/api/v1/status`)).text(),
+      text => text.includes('the BGP session with 127.0.0.1 is down'),
+    )
   })
   beforeEach(context => context.skip(why !== undefined, why))
   afterAll(async () => {
@@ -182,14 +188,14 @@ describe('kubectl carillon', () => {
     const { code, out, err } = await carillon(['status'])
     expect(err).toBe('')
     expect(out).toMatch(/^node-a {2}carillon .*configuration valid/m)
-    expect(out).toMatch(/^default\/web +192\.0\.2\.1 +bgp node-a /m)
+    expect(out).toMatch(/^default\/web +192\.0\.2\.1 +none .* down/m)
     expect(code).toBe(0)
   })
 
   it('supports where, explain, pools and events, and selects a speaker by --node', async () => {
     // The BGP session is never established.
     expect((await runPlugin('where', '192.0.2.1', '--node', 'node-a')).out).toMatch(
-      /^default\/web \(192\.0\.2\.1\) is not announced/,
+      /^error: 192\.0\.2\.1 is down: .*\ndefault\/web \(192\.0\.2\.1\) is not announced/s,
     )
     expect((await runPlugin('explain', 'default/web', '--json')).out).toContain('"asSeenBy": "node-a"')
     expect((await runPlugin('pools')).out).toMatch(/^first +#\.+ +1 +7 /m)
@@ -245,7 +251,7 @@ describe('kubectl carillon', () => {
     it('reaches the speaker through kubectl port-forward', async () => {
       const { code, out, err } = await carillon(['status', '--node', 'node-c'], through())
       expect(err).toBe('')
-      expect(out).toMatch(/^default\/web +192\.0\.2\.1 +bgp node-a /m)
+      expect(out).toMatch(/^default\/web +192\.0\.2\.1 +none .* down/m)
       expect(code).toBe(0)
     })
 
