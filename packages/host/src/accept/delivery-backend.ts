@@ -1,4 +1,4 @@
-import type { Plan } from '@carillon/model'
+import type { Plan, Snapshot } from '@carillon/model'
 import type { CarillonError } from '@carillon/runtime'
 import type { KernelRefusal } from '../refusals/kernel-refusal.ts'
 import type { TargetEndpoint } from './targets.ts'
@@ -23,8 +23,10 @@ export interface DeliveryBackend extends AsyncDisposable {
   start(): Promise<void>
   /** Accepts packets for exactly these addresses. */
   accept(addresses: ReadonlySet<string>): void
+  /** The current resources, if `planned` reads them. Endpoints can change while the plan stays the same. */
+  readonly snapshot?: Snapshot
   /**
-   * Called with each plan, for backends that need more than this host's VIPs. Resolves once the plan is
+   * Called for each new plan or `snapshot`, for backends that need more than this host's VIPs. Resolves once the plan is
    * applied or has failed.
    */
   planned?(plan: Plan): Promise<void>

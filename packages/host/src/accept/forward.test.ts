@@ -3,7 +3,9 @@ import { CarillonError, silentLogger } from '@carillon/runtime'
 import { FakeClock } from '@carillon/runtime/testing'
 import { expect, it } from 'vitest'
 import { KernelReconciler } from '../reconciler/kernel-reconciler.ts'
+import { planned, served } from '../test-support/planned.ts'
 import { ForwardBackend } from './forward.ts'
+import { LocalDelivery } from './local-delivery.ts'
 
 const drops = `table ip filter {
 	chain FORWARD {
@@ -72,4 +74,27 @@ it('replaces the rules of a crashed process in one transaction, and is set up fo
   await loaded
   expect(backend.isSetUp('192.0.2.1')).toBe(true)
   expect(inputs.slice(1)).toEqual([expect.stringMatching(/delete table.*192\.0\.2\.1/s)])
+})
+
+it('forwards to a new endpoint although the plan stays the same', async () => {
+  let { snapshot, plan } = planned(served('web', { '10.244.0.5': 'a' }))
+  const clock = new FakeClock()
+  const inputs: string[] = []
+  const delivery = new LocalDelivery(
+    new ForwardBackend({
+      node: 'a',
+      snapshot: () => snapshot,
+      clock,
+      log: silentLogger,
+      load: async input => String(inputs.push(input)),
+      deleteConnections: async () => {},
+      gossipPort: 7946,
+    }),
+  )
+  delivery.setPlan(plan)
+  await clock.advanceAsync(1)
+  snapshot = planned(served('web', { '10.244.0.6': 'a' })).snapshot
+  delivery.setPlan(plan)
+  await clock.advanceAsync(1)
+  expect(inputs.map(input => input.match(/10\.244\.0\.\d+/)?.[0])).toEqual(['10.244.0.5', '10.244.0.6'])
 })

@@ -111,6 +111,10 @@ export class ForwardBackend implements DeliveryBackend {
     this.#held = this.#options.hold?.()
   }
 
+  get snapshot(): Snapshot {
+    return this.#options.snapshot()
+  }
+
   accept(): void {}
 
   /** Rebuilds the rules from the plan's addresses and the manifests' endpoints. */

@@ -1,5 +1,5 @@
 import type { Delivery, Speaker } from '@carillon/core'
-import type { Advertisement, AnnouncerFactory, ClosableAnnouncer, Plan } from '@carillon/model'
+import type { Advertisement, AnnouncerFactory, ClosableAnnouncer, Plan, Snapshot } from '@carillon/model'
 import { familyOf } from '@carillon/runtime'
 import { EventEmitter } from 'eventemitter3'
 import type { KernelRefusal } from '../refusals/kernel-refusal.ts'
@@ -27,6 +27,7 @@ export class LocalDelivery implements Delivery {
   readonly #announcers: readonly DeliveryAnnouncer[]
   #speaker: Pick<Speaker, 'plan'> | undefined
   #plan: Plan | undefined
+  #snapshot: Snapshot | undefined
   #open: number
   /** The addresses of each active `hold`. */
   readonly #holds = new Set<readonly string[]>()
@@ -73,8 +74,10 @@ export class LocalDelivery implements Delivery {
 
   /** Unstable; see `Delivery`. */
   setPlan(plan: Plan): void {
-    if (plan === this.#plan) return
+    const { snapshot } = this.#backend
+    if (plan === this.#plan && snapshot === this.#snapshot) return
     this.#plan = plan
+    this.#snapshot = snapshot
     void this.#backend.planned?.(plan)
   }
 

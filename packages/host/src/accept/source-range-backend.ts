@@ -54,6 +54,10 @@ export class SourceRangeBackend implements DeliveryBackend {
     return this.#inner.via
   }
 
+  get snapshot(): Snapshot {
+    return this.#options.snapshot()
+  }
+
   get acceptanceId(): number | undefined {
     return this.#inner.acceptanceId
   }
