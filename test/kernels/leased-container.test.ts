@@ -1,14 +1,14 @@
-import { randomBytes } from 'node:crypto'
 import { release } from 'node:os'
 import { execPath } from 'node:process'
 import { setTimeout as pause } from 'node:timers/promises'
 import { fileURLToPath } from 'node:url'
 import { expect, it } from 'vitest'
+import { startLeasedHolders } from '../lab/support/leased-holders.ts'
 import { describeLab } from '../lab/support/needs.ts'
 import { SpeakerLab } from '../lab/support/speaker-lab.ts'
 import { eventually } from '../support/eventually.ts'
 
-const program = (name: string): string => fileURLToPath(new URL(`../lab/programs/${name}`, import.meta.url))
+const writer = fileURLToPath(new URL('../lab/programs/echo-writer.py', import.meta.url))
 const nodes = ['node-a', 'node-b', 'node-c']
 const vip = '10.77.0.100'
 const canReset = release().localeCompare('5.11', 'en', { numeric: true }) >= 0
@@ -39,17 +39,12 @@ describeLab('a leased VIP in front of a container', ['nft', 'python3'], () => {
     ],
   ] as const)('acknowledges no write in the next term if the leader %s', async ([, depose]) => {
     await using lab = await SpeakerLab.build('dnat', { nodes, manifests: '' })
-    const peers = nodes.map(node => lab.address(node)).join()
-    const keyFile = await lab.file('gossip.key', randomBytes(32).toString('base64'))
-    for (const node of nodes)
-      lab.launch(node, [execPath, program('leased-holder.mjs'), node, vip, peers, keyFile])
-    const leaderOtherThan = (other?: string): Promise<string> =>
-      eventually('a leader', () => nodes.find(node => node !== other && lab.log(node).endsWith('holds\n')))
+    const leaderOtherThan = await startLeasedHolders(lab, [vip])
     const first = await leaderOtherThan()
     await startContainer(lab, first)
     // The client ignores the announcements of the next leader.
     await lab.net.ipIn('client', 'neighbour', 'replace', vip, 'dev', 'eth0', 'lladdr', await lab.mac(first))
-    lab.launch('client', ['python3', program('echo-writer.py'), vip, '5432'])
+    lab.launch('client', ['python3', writer, vip, '5432'])
     const acks = (): number => lab.log('client').split('ack').length - 1
     await eventually('acknowledged writes', acks, count => count > 5)
 

@@ -1,26 +1,18 @@
-import { randomBytes } from 'node:crypto'
-import { execPath } from 'node:process'
-import { fileURLToPath } from 'node:url'
 import { expect, it } from 'vitest'
 import { servedBy, waitForServer } from '../lab/support/embedded.ts'
+import { startLeasedHolders } from '../lab/support/leased-holders.ts'
 import { describeLab } from '../lab/support/needs.ts'
 import { SpeakerLab } from '../lab/support/speaker-lab.ts'
-import { eventually } from '../support/eventually.ts'
 
-const program = fileURLToPath(new URL('../lab/programs/leased-holder.mjs', import.meta.url))
 const nodes = ['node-a', 'node-b', 'node-c']
 const vips = ['10.77.0.100', 'fd77::100'] as const
 
 describeLab('a leased VIP', ['curl', 'nft'], () => {
   it('fails over from a stopped leader, whose kernel then passes none of its traffic', async () => {
     await using lab = await SpeakerLab.build('leased', { nodes, manifests: '' })
-    const peers = nodes.map(node => lab.address(node)).join()
-    const keyFile = await lab.file('gossip.key', randomBytes(32).toString('base64'))
-    for (const node of nodes) lab.launch(node, [execPath, program, node, vips.join(), peers, keyFile])
+    const waitForLeader = await startLeasedHolders(lab, vips)
     const leaderOtherThan = async (other?: string): Promise<string> => {
-      const leader = await eventually('a leader', () =>
-        nodes.find(node => node !== other && lab.log(node).endsWith('holds\nholds\n')),
-      )
+      const leader = await waitForLeader(other)
       for (const vip of vips) await waitForServer(lab, vip, leader, { withinMs: 10_000 })
       // The first term of a process loads the announcers, which must not cost it its lease.
       expect(lab.log(leader)).toBe('holds\nholds\n')

@@ -105,7 +105,7 @@ export class FenceRules {
         nft.drop,
       )
     const unconfirm = [...slot, nft.deleteFrom('confirmed')]
-    // An element keeps the timeout of its creation, and `nft` cannot restore one that expires later than that.
+    // An element keeps the timeout of its creation, and `nft` cannot restore an element whose expiry exceeds its timeout.
     const rearm = [...slot, nft.deleteFrom('granted'), ...slot]
     const keepFenced = [...nft.loadMark(0), nft.update('fenced', longestSlotMs + fencedMs)]
     return [

@@ -1,3 +1,4 @@
+import { setImmediate } from 'node:timers/promises'
 import { CarillonError, systemClock } from '@carillon/runtime'
 import { countDown, type Deadline, type Fence } from '@carillon/runtime/unstable'
 import { resetConnections } from '../connections/reset-connections.ts'
@@ -92,6 +93,8 @@ export class KernelFence implements Fence {
   async #create(): Promise<void> {
     const rules = this.#rules
     for (const treatment of natTreatments) {
+      // The lease's renewals need the event loop between the caller's setup and the encoding of the rules.
+      await setImmediate()
       const commands = rules.create(treatment)
       try {
         await this.#commit([...rules.delete(), ...commands]).catch(error => {

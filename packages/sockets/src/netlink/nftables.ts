@@ -1,9 +1,13 @@
 // Encodes the nftables commands that a fence needs. The numbers are from linux/netfilter/nf_tables.h.
-import { type AttributeList, concat, request, u32, writeAttributes } from './attributes.ts'
+import { littleEndian } from '../linux.ts'
+import { concat, request, u32 } from './attributes.ts'
+import { align } from './message.ts'
+
+type Value = number | bigint | string | Uint8Array | Fields | readonly Fields[]
 
 /** Attributes by their number. Integers are big-endian, unlike in rtnetlink. An array is a list of NFTA_LIST_ELEM. */
 export interface Fields {
-  readonly [type: number]: number | bigint | string | Uint8Array | Fields | readonly Fields[]
+  readonly [type: number]: Value
 }
 
 /** One message of a transaction. */
@@ -13,33 +17,63 @@ const NESTED = 0x8000
 const [REQUEST, ACK, EXCL, CREATE, APPEND] = [0x1, 0x4, 0x200, 0x400, 0x800]
 const [BATCH_BEGIN, BATCH_END, SUBSYSTEM] = [16, 17, 10]
 const INET = 1
+const LIST_ELEM = 1
+const writeU16 = littleEndian ? 'writeUInt16LE' : 'writeUInt16BE'
 
-export function bigEndian(value: number | bigint): Uint8Array {
-  const bytes = Buffer.alloc(8)
-  bytes.writeBigInt64BE(BigInt(value))
-  return typeof value === 'bigint' ? bytes : bytes.subarray(4)
+/** The length of an attribute is a 16-bit field. */
+const maxMessageBytes = 0x1_0000
+
+/** Writes attributes into a zeroed buffer, and returns the offset after the last attribute. */
+function writeFields(out: Buffer, offset: number, fields: Fields): number {
+  let end = offset
+  for (const type in fields) end = writeAttribute(out, end, Number(type), fields[type] as Value)
+  return end
 }
 
-function attributesOf(fields: Fields): AttributeList {
-  return Object.entries(fields).map(([key, value]) => {
-    const type = Number(key)
-    if (typeof value === 'string') return [type, Buffer.from(`${value}\0`)]
-    if (typeof value !== 'object') return [type, bigEndian(value)]
-    if (value instanceof Uint8Array) return [type, value]
-    const nested = Array.isArray(value)
-      ? value.flatMap(item => attributesOf({ 1: item }))
-      : attributesOf(value)
-    return [type | NESTED, writeAttributes(nested)]
-  })
+function writeAttribute(out: Buffer, offset: number, type: number, value: Value): number {
+  const isNested = typeof value === 'object' && !(value instanceof Uint8Array)
+  const end = writeValue(out, offset + 4, value)
+  out[writeU16](end - offset, offset)
+  out[writeU16](isNested ? type | NESTED : type, offset + 2)
+  return align(end)
+}
+
+function writeValue(out: Buffer, offset: number, value: Value): number {
+  if (typeof value === 'number') return out.writeUInt32BE(value >>> 0, offset)
+  if (typeof value === 'bigint') return out.writeBigInt64BE(value, offset)
+  if (typeof value === 'string') return offset + out.write(`${value}\0`, offset)
+  if (value instanceof Uint8Array) {
+    out.set(value, offset)
+    return offset + value.length
+  }
+  if (!Array.isArray(value)) return writeFields(out, offset, value)
+  return value.reduce((end: number, item: Fields) => writeListElement(out, end, item), offset)
+}
+
+/** Rules share most of their expressions. */
+const encodedElements = new WeakMap<Fields, Uint8Array>()
+
+function writeListElement(out: Buffer, offset: number, element: Fields): number {
+  const encoded = encodedElements.get(element)
+  if (encoded) return writeValue(out, offset, encoded)
+  const end = writeAttribute(out, offset, LIST_ELEM, element)
+  encodedElements.set(element, new Uint8Array(out.subarray(offset, end)))
+  return end
 }
 
 /** Encodes an atomic transaction. The first response with this sequence number is its first error, or else its acknowledgement. */
 export function transaction(commands: readonly Command[], sequence: number): Uint8Array {
   const limit = (kind: number): Uint8Array =>
     request(kind, REQUEST, Uint8Array.of(0, 0, 0, SUBSYSTEM), [], sequence)
+  // A fence has thousands of attributes. An array for each would block the lease's renewals for too long.
+  const body = Buffer.alloc(maxMessageBytes)
   const messages = commands.map(([kind, flags, fields], i) => {
     const all = REQUEST | flags | (i === commands.length - 1 ? ACK : 0)
-    return request((SUBSYSTEM << 8) | kind, all, Uint8Array.of(INET, 0, 0, 0), attributesOf(fields), sequence)
+    body[0] = INET
+    const length = writeFields(body, 4, fields)
+    const message = request((SUBSYSTEM << 8) | kind, all, body.subarray(0, length), [], sequence)
+    body.fill(0, 0, length)
+    return message
   })
   return concat([limit(BATCH_BEGIN), ...messages, limit(BATCH_END)])
 }
