@@ -463,6 +463,29 @@ describe('Speaker', () => {
     expect(metrics.value('metallb_k8s_client_updates_total')).toBe(2)
   })
 
+  it.each([
+    ['a Service without a VIP', 'inner', 0],
+    ['a LoadBalancer', 'web', 1],
+  ])('plans for a new Pod of %s only if needed', async (_, name, expected) => {
+    const sliceOn = (...nodes: string[]): Resource =>
+      resource({
+        apiVersion: 'discovery.k8s.io/v1',
+        kind: 'EndpointSlice',
+        metadata: { name: 'pods', labels: { 'kubernetes.io/service-name': name } },
+        addressType: 'IPv4',
+        endpoints: nodes.map((nodeName, i) => ({ addresses: [`10.244.${i}.1`], nodeName })),
+      })
+    const fixed = [pool([`${v4}/32`]), everywhere, node('node-a'), ...given('web', v4)]
+    const { speaker, source, clock } = stage([...fixed, sliceOn('node-a')], inCluster)
+    await speaker.start()
+    await clock.advanceAsync(5000)
+    let plans = 0
+    speaker.events.on('plan:changed', () => plans++)
+    source.set([...fixed, sliceOn('node-a', 'node-b')])
+    await clock.advanceAsync(5000)
+    expect(plans).toBe(expected)
+  })
+
   it('does not export pool metrics if a controller allocates', async () => {
     const figure = 'metallb_allocator_addresses_total'
     for (const [options, total] of [

@@ -239,7 +239,10 @@ export class Speaker implements AsyncDisposable {
    * plans wait for a cooldown proportional to the duration of the last plan, which bounds their CPU share.
    */
   readonly #scheduleEdit = (): void => {
-    if (!this.#closed) this.#plans.within(Math.max(0, this.#cooldownUntil - this.#options.clock.now()))
+    if (this.#closed) return
+    const { source, clock } = this.#options
+    const isAbsorbed = this.#vips.absorb(source.current())
+    if (!isAbsorbed) this.#plans.within(Math.max(0, this.#cooldownUntil - clock.now()))
   }
 
   readonly #sourceFailed = (error: CarillonError): void => {

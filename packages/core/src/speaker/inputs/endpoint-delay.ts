@@ -9,6 +9,10 @@ const keyOf = ({ metadata }: EndpointSlice): string => objectKey(metadata)
 /** Whether an endpoint makes its node a full candidate. */
 type Counts = (endpoint: Endpoint) => boolean
 
+/** Older speakers do not tell terminating endpoints from ready endpoints. */
+const countsWith = (rules: number): Counts =>
+  rules < protocolVersions.terminatingEndpoints ? canServe : isReadyEndpoint
+
 const nodesOf = ({ endpoints }: EndpointSlice, counts: Counts): ReadonlySet<string> =>
   new Set(
     endpoints.flatMap(endpoint =>
@@ -32,33 +36,37 @@ export class EndpointDelay implements Disposable {
   readonly #clock: Clock
   readonly #expiry: Debounce
   #slices: readonly EndpointSlice[] | undefined
-  #visible: readonly EndpointSlice[] = []
+  /** The result of `update`. Undefined after a change. */
+  #visible: readonly EndpointSlice[] | undefined
   readonly #delayed = new Map<string, DelayedSlice>()
 
-  /** @param changed called when hidden endpoints start to count */
-  constructor(clock: Clock, changed: () => void) {
+  /** @param changed called with the slices whose hidden endpoints start to count */
+  constructor(clock: Clock, changed: (slices: readonly EndpointSlice[]) => void) {
     this.#clock = clock
-    this.#expiry = new Debounce(clock, changed)
+    this.#expiry = new Debounce(clock, () => changed(this.#expire()))
   }
 
-  /** Returns the slices without the hidden endpoints. Nothing is hidden in a slice that is seen for the first time. */
+  /** Starts the delays for new endpoints. Nothing is hidden in a slice that is seen for the first time. */
+  track(slices: readonly EndpointSlice[], rules: number): void {
+    if (slices === this.#slices) return
+    this.#trackNewEndpoints(slices, countsWith(rules), this.#clock.now())
+    this.#visible = undefined
+  }
+
+  /** Tracks the slices, and returns them without the hidden endpoints. */
   update(slices: readonly EndpointSlice[], rules: number = latestProtocolVersion): readonly EndpointSlice[] {
-    // Older speakers do not tell terminating endpoints from ready endpoints.
-    const counts = rules < protocolVersions.terminatingEndpoints ? canServe : isReadyEndpoint
-    const now = this.#clock.now()
-    const isSame = slices === this.#slices
-    if (!isSame) this.#trackNewEndpoints(slices, counts, now)
-    const hasExpired = this.#expire(now)
-    if (isSame && !hasExpired) return this.#visible
-    const hiding = new Map(Array.from(this.#delayed.values(), ({ slice, nodes }) => [slice, nodes]))
-    this.#visible =
-      hiding.size === 0
-        ? slices
-        : slices.map(slice => {
-            const nodes = hiding.get(slice)
-            return nodes ? withoutEndpointsOn(slice, nodes, counts) : slice
-          })
+    this.track(slices, rules)
+    this.#expire()
+    this.#visible ??= this.#withoutHidden(slices, countsWith(rules))
     return this.#visible
+  }
+
+  #withoutHidden(slices: readonly EndpointSlice[], counts: Counts): readonly EndpointSlice[] {
+    if (this.#delayed.size === 0) return slices
+    const visible = slices.slice()
+    for (const { slice, nodes } of this.#delayed.values())
+      visible[slices.indexOf(slice)] = withoutEndpointsOn(slice, nodes, counts)
+    return visible
   }
 
   #trackNewEndpoints(slices: readonly EndpointSlice[], counts: Counts, now: number): void {
@@ -79,21 +87,23 @@ export class EndpointDelay implements Disposable {
     }
   }
 
-  /** Removes elapsed delays and schedules the next expiry. Returns whether any delay elapsed. */
-  #expire(now: number): boolean {
-    let hasExpired = false
+  /** Removes elapsed delays and schedules the next expiry. Returns the slices with an elapsed delay. */
+  #expire(): readonly EndpointSlice[] {
+    const now = this.#clock.now()
+    const expired: EndpointSlice[] = []
     this.#expiry.cancel()
-    for (const [key, { nodes }] of this.#delayed) {
+    for (const [key, { slice, nodes }] of this.#delayed) {
       for (const [node, at] of nodes) {
         if (at > now) this.#expiry.within(at - now)
         else {
           nodes.delete(node)
-          hasExpired = true
+          expired.push(slice)
+          this.#visible = undefined
         }
       }
       if (nodes.size === 0) this.#delayed.delete(key)
     }
-    return hasExpired
+    return expired
   }
 
   [Symbol.dispose](): void {

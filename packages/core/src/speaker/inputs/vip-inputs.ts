@@ -5,14 +5,22 @@ import {
   type ClassOptions,
   type Config,
   ConfigParser,
+  type EndpointSlice,
   type LabelMap,
   type NodeAddresses,
   type Problem,
   type Snapshot,
   StatusAssignments,
 } from '@carillon/model'
-import { nodeAddresses, protocolVersions, ResourceCompiler, type VipSpecs } from '@carillon/model/unstable'
-import { sameList } from '@carillon/runtime/unstable'
+import {
+  nodeAddresses,
+  protocolVersions,
+  ResourceCompiler,
+  serviceOf,
+  type VipSpec,
+  type VipSpecs,
+} from '@carillon/model/unstable'
+import { diffLists, sameList } from '@carillon/runtime/unstable'
 import type { CompiledList } from '../../source/source.ts'
 import type { ElectionConfig } from '../election/election-config.ts'
 import { ElectionConfigWriter } from '../election/election-config-writer.ts'
@@ -58,6 +66,12 @@ interface VipInputsContext {
 const noLabels: LabelMap = {}
 const noPools: Allocation['pools'] = []
 
+function differsOnlyInEndpoints(before: Snapshot, after: Snapshot): boolean {
+  const lists = Object.keys({ ...before, ...after }) as (keyof Snapshot)[]
+  const changed = lists.filter(list => before[list] !== after[list])
+  return sameList(changed, ['endpointSlices'])
+}
+
 /** Compiles the source to VIP specifications, from MetalLB's resources or from an address list. */
 export class VipInputs implements Disposable {
   readonly #options: SpeakerOptions
@@ -72,17 +86,49 @@ export class VipInputs implements Disposable {
   /** The labels of this node if it has no Node object. */
   readonly #hostLabels: LabelMap
   #nodeAddresses: { readonly inputs: readonly unknown[]; readonly result: NodeAddresses } | undefined
+  /** The newest snapshot that is known to compile to `specs`. */
+  #compiled: Pick<Vips, 'snapshot' | 'specs'> | undefined
   #ofList: { readonly inputs: readonly unknown[]; readonly result: Configuration } | undefined
 
   constructor(options: SpeakerOptions, context: VipInputsContext) {
     const { node, clock, assignments, standalone = false } = options
-    const { classes, changed } = context
+    const { classes } = context
     this.#options = options
     this.#context = context
     this.#allocator =
       assignments === 'adopt' ? new StatusAssignments(classes) : new Allocator({ ...classes, standalone })
-    this.#endpointDelay = standalone ? undefined : new EndpointDelay(clock, changed)
+    this.#endpointDelay = standalone
+      ? undefined
+      : new EndpointDelay(clock, slices => this.#endpointsSettled(slices))
     this.#hostLabels = standalone ? { 'kubernetes.io/hostname': node } : noLabels
+  }
+
+  /**
+   * Takes the source's new snapshot without a plan if only the endpoints of Services without a VIP have changed, as with most Pods
+   * of a cluster. Returns false if `update` is needed.
+   */
+  absorb(snapshot: Snapshot): boolean {
+    const before = this.#compiled
+    // Standalone hosts hash their EndpointSlices into the election config.
+    if (!before || !this.#endpointDelay) return false
+    if (!differsOnlyInEndpoints(before.snapshot, snapshot)) return false
+    const { removed, added } = diffLists(before.snapshot.endpointSlices, snapshot.endpointSlices)
+    if ([...removed, ...added].some(slice => this.#specOf(slice)?.assignment.state === 'assigned'))
+      return false
+    this.#endpointDelay.track(snapshot.endpointSlices, this.#context.peers.protocolVersion)
+    this.#compiled = { snapshot, specs: before.specs }
+    return true
+  }
+
+  #specOf(slice: EndpointSlice): VipSpec | undefined {
+    return this.#compiled?.specs.get(serviceOf(slice) ?? '')
+  }
+
+  /** The nodes of the endpoints affect an election only with the policy Local. */
+  #endpointsSettled(slices: readonly EndpointSlice[]): void {
+    const isLocal = (slice: EndpointSlice): boolean =>
+      this.#specOf(slice)?.service?.spec.externalTrafficPolicy === 'Local'
+    if (slices.some(isLocal)) this.#context.changed()
   }
 
   update(): Vips {
@@ -137,6 +183,7 @@ export class VipInputs implements Disposable {
       { snapshot: resources, config, allocation, standalone, rules },
       allocation.changed,
     )
+    this.#compiled = { snapshot, specs }
     return { specs, pools: allocation.pools }
   }
 

@@ -49,11 +49,13 @@ export class Evaluation {
     const ids = addresses.flatMap(address => relations.holdersOf(address))
     const hasOtherNodes = before.#cluster !== this.#cluster
     const hasOtherIsolation = before.#isIsolated !== this.#isIsolated
-    if (!hasOtherNodes && !hasOtherIsolation) return ids
     const hasHealthFailures = !before.#healthFailures.isEmpty || !this.#healthFailures.isEmpty
+    // With terminating endpoints or a failing check, a node withdraws its routes only if another node can announce them.
+    if (hasOtherNodes) for (const id of relations.terminating) ids.push(id)
+    const affectsAllRoutes = hasOtherNodes && hasHealthFailures
+    if (!affectsAllRoutes && !hasOtherIsolation) return ids
     for (const { id, bgp, syncGroup } of specs.values()) {
-      // A node withdraws its routes for such reasons only if another node can announce them.
-      if (hasOtherNodes && bgp && (hasHealthFailures || bgp.terminating)) ids.push(id)
+      if (affectsAllRoutes && bgp) ids.push(id)
       if (hasOtherIsolation && syncGroup !== undefined) ids.push(id)
     }
     return ids

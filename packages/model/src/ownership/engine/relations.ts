@@ -34,6 +34,7 @@ class Index {
 export class Relations {
   readonly #byAddress = new Index()
   readonly #bySyncGroup = new Index()
+  readonly #terminating = new Set<string>()
   #specs: VipSpecs = new Map()
 
   /** Returns the `changed` ids, and the ids that were related to them. */
@@ -54,6 +55,12 @@ export class Relations {
     if (!spec) return
     for (const address of heldBy(spec)) this.#byAddress[change](address, spec.id)
     if (spec.syncGroup !== undefined) this.#bySyncGroup[change](spec.syncGroup, spec.id)
+    if (spec.bgp?.terminating) this.#terminating[change](spec.id)
+  }
+
+  /** The ids of the routed specifications for which some node has only terminating endpoints. */
+  get terminating(): ReadonlySet<string> {
+    return this.#terminating
   }
 
   /** The ids of the specifications that have an address, sorted. */
