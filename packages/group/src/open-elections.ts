@@ -1,3 +1,4 @@
+import { preloadVipModules } from '@carillon/runtime/unstable'
 import { defaultQuorumLeaseMs, type ElectionOptions } from './election-options.ts'
 import type { Elections } from './elections.ts'
 import { GossipElections, type GossipElectionsOptions } from './gossip-elections.ts'
@@ -10,6 +11,8 @@ export async function openElections(
 ): Promise<Elections> {
   const { leases, quorum, quorumLeaseMs: leaseMs = defaultQuorumLeaseMs, quorumMarginMs: marginMs } = options
   const components = { ...parts, stopTimeoutMs: options.stopTimeoutMs }
+  // The leader of a leased term may hold a VIP.
+  if (quorum !== undefined || leases) preloadVipModules()
   if (quorum !== undefined)
     return new GossipElections({
       ...components,

@@ -39,7 +39,13 @@ export {
   type ThreadPort,
 } from './thread/channel.ts'
 export { shareDeadlines } from './thread/lease-guard.ts'
-export { openWorkerChannel, startNetworkWorker, threadModule } from './thread/network-worker.ts'
+export {
+  openWorkerChannel,
+  preloadVipModules,
+  startNetworkWorker,
+  threadModule,
+  vipThreadModule,
+} from './thread/network-worker.ts'
 export { managePriority, raisePriority } from './thread/realtime-priority.ts'
 export { RunQueueDelay } from './thread/run-queue-delay.ts'
 export { guardAgainstStalls } from './thread/stall-guard.ts'

@@ -17,7 +17,7 @@ import {
   minLogLevel,
   type ThreadConnector,
   threadConnector,
-  threadModule,
+  vipThreadModule,
   writeTelemetry,
 } from '@carillon/runtime/unstable'
 import { EventEmitter } from 'eventemitter3'
@@ -36,7 +36,7 @@ import { serve } from './serve.ts'
 /** Interval between attempts to restart the worker thread. */
 const restartMs = 1000
 
-const workerModule = { url: threadModule('serve', import.meta.url), serve }
+const workerModule = { url: vipThreadModule('serve', import.meta.url), serve }
 
 /** Forces a compile error when `Announcer` gains a method that is neither forwarded nor listed here. */
 type ForwardedAnnouncer = Required<

@@ -8,7 +8,7 @@ import {
   serializeError,
   type ThreadPort,
   threadConnector,
-  threadModule,
+  vipThreadModule,
 } from '@carillon/runtime/unstable'
 import {
   type AcceptedAddresses,
@@ -18,6 +18,8 @@ import {
   type ReconcilerSettings,
 } from './address-reconciler.ts'
 import { kernelLoopback } from './kernel-loopback.ts'
+
+const workerModule = { url: vipThreadModule('accept-thread', import.meta.url), serve }
 
 /** Opens the `AddressReconciler` of a speaker in another thread. */
 export type OpenInThread = (settings: ReconcilerSettings, events: ReconcilerEvents) => AcceptedAddresses
@@ -103,7 +105,7 @@ export function serve(port: ThreadPort, host: NetworkThreadHost): void {
  * VIPs are renewed for as long as that thread answers for them. Undefined without such a thread.
  */
 export function acceptInThread(context: AnnouncerContext): OpenInThread | undefined {
-  const connect = threadConnector(context, { url: threadModule('accept-thread', import.meta.url), serve })
+  const connect = threadConnector(context, workerModule)
   if (!connect) return undefined
   return (settings, events) => {
     const wanted = new Set<string>()

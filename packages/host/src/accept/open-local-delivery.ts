@@ -75,18 +75,17 @@ function createBackend({
       probe,
     })
   }
-  return new SourceRangeBackend(
-    new LoopbackBackend({
-      ...common,
-      node,
-      lifetimeSeconds,
-      openInThread,
-      openFence,
-      pinned,
-      loopback: kernelLoopback(),
-    }),
-    common,
-  )
+  const backend = new LoopbackBackend({
+    ...common,
+    node,
+    lifetimeSeconds,
+    openInThread,
+    openFence,
+    pinned,
+    loopback: kernelLoopback(),
+  })
+  // The address of a term has no source ranges, and starting nft would delay the lease's renewals.
+  return openFence ? backend : new SourceRangeBackend(backend, common)
 }
 
 /**

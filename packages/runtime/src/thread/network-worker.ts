@@ -56,6 +56,23 @@ export function startNetworkWorker(): void {
   if (program) running ??= start(program)
 }
 
+const vipModules: URL[] = []
+
+/** A `threadModule` that serving a VIP needs; see `preloadVipModules`. */
+export function vipThreadModule(name: string, from: string | undefined): URL | undefined {
+  const module = threadModule(name, from)
+  if (module) vipModules.push(module)
+  return module
+}
+
+/**
+ * Makes a running worker load each `vipThreadModule` of the imported packages. During a term, the loading would delay the VIP and
+ * the lease's renewals.
+ */
+export function preloadVipModules(): void {
+  for (const { href } of vipModules) running?.worker.postMessage({ module: href } satisfies OpenRequest)
+}
+
 /**
  * Runs a module in the network worker, and opens a channel to it. Each process has one such thread, reserved
  * for time-critical network work. The module must export `serve` (see `NetworkWorkerModule`). The worker

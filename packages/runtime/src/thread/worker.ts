@@ -9,7 +9,8 @@ import { createThreadHost, type NetworkWorkerModule } from './worker-module.ts'
 /** A request to run a module on a port. */
 export interface OpenRequest {
   readonly module: string
-  readonly port: MessagePort
+  /** Absent: the module is only loaded. */
+  readonly port?: MessagePort
 }
 
 const host = createThreadHost({
@@ -22,8 +23,10 @@ const host = createThreadHost({
 
 parentPort?.on('message', ({ module, port }: OpenRequest) => {
   import(module).then(
-    ({ serve }: NetworkWorkerModule) => serve(port, host),
+    ({ serve }: NetworkWorkerModule) => {
+      if (port) serve(port, host)
+    },
     // Closing the port notifies the other end of the failure.
-    () => port.close(),
+    () => port?.close(),
   )
 })
