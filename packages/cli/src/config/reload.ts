@@ -87,7 +87,8 @@ export class Reloader implements ManifestTranslation {
     if ('problems' in result) return result.problems
     const options = await withPrimaryNames(result.config.options)
     const settings = runSettings(options)
-    const [before, after] = [prerequisitesOf(started.settings), prerequisitesOf(settings)]
+    const before = prerequisitesOf(started.settings)
+    const after = prerequisitesOf(settings)
     const obstacle = Object.keys(before).find(what => differs(before[what], after[what]))
     if (obstacle) return [problem('error', '', `only a restart can change ${obstacle}`)]
     await apply(settings)

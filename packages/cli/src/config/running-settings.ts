@@ -42,7 +42,7 @@ export class RunningSettings implements ChangingText {
     })
   }
 
-  /** The checks of the settings, and those that the leases need. */
+  /** The configured health checks, and a check for the lease of each leased VIP. */
   static checksOf({ checks, leased }: RunSettings, vipLeases: VipLeases): readonly Check[] {
     return [...checks, ...leased.map(address => vipLeases.checkFor(address))]
   }

@@ -177,21 +177,10 @@ export class ClaimOrder implements Disposable {
 
   #report(): void {
     if (this.#isClosed) return
-    const { node, clock, peers, isOutdated } = this.#context
     const byOwner = new Map<string, string[]>()
     for (const address of this.#unreported) {
-      const claim = this.#claims.get(address)
-      const planned = this.#plan?.addresses.get(address)
-      const isExpired = clock.now() - (claim?.reported?.at ?? Number.POSITIVE_INFINITY) > retentionMs
-      if (isExpired) this.#claims.delete(address)
-      this.#unplanned.delete(address)
-      if (claim && !planned) this.#unplanned.set(address, clock.now())
-      if (!claim || isExpired || this.#held.has(address)) continue
-      // Any peer may own a VIP that this node withholds.
-      const owners =
-        !planned && isOutdated() ? peers.others().map(({ name }) => name) : [planned?.node ?? node]
-      for (const owner of owners) {
-        if (owner === node || owner === claim.reported?.to) continue
+      this.#expire(address)
+      for (const owner of this.#recipientsOf(address)) {
         const addresses = byOwner.get(owner) ?? []
         addresses.push(address)
         byOwner.set(owner, addresses)
@@ -201,6 +190,27 @@ export class ClaimOrder implements Disposable {
     this.#unreported.clear()
     this.#forgetUnplanned()
     for (const [owner, addresses] of byOwner) void this.#send(owner, addresses)
+  }
+
+  /** Forgets a claim that was reported long ago, and starts the retention of a claim whose VIP has left the plan. */
+  #expire(address: string): void {
+    const now = this.#context.clock.now()
+    const claim = this.#claims.get(address)
+    this.#unplanned.delete(address)
+    if (!claim) return
+    if (claim.reported && now - claim.reported.at > retentionMs) this.#claims.delete(address)
+    if (!this.#plan?.addresses.has(address)) this.#unplanned.set(address, now)
+  }
+
+  /** The peers that may own a VIP, and have no report of this node's claim yet. */
+  #recipientsOf(address: string): readonly string[] {
+    const { node, peers, isOutdated } = this.#context
+    const claim = this.#claims.get(address)
+    if (!claim || this.#held.has(address)) return []
+    const planned = this.#plan?.addresses.get(address)
+    // Any peer may own a VIP that this node withholds.
+    const owners = !planned && isOutdated() ? peers.others().map(({ name }) => name) : [planned?.node ?? node]
+    return owners.filter(owner => owner !== node && owner !== claim.reported?.to)
   }
 
   /** A VIP may be missing only from this node's plan, while its list is outdated or not read yet. So its claim is kept for a while. */
