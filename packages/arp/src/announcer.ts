@@ -371,7 +371,7 @@ export class Layer2Announcer implements ClosableAnnouncer {
     if (!machines) return undefined
     const states = [...this.#responders.values()].flatMap(({ entries }) => {
       const entry = entries.get(owned)
-      return entry && this.#facesClients(entry) ? { ...machines.stateOf(entry), entry } : []
+      return entry && this.#facesClients(entry) ? { entry, ...machines.stateOf(entry) } : []
     })
     const state =
       states.find(({ name, cause }) => name === 'deferring' && cause === 'claimed') ??

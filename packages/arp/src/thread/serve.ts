@@ -163,9 +163,9 @@ function grouped(statuses: readonly AnnouncementStatus[]): readonly SerializedSt
     else groups.set(key, { status, addresses: [address] })
   }
   return Array.from(groups.values(), ({ status: { state, via, vip, error }, addresses }) => ({
-    ...(vip && { vip }),
     state,
     via,
+    ...(vip && { vip }),
     error: error && serializeError(error),
     addresses: addresses.join(' '),
   }))

@@ -1,4 +1,5 @@
 import type { ClassOptions, Plan, Problem, Reason, SessionStatus } from '@carillon/model'
+import { Debounce } from '@carillon/runtime/unstable'
 import type { EventEmitter } from 'eventemitter3'
 import type { AnnouncerSet } from '../announcers/announcer-set.ts'
 import type { Reconciler } from '../election/reconciler.ts'
@@ -53,6 +54,8 @@ export class Reports implements Disposable {
   readonly #outdated: OutdatedAddresses
   /** Absent in Kubernetes, where nodes come and go. */
   readonly #preferredHosts: PreferredHosts | undefined
+  /** A split brain adds a fault for each VIP, and the metrics read all faults. */
+  readonly #faultMetrics: Debounce
   #active: { readonly vips: Vips; readonly plan: Plan } | undefined
 
   constructor(options: SpeakerOptions, context: ReportsContext) {
@@ -69,6 +72,9 @@ export class Reports implements Disposable {
     this.#nodes = new NodeReport({ node, clock, metrics, membership, standalone, report })
     this.#health = new HealthReport(node, metrics, report)
     this.#preferredHosts = standalone ? new PreferredHosts({ node, clock, log, messages }) : undefined
+    this.#faultMetrics = new Debounce(clock, () =>
+      journal.failoverMetrics.setFaults(this.faultMonitor.faults.all()),
+    )
     this.faultMonitor = new FaultMonitor(options, {
       runners: announcers.runners,
       links: () => inputs.links ?? [],
@@ -76,7 +82,7 @@ export class Reports implements Disposable {
       messages,
       report,
       changed: () => {
-        journal.failoverMetrics.setFaults(this.faultMonitor.faults.all())
+        this.#faultMetrics.within(0)
         this.verdicts.invalidate()
         events.emit('faults:changed')
       },
@@ -225,6 +231,7 @@ export class Reports implements Disposable {
     this.outcomes[Symbol.dispose]()
     this.verdicts[Symbol.dispose]()
     this.faultMonitor[Symbol.dispose]()
+    this.#faultMetrics.cancel()
     this.#nodes[Symbol.dispose]()
     this.#preferredHosts?.[Symbol.dispose]()
   }

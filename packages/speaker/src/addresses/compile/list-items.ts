@@ -60,16 +60,21 @@ function ownTexts(
   const { digest } = member.policy
   const { nodes } = listed.entry
   const pool = digest === undefined ? ownPoolName(listed.name) : sharedPoolName(digest, isUniform)
-  const { metadata, ...generated } = serviceResource({
-    ...listed,
+  const generated = serviceResource({
+    name: listed.name,
+    address: listed.address,
     entryHash,
     syncGroup: syncGroup?.slice('default/'.length),
   })
+  const { metadata } = generated
   const service = {
     apiVersion: generated.apiVersion,
     kind: generated.kind,
     metadata: { namespace: 'default', labels: {}, ...metadata },
-    spec: { ...generated.spec, externalTrafficPolicy: nodes ? ('Local' as const) : ('Cluster' as const) },
+    spec: {
+      type: generated.spec.type,
+      externalTrafficPolicy: nodes ? ('Local' as const) : ('Cluster' as const),
+    },
   }
   return [
     assignment.state === 'assigned' ? itemTexts.service(service, { ...assignment, pool }) : undefined,

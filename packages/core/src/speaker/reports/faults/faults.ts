@@ -162,7 +162,8 @@ export class Faults {
       before.leftTo === fault.leftTo
     )
       return
-    this.#own.set(key, { ...fault, message, advice, foundBy: node, since })
+    // A leading spread would give each fault its own hidden class in V8.
+    this.#own.set(key, Object.assign({}, fault, { message, advice, foundBy: node, since }))
     const isRecordedByAnnouncer = fault.node === node && (code === 'failed' || code === 'conflict')
     if (!before) this.#count(code, 1)
     if (!before && !isRecordedByAnnouncer) this.#record({ type: eventTypes[code], address, message })

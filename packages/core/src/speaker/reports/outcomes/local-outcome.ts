@@ -90,7 +90,8 @@ export function localOutcomeReader({
         }
     }
     const outcome = combine(worst.layer2, worst.bgp)
-    return outcome && { ...outcome, keys }
+    // A leading spread would give each outcome its own hidden class in V8.
+    return outcome && { keys, ...outcome }
   }
 }
 
