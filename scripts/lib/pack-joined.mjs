@@ -1,6 +1,6 @@
-import { mkdirSync, mkdtempSync, readdirSync, rmSync, writeFileSync } from 'node:fs'
+import { cpSync, mkdirSync, mkdtempSync, readdirSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
-import { join } from 'node:path'
+import { join, resolve } from 'node:path'
 import { gzip } from './gzip.mjs'
 import { joinPackages } from './one-package.mjs'
 import { isLinux } from './platform.mjs'
@@ -19,9 +19,7 @@ export async function packJoined(folder) {
   const bundles = at('lib/cli/dist/bundle')
   for (const name of readdirSync(bundles).filter(file => file.endsWith('.cache'))) rmSync(join(bundles, name))
   mkdirSync(folder, { recursive: true })
-  const args = ['pack', '--ignore-scripts', '--pack-destination', folder]
-  const { code, output } = await run('npm', args, { cwd: at(), capture: true })
-  if (code !== 0) throw new Stop(`npm could not pack the package carillon.\n${output}`)
+  await packWithoutScripts(resolve(folder))
   const tarball = join(folder, `${manifest.name}-${manifest.version}.tgz`)
   // Needs GNU tar.
   if (isLinux) await normalize(tarball)
@@ -29,8 +27,31 @@ export async function packJoined(folder) {
 }
 
 /**
- * Normalizes file permissions in the tarball. npm copies them from the clone, where they vary. Also removes the scripts, which work
- * only in a clone: npm would ask users to approve `prepare`.
+ * Packs a copy of the package. The scripts work only in a clone, and npm would ask users to approve `prepare`.
+ *
+ * @param {string} folder
+ */
+async function packWithoutScripts(folder) {
+  const copy = mkdtempSync(join(tmpdir(), 'carillon-pack-'))
+  try {
+    for (const path of [...manifest.files, 'README.md', 'LICENSE'])
+      cpSync(at(path), join(copy, path), { recursive: true })
+    writeFileSync(
+      join(copy, 'package.json'),
+      `${JSON.stringify({ ...manifest, scripts: undefined }, undefined, 2)}\n`,
+    )
+    const { code, output } = await run('npm', ['pack', '--pack-destination', folder], {
+      cwd: copy,
+      capture: true,
+    })
+    if (code !== 0) throw new Stop(`npm could not pack the package carillon.\n${output}`)
+  } finally {
+    rmSync(copy, { recursive: true })
+  }
+}
+
+/**
+ * Normalizes file permissions in the tarball. npm copies them from the clone, where they vary.
  *
  * @param {string} tarball
  */
@@ -39,10 +60,6 @@ async function normalize(tarball) {
   try {
     const { code, output } = await run('tar', ['-xzf', tarball, '--directory', work], { capture: true })
     if (code !== 0) throw new Stop(`${output}${tarball} could not be unpacked.`)
-    writeFileSync(
-      join(work, 'package/package.json'),
-      `${JSON.stringify({ ...manifest, scripts: undefined }, undefined, 2)}\n`,
-    )
     const archive = join(work, 'package.tar')
     await tar({ file: archive, folder: work, names: ['package'], options: ['--mode=u=rwX,go=rX'] })
     await gzip(archive, tarball)

@@ -18,7 +18,7 @@ export const readJson = path => JSON.parse(readFileSync(path, 'utf8'))
 /**
  * The root package.json.
  *
- * @type {{ name: string, version: string, license: string, packageManager: string, devDependencies: Record<string, string> }}
+ * @type {{ name: string, version: string, license: string, packageManager: string, files: string[], devDependencies: Record<string, string> }}
  */
 export const manifest = readJson(at('package.json'))
 
