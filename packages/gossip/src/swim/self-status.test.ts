@@ -102,11 +102,14 @@ it('reports mayBeReplaced after a long pause, even before the pause is detected'
   expect(status.mayBeReplaced).toBe(true)
 })
 
-it('becomes isolated if no check is answered', async () => {
+it.each([
+  ['paused', 1, 3000],
+  ['confirmed', 4, 300],
+])('becomes isolated from the state %s after %i unanswered checks', async (state, checks, pauseMs) => {
   const { clock, status, answer } = member()
-  clock.freeze(3000)
-  for (let i = 0; i < 4; i++) {
-    expect(status.state).toBe('paused')
+  clock.freeze(pauseMs)
+  for (let i = 0; i < checks; i++) {
+    expect(status.state).toBe(state)
     await answer('unanswered')
     clock.advance(50)
   }

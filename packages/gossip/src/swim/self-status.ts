@@ -35,7 +35,7 @@ interface SelfStatusOptions {
  * - `paused` is entered when the pause plus the time spent verifying reaches `failoverMs`, or when a peer
  *   turns out to have declared this node dead. Its VIPs may have failed over. A successful check returns to
  *   `confirmed`.
- * - `isolated` is set by a detector, or after `maxUnanswered` unanswered checks. It ends the checks
+ * - `isolated` is set by a detector, or after unanswered checks. It ends the checks
  *   that a pause has started. A packet from a peer triggers a new check, whose success returns to `confirmed`.
  *
  * A check is outdated once a long pause has interrupted it, or another check has succeeded. Its result is then ignored.
@@ -162,7 +162,7 @@ export class SelfStatus {
     return !this.#stopped && (this.#isVerifying || (this.#peerHeard && this.#state === 'isolated'))
   }
 
-  /** Repeats the liveness check until this node is confirmed or `maxUnanswered` checks have gone unanswered. */
+  /** Repeats the liveness check until this node is confirmed or too many checks have gone unanswered. */
   async #poll(): Promise<void> {
     const { slowClock } = this.#options
     const epoch = this.#epoch
@@ -176,14 +176,20 @@ export class SelfStatus {
         if (this.#stopped || epoch !== this.#epoch) return
         if (result === 'unanswered') unanswered++
         if (result === 'refuted') this.#peerHeard = true
-        // A further check would only query the same peer again, while a `silent` node holds no VIP.
-        const isConclusive = this.#state === 'isolated' && this.#options.hasOnePeer?.()
-        if (unanswered >= (isConclusive ? 1 : maxUnanswered)) this.#onUnanswered()
+        if (unanswered >= this.#allowedUnanswered) this.#onUnanswered()
         if (this.#needsCheck) await sleep(slowClock, retryMs)
       }
     } finally {
       if (this.#checkingSince === epoch) this.#checkingSince = undefined
     }
+  }
+
+  get #allowedUnanswered(): number {
+    // A paused node serves no VIP, and peers that receive its heartbeats do not take over.
+    if (this.#state === 'paused') return 1
+    // A further check would only query the same peer again, while a `silent` node holds no VIP.
+    if (this.#state === 'isolated' && this.#options.hasOnePeer?.()) return 1
+    return maxUnanswered
   }
 
   #onUnanswered(): void {
