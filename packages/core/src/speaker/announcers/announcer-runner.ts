@@ -195,9 +195,14 @@ export class AnnouncerRunner implements AsyncDisposable {
   statusFinder(): (address: string) => AnnouncementStatus | undefined {
     const announcer: Announcer & Partial<StatusLookup> = this.announcer
     if (announcer.statusOf) return address => announcer.statusOf?.(address)
+    let statuses: readonly AnnouncementStatus[] | undefined
     let byAddress: ReadonlyMap<string, AnnouncementStatus> | undefined
     return address => {
-      byAddress ??= new Map(this.status().map(status => [status.address, status]))
+      statuses ??= this.status()
+      // Most announcers report in the order of their advertisements, and so need no index.
+      const inOrder = statuses[this.indexOf(address)]
+      if (inOrder?.address === address) return inOrder
+      byAddress ??= new Map(statuses.map(status => [status.address, status]))
       return byAddress.get(address)
     }
   }
