@@ -22,7 +22,7 @@ const smallTableWaves: Waves = { size: 3, count: 12, intervalMs: 100 }
 const largeTableWaves: Waves = { size: 1, count: 4, intervalMs: 300 }
 const maxSmallTable = 16
 /** Timeout of each request, in milliseconds. */
-const timeoutMs = 1000
+export const checkTimeoutMs = 1000
 /** Time to wait for more responses after the first, in milliseconds. */
 const stragglersMs = 60
 
@@ -47,7 +47,11 @@ export async function checkOwnLiveness(
   const peers = [...live, ...dead].slice(0, waves.count)
   if (peers.length === 0 || swim.isLastMember) return 'confirmed'
   const query = async (peer: MemberRecord): Promise<'confirmed' | 'refuted' | undefined> => {
-    const response = await pushPull.fetch(peer, false, Math.min(options.settings.tcpTimeoutMs, timeoutMs))
+    const response = await pushPull.fetch(
+      peer,
+      false,
+      Math.min(options.settings.tcpTimeoutMs, checkTimeoutMs),
+    )
     if (!response) return undefined
     const before = swim.own.record.incarnation
     pushPull.merge(response, peer)

@@ -102,17 +102,22 @@ it('reports mayBeReplaced after a long pause, even before the pause is detected'
   expect(status.mayBeReplaced).toBe(true)
 })
 
-it.each([
-  ['paused', 1, 3000],
-  ['confirmed', 4, 300],
-])('becomes isolated from the state %s after %i unanswered checks', async (state, checks, pauseMs) => {
+it('becomes isolated if no check is answered', async () => {
   const { clock, status, answer } = member()
-  clock.freeze(pauseMs)
-  for (let i = 0; i < checks; i++) {
-    expect(status.state).toBe(state)
+  clock.freeze(3000)
+  for (let i = 0; i < 4; i++) {
+    expect(status.state).toBe('paused')
     await answer('unanswered')
     clock.advance(50)
   }
+  expect(status.state).toBe('isolated')
+})
+
+it('becomes isolated if the first check after a long pause times out', async () => {
+  const { clock, status, answer } = member()
+  clock.freeze(3000)
+  clock.advance(1000)
+  await answer('unanswered')
   expect(status.state).toBe('isolated')
 })
 

@@ -1,6 +1,6 @@
 import type { Clock, MembershipState } from '@carillon/runtime'
 import { sleep } from '@carillon/runtime/unstable'
-import type { LivenessCheck } from './own-liveness.ts'
+import { checkTimeoutMs, type LivenessCheck } from './own-liveness.ts'
 
 /** Delay between liveness checks, in milliseconds. */
 const retryMs = 50
@@ -186,7 +186,9 @@ export class SelfStatus {
 
   get #allowedUnanswered(): number {
     // A paused node serves no VIP, and peers that receive its heartbeats do not take over.
-    if (this.#state === 'paused') return 1
+    // A check that fails at once proves less: the network may still be resuming.
+    const hasTimedOut = this.#options.clock.now() - this.#checkedAt > checkTimeoutMs / 2
+    if (this.#state === 'paused' && hasTimedOut) return 1
     // A further check would only query the same peer again, while a `silent` node holds no VIP.
     if (this.#state === 'isolated' && this.#options.hasOnePeer?.()) return 1
     return maxUnanswered
