@@ -43,18 +43,22 @@ export class HeldVips {
 
   /** Whether this isolated node is elected for VIPs, but has no sign that it serves any of them. */
   get areAllInDoubt(): boolean {
-    return (
-      this.#hasState(() => true) &&
-      !this.#hasState(({ name, isContested }) => name === 'active' && !isContested)
+    return this.#hasState(() => true) && !this.isAnyUncontested(() => true)
+  }
+
+  /** Whether this isolated node serves a matching VIP that no other host claims. */
+  isAnyUncontested(matches: (address: string) => boolean): boolean {
+    return this.#hasState(
+      ({ name, isContested }, address) => name === 'active' && !isContested && matches(address),
     )
   }
 
-  #hasState(matches: (state: VipStatus) => boolean): boolean {
+  #hasState(matches: (state: VipStatus, address: string) => boolean): boolean {
     return this.probers.some(runner => {
       const statusOf = runner.statusFinder()
       return runner.desired.some(({ address }) => {
         const state = statusOf(address)?.vip
-        return state !== undefined && matches(state)
+        return state !== undefined && matches(state, address)
       })
     })
   }

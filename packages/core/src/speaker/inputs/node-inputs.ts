@@ -66,7 +66,9 @@ export class NodeInputs implements AsyncDisposable {
       prepare: () => announcers.prepare(),
       changed: replan,
       reclaim,
-      isServing: () => vips.isAnyVerified,
+      // The announcers verify a link only with the kernel's neighbours, which may not include the gateway.
+      isServing: () =>
+        vips.isAnyVerified || vips.isAnyUncontested(address => uplinks.reachesGateway(address)),
       isInDoubt: () => vips.areAllInDoubt,
       uplinks,
     })
