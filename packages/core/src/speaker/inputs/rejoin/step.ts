@@ -57,7 +57,9 @@ export function nodeStep(
     case 'refuted':
       return refuted(context, state)
     case 'replaced':
-      return state.name === 'connected' ? follow(context, { ...state, reason: 'declaredDead' }) : [state]
+      // A hold-down that began during the partition starts again.
+      if (state.name !== 'connected' && state.name !== 'holdDown') return [state]
+      return follow(context, { ...state, reason: 'declaredDead' })
     case 'sourceReachable':
       return [state.name === 'isolated' ? { ...state, awaySince: undefined } : state]
     case 'survivor':
