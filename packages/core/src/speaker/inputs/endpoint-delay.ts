@@ -63,10 +63,11 @@ export class EndpointDelay implements Disposable {
 
   #withoutHidden(slices: readonly EndpointSlice[], counts: Counts): readonly EndpointSlice[] {
     if (this.#delayed.size === 0) return slices
-    const visible = slices.slice()
-    for (const { slice, nodes } of this.#delayed.values())
-      visible[slices.indexOf(slice)] = withoutEndpointsOn(slice, nodes, counts)
-    return visible
+    const hiding = new Map(Array.from(this.#delayed.values(), ({ slice, nodes }) => [slice, nodes]))
+    return slices.map(slice => {
+      const nodes = hiding.get(slice)
+      return nodes ? withoutEndpointsOn(slice, nodes, counts) : slice
+    })
   }
 
   #trackNewEndpoints(slices: readonly EndpointSlice[], counts: Counts, now: number): void {
