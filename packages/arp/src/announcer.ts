@@ -60,6 +60,8 @@ export class Layer2Announcer implements ClosableAnnouncer {
   readonly speakers = 'one' as const
   readonly families: readonly Family[]
   readonly events: EventEmitter<AnnouncerEvents> = new EventEmitter<AnnouncerEvents>()
+  /** Called when another host claims an address that this node announces without probes. */
+  onClaimed: (address: string) => void = () => {}
   readonly #protocol: Protocol
   readonly #subnets: Subnets
   readonly #segments: SharedSegments
@@ -177,6 +179,7 @@ export class Layer2Announcer implements ClosableAnnouncer {
         if (this.#isShuttingDown || this.#isLateReply(responder, owned, frame)) return
         if (isFromDeafHost && settings.defend && !isSilent(owned.text)) responder.announceNow(owned)
         this.#conflicts.claim(owned, responder.link.name, () => formatMac(frame.subarray(at, at + 6)))
+        if (!this.#machines && !isFromDeafHost) this.onClaimed(owned.text)
       },
       // After a process pause, the sockets hold stale requests that the new owner has already answered.
       maySend: (entry, request) =>

@@ -16,7 +16,8 @@ interface Standby {
  * compute a new plan, which is slow on a busy node.
  *
  * Invariant: an address is announced if it is in `#planned` or in `#taken`. It is in `#taken` exactly when
- * this node is its standby and its owner is known not to be alive. Each method returns the resulting delta.
+ * this node is its standby and its owner is known not to be alive, unless this node has conceded it. Each method
+ * returns the resulting delta.
  */
 export class FastFailover {
   readonly #planned = new Map<string, Advertisement>()
@@ -58,6 +59,16 @@ export class FastFailover {
     }
     this.#alive = alive
     return this.#reconcile(touched)
+  }
+
+  /**
+   * Ends a takeover that no plan has confirmed, because another host claims the address. A blocked main thread may have missed a
+   * handover, so that the failed node was no longer the owner.
+   */
+  concede(address: string): AnnouncerChange | undefined {
+    if (!this.#taken.has(address) || this.#planned.has(address)) return undefined
+    this.#taken.delete(address)
+    return { set: [], removed: [address] }
   }
 
   /** The addresses that this node takes over if `owner` fails. */

@@ -76,6 +76,11 @@ export function serve(port: ThreadPort, host: NetworkThreadHost): void {
 
   const onPeerSilent = (peer: string): void => announcer?.probeEarly(failover.standbyFor(peer))
 
+  const onClaimed = (address: string): void => {
+    const change = failover.concede(address)
+    if (change) apply(change)
+  }
+
   const procedures: AnnouncerProcedures = {
     open: async ({ protocol, options, node, module, logLevel, acceptanceId }) => {
       const { log, metrics } = forwardingTelemetry(logLevel, telemetry =>
@@ -95,6 +100,7 @@ export function serve(port: ThreadPort, host: NetworkThreadHost): void {
         claims,
       )
       announcer = opened
+      opened.onClaimed = onClaimed
       isIsolated = () => host.standings.get(node)?.() === 'isolated'
       updateProbing()
       opened.events.on('announcement:changed', statusChanged)
