@@ -162,6 +162,10 @@ export function assemble(
     check,
     overlapMs: () => lag.stretch(checkPerMemberMs * swim.members.size),
     isMute: () => failureDetector?.isMute ?? false,
+    resumed: pausedMs => {
+      // Peers that have reaped this node take its next message for a join, and cannot report its death.
+      if (pausedMs > settings.gossipToTheDeadMs) swim.own.wasReaped()
+    },
     changed: now => {
       if (now === 'isolated') port.onIsolated()
       notifier.stateChanged(now)

@@ -416,10 +416,19 @@ export class FastFailureDetector {
       const isConnected = this.#connectedSince(target)
       const watchers = this.#list.watchersOf(target.name).filter(name => name !== this.#swim.name)
       this.#pings.pingIndirectly(target, record, this.#membersOf(watchers), !isConnected)
+      if (!isConnected) this.#pingStreamOnlyMembers(now)
     }
     if (silence < limit) return Math.min(pingDueAt(), target.silentSince + limit)
     if (!this.#cutOff && this.#connectedSince(target)) this.#sendSuspicion(target, record, now)
     return pingDueAt()
+  }
+
+  /** These members cannot reply by UDP, and their next routine ping would show only a second later that this node is connected. */
+  #pingStreamOnlyMembers(now: number): void {
+    for (const member of this.#list.all()) {
+      const record = this.#swim.members.get(member.name)
+      if (record && now < member.streamOnlyUntil) this.#pings.pingOverStream(member, record)
+    }
   }
 
   /**

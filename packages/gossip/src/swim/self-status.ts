@@ -24,6 +24,8 @@ interface SelfStatusOptions {
   readonly overlapMs: () => number
   /** Whether peers send packets, but no heartbeats or responses. */
   readonly isMute?: () => boolean
+  /** Called after a pause that needs a liveness check, with its length. */
+  readonly resumed?: (pausedMs: number) => void
   readonly changed: (state: MembershipState, before: MembershipState) => void
 }
 
@@ -106,7 +108,9 @@ export class SelfStatus {
   noteRunning(): void {
     const silentMs = this.#silentMs()
     this.#ranAt = this.#options.clock.now()
-    if (silentMs > this.#options.toleratedMs() && this.#options.hasPeers()) this.#startVerifying(silentMs)
+    if (silentMs <= this.#options.toleratedMs() || !this.#options.hasPeers()) return
+    this.#startVerifying(silentMs)
+    this.#options.resumed?.(silentMs)
   }
 
   /** Records that the process ran without a pause until `at`. */

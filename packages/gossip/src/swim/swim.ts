@@ -1,5 +1,5 @@
 import type { Delegate } from '../delegate.ts'
-import { staleVerdictsMs } from '../timeouts.ts'
+import { staleVerdictsMs, startupMs } from '../timeouts.ts'
 import {
   type Alive,
   type Dead,
@@ -93,6 +93,8 @@ export class Swim {
   readonly #unconfirmedSuspects = new Set<string>()
   /** The last period in which each member was dead. */
   readonly #absences = new Map<string, readonly [from: number, until: number]>()
+  /** When this node last heard a peer while it was isolated. */
+  #isolatedAt = Number.NEGATIVE_INFINITY
   #listener: SwimListener | undefined
   /** Whether the latest peer to stop being live sent a leave message. */
   #lastPeerLeft = false
@@ -230,7 +232,9 @@ export class Swim {
     if (!isLive(known)) {
       this.#emit('join', next)
       if (known.liveness === 'dead' && known.incarnation > 0) {
-        this.#absences.set(next.name, [known.since, this.#now()])
+        // After an isolation, this node was absent and not the member, whose verdicts are current.
+        const wasAbsent = this.#now() - this.#isolatedAt > startupMs
+        if (wasAbsent) this.#absences.set(next.name, [known.since, this.#now()])
         this.#listener?.rejoined(next)
       }
     } else if (!sameBytes(known.meta, next.meta)) this.#emit('update', next)
@@ -314,6 +318,7 @@ export class Swim {
    * returning node would make healthy members refute suspicions, at a time when the cluster is busy anyway.
    */
   withdrawVerdicts(): void {
+    this.#isolatedAt = this.#now()
     this.#stopGossipingVerdicts()
     for (const name of this.#unconfirmedSuspects) {
       const record = this.members.get(name)
