@@ -16,6 +16,8 @@ export const topics = {
   witness: 4096,
   /** The faults of addresses that a node has detected, pushed to every speaker: `speaker/reports/faults/fault-message.ts`. */
   faults: 1 << 20,
+  /** A VIP for which the receiver has never replied to the sender: `speaker/inputs/owner-checks/neighbour-vote.ts`. */
+  neverReplied: 4096,
   /** Request and response for a probe of the neighbours that an owner cannot reach: `speaker/inputs/owner-checks/neighbour-vote.ts`. */
   neighboursSilent: 4096,
   neighbourReplies: 4096,

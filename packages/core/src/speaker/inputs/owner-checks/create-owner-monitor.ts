@@ -69,6 +69,7 @@ export function createOwnerMonitor(
         .map(({ name }) => name)
     },
     onQuery: inquiry => responder.handleQuery(inquiry),
+    onNeverReplied: (owner, address) => vote.suggest(owner, address),
     onFailureReport: report => {
       responder.handleFailureReport(report)
       void vote.request(report)

@@ -20,6 +20,9 @@ const addressesIn = (list: unknown): readonly string[] =>
 /**
  * Breaks the tie if only one peer reports that an owner is silent, as in a pair: either node's link may have failed. If the owner
  * reaches none of its neighbours, but the peer reaches one of them, that neighbour is the second vote against the owner.
+ *
+ * A peer that has never had a reply from the owner casts no vote at first, because it may be on another segment. The neighbour's reply
+ * rules that out.
  */
 export class NeighbourVote {
   readonly #context: NeighbourVoteContext
@@ -30,11 +33,26 @@ export class NeighbourVote {
     messages.on('neighboursSilent', async ({ from, silent, neighbours }) => {
       const addresses = addressesIn(silent)
       if (typeof from === 'string' && (await this.#reaches(addresses[0], addressesIn(neighbours))))
-        void context.membership.send?.(from, encodeMessage({ says: 'neighbourReplies', silent: addresses }))
+        void context.membership.send?.(
+          from,
+          encodeMessage({ says: 'neighbourReplies', from: context.node, silent: addresses }),
+        )
     })
-    messages.on('neighbourReplies', ({ silent }) =>
-      context.onVote({ from: 'a neighbour', heard: [], silent: addressesIn(silent) }),
-    )
+    messages.on('neighbourReplies', ({ from, silent }) => {
+      // Version 0.2.0 omits the sender, which has already voted.
+      const voters = typeof from === 'string' ? [from, 'a neighbour'] : ['a neighbour']
+      for (const voter of voters) context.onVote({ from: voter, heard: [], silent: addressesIn(silent) })
+    })
+    messages.on('neverReplied', ({ from, silent }) => {
+      if (typeof from === 'string') void this.request({ from, heard: [], silent: addressesIn(silent) })
+    })
+  }
+
+  /** Makes an owner that has never replied to this node check its neighbours. */
+  suggest(owner: string, vip: string): void {
+    const { node, membership, prober } = this.#context
+    if (!prober.linkTo(vip) || prober.carriesGossip(vip)) return
+    void membership.send?.(owner, encodeMessage({ says: 'neverReplied', from: node, silent: [vip] }))
   }
 
   /** Call on the owner with each report of a peer. */

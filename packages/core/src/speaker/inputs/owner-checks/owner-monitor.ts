@@ -26,6 +26,8 @@ export interface OwnerMonitorOptions {
   readonly onQuery: (inquiry: Received<'inquiry'>) => Promise<readonly string[]>
   /** Handles a peer's probe results for addresses that this node owns. */
   readonly onFailureReport: (report: Received<'result'>) => void
+  /** Called for an address that its owner claims to announce, although no reply of that owner has ever arrived. */
+  readonly onNeverReplied?: (owner: string, address: string) => void
   readonly faults: FaultList
   readonly diagnoser: Pick<ConflictDiagnoser, 'diagnose'>
 }
@@ -164,8 +166,11 @@ export class OwnerMonitor implements Disposable {
     const owner = this.#ownerNamed(target.owner)
     if (owner.paths(interfaces).length === 0) await this.#prober.discoverPaths(owner, address, interfaces)
     const path = this.#faults.pathFor(address) ?? owner.nextPath(interfaces)
-    // The owner has never replied, so it may be on another segment.
-    if (!path) return
+    if (!path) {
+      // The owner may be on another segment, so its silence is no failure yet.
+      if (owner.macs?.size) this.#options.onNeverReplied?.(owner.name, address)
+      return
+    }
     const now = this.#options.clock.now()
     // The common case: one unicast request succeeds.
     const isReported = this.#faults.unansweredOf(owner.name).includes(address)
