@@ -1,5 +1,5 @@
 import type { Advertisement, Plan } from '@carillon/model'
-import type { Clock, Membership } from '@carillon/runtime'
+import type { Clock, Member, Membership } from '@carillon/runtime'
 import { changedKeys, Debounce, diffLists } from '@carillon/runtime/unstable'
 import { encodeMessage, SpeakerMessages } from '../../speaker-messages.ts'
 import type { Peers } from '../inputs/peers.ts'
@@ -57,6 +57,8 @@ export class ClaimOrder implements Disposable {
   readonly #unreported = new Set<string>()
   /** The `run` of each peer that has not left on purpose. */
   readonly #runs = new Map<string, string>()
+  /** By when each peer that has failed will have sent its reports. Infinite until that peer returns. */
+  readonly #reportsDueAt = new Map<string, number>()
   /** Since when each VIP in `#claims` has been missing from the plan, oldest first. */
   readonly #unplanned = new Map<string, number>()
   readonly #resends: Debounce
@@ -138,13 +140,23 @@ export class ClaimOrder implements Disposable {
     for (const member of membership?.members() ?? []) {
       const { name, liveness } = member
       const run = peers.metadataOf(member)?.run
-      if (liveness === 'left') this.#runs.delete(name)
+      this.#updateReportsDue(member)
+      // A peer that leaves just as it returns has frozen its plan, and reports nothing.
+      if (liveness === 'left' && !this.#reportsDueAt.has(name)) this.#runs.delete(name)
       if (liveness !== 'alive' || name === node || run === undefined) continue
       hasForgotten ||= (this.#runs.get(name) ?? run) !== run
       this.#runs.set(name, run)
     }
     // The peer's earlier process has ended before a claim that this node has only just made.
     if (hasForgotten) this.#repeatOlderThan(this.#context.clock.now() - handoverMs)
+  }
+
+  #updateReportsDue({ name, liveness }: Member): void {
+    const now = this.#context.clock.now()
+    const dueAt = liveness === 'dead' ? Number.POSITIVE_INFINITY : (this.#reportsDueAt.get(name) ?? now)
+    if (dueAt <= now) this.#reportsDueAt.delete(name)
+    else if (liveness === 'alive') this.#reportsDueAt.set(name, Math.min(dueAt, now + resendMs))
+    else this.#reportsDueAt.set(name, Number.POSITIVE_INFINITY)
   }
 
   #repeatOlderThan(time: number): void {

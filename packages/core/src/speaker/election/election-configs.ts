@@ -2,6 +2,7 @@ import type { ClassOptions, NodeMetadata } from '@carillon/model'
 import type { VipSpecs } from '@carillon/model/unstable'
 import { better, type Clock, type Logger, type Winner } from '@carillon/runtime'
 import { Debounce, sameList, sameSet, type UnknownRecord } from '@carillon/runtime/unstable'
+import { isUnconfirmedPeer } from '../inputs/rejoin/rejoin.ts'
 import type { ElectionConfig } from './election-config.ts'
 import { type ElectionConfigMessage, readElectionConfigMessage } from './election-config-message.ts'
 import { type ElectionContext, GroupElection } from './group-election.ts'
@@ -150,8 +151,11 @@ export class ElectionConfigs {
   ): ReadonlyMap<string, RevisedList> {
     const { node } = this.#options
     const lists = new Map<string, RevisedList>()
-    for (const [name, { knows, revision, drained }] of metadataByNode) {
+    for (const [name, metadata] of metadataByNode) {
+      const { knows, revision, drained } = metadata
       if (name === node || revision === undefined || drained) continue
+      // An isolated peer may be unable to serve the addresses that its list would take from their owners.
+      if (isUnconfirmedPeer(metadata)) continue
       const specs = knows === this.#own ? context.specs : this.#electionOf(knows)?.specsFor(context)
       if (specs) lists.set(name, { revision, specs })
     }

@@ -176,11 +176,12 @@ export class Rejoin implements Disposable {
 
   /**
    * Nodes that are cut off together are not isolated, and both sides of a partition refute their deaths. Only the gateway shows which
-   * side must observe the hold-down.
+   * side must observe the hold-down. A node that is still in its hold-down holds no VIP, and so does not check its gateway.
    */
   #returnsFromPartition(before: ReadonlySet<string> | undefined): boolean {
     const { holdDownMs, uplinks, peers } = this.#context
-    if (holdDownMs === 0 || !uplinks.hasLostGateway()) return false
+    const mayBeReplaced = this.#machine.state.name === 'holdDown' || uplinks.hasLostGateway()
+    if (holdDownMs === 0 || !mayBeReplaced) return false
     return peers.others().some(peer => !before?.has(peer.name) && isEstablishedPeer(peers.metadataOf(peer)))
   }
 

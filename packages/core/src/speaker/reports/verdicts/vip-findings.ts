@@ -43,17 +43,23 @@ export function findingsFor(address: string, observations: Observations): VipFin
   const names = owner === undefined ? routersOf(address, services, observations) : [owner]
   const standby = owner === undefined ? undefined : standbyOf(address, owner, observations)
   const announcers = names.map(findingsOf)
+  // A peer keeps a VIP until it has received the change that this node already has.
+  const isUnannounced = names.length === 0 && !isAnnouncedByPeer(address, observations)
   return {
     announcers,
     standby: standby === undefined ? undefined : findingsOf(standby),
     unhealthy: checks.filter(({ node }) => !names.includes(node)).map(({ node }) => findingsOf(node)),
-    unannounced:
-      names.length === 0 ? describeUnannounced(plan, first, address, messages.unannounced) : undefined,
+    unannounced: isUnannounced ? describeUnannounced(plan, first, address, messages.unannounced) : undefined,
     faults: observations.faults.get(address) ?? [],
     isolation: isolationFor(address, owner, observations),
     advice: messages.advice,
   }
 }
+
+const isAnnouncedByPeer = (address: string, { node, plan, outcomes }: Observations): boolean =>
+  [...plan.nodes.values()].some(
+    ({ name, alive }) => alive && name !== node && outcomes.of(name, address)?.state === 'announced',
+  )
 
 /** A node with another configuration takes over too, as during a rolling reload. */
 function standbyOf(address: string, owner: string, { plan, rivals }: Observations): string | undefined {
