@@ -40,6 +40,7 @@ async function runFaults(cluster: Cluster): Promise<readonly number[]> {
   const ended = new Set<Fault>()
   let situation = new Situation(cluster, active)
   let phases = nodes.map(({ phase }) => phase)
+  let overwriters = ''
 
   function check(hasChanged = false): void {
     if (hasChanged || nodes.some(({ phase }, i) => phase !== phases[i])) {
@@ -52,6 +53,9 @@ async function runFaults(cluster: Cluster): Promise<readonly number[]> {
       node => isolated.includes(node) || !reachable.includes(node) || situation.affects(node),
     )
     cluster.external.observe(situation, cutOff)
+    // A write can meet the precondition of `lastWriterDown` while no fault starts or ends.
+    if (cluster.external.overwriters.join() !== overwriters) deadlines.setSituation(situation)
+    overwriters = cluster.external.overwriters.join()
     for (const vip of vips) vip.check(situation)
     order.check()
     for (const checkRoute of routes) checkRoute(situation)

@@ -30,8 +30,10 @@ export function verdictChecker(
         return states.includes(state) ? `${name} says ${state} ${message}` : []
       })
     const isServed = server !== undefined && server.unhealthy === 0
+    // A paused process answers no ARP request, so its VIP is down for every new client.
+    const isAnswered = isServed && situation.alive.includes(server)
     wrong = isServed ? saying('down') : saying('serving', 'noStandby')
     lasting('deadButServing', !isServed && wrong.length > 0, limitMs + (hasFailingChecks ? checkFailsMs : 0))
-    lasting('servedButDown', isServed && wrong.length > 0, limitMs + (hasFailingChecks ? checkPassesMs : 0))
+    lasting('servedButDown', isAnswered && wrong.length > 0, limitMs + (hasFailingChecks ? checkPassesMs : 0))
   }
 }
