@@ -177,6 +177,24 @@ describe('as a guest', () => {
     expect(node.machine.accepts(web.address)).toBe(false)
   })
 
+  it.each([
+    { blockedMs: 0, acceptedMs: 200, goneMs: 600 },
+    { blockedMs: 2000, acceptedMs: 2000, goneMs: 2600 },
+    { blockedMs: 5000, acceptedMs: 2900, goneMs: 3300 },
+  ])(
+    'accepts a VIP that it hands over until the next owner, blocked for $blockedMs ms, has announced',
+    async times => {
+      const { site, speaker } = await controllers([web])
+      const resume = site.node('b').process?.mainThread.pause()
+      site.clock.after(times.blockedMs, () => resume?.())
+      const isAccepted = () => site.node('a').machine.accepts(web.address)
+      void speaker('a').drain()
+      await site.run(times.acceptedMs, () => expect(isAccepted()).toBe(true), 100)
+      await site.run(times.goneMs - times.acceptedMs)
+      expect(isAccepted()).toBe(false)
+    },
+  )
+
   it('gives up ARP, lo and BGP after stallTimeoutMs, and resumes', async () => {
     const { site, router, responders } = await controllers([web], () => ({
       ...routed(),

@@ -20,7 +20,7 @@ export interface ReconcilerEvents {
 export interface AcceptedAddresses {
   /** Adopts the VIPs of a crashed process. They stay until the first `want`. */
   start(): Promise<void>
-  /** @param handedOver the part of `removed` that another node is elected for */
+  /** @param handedOver the part of `removed` that another node is about to announce. Remove those addresses again once it has. */
   want(added: readonly string[], removed: readonly string[], handedOver?: readonly string[]): void
   /** See `LoopbackOptions.pinned`. */
   pin(addresses: readonly string[]): void
@@ -43,8 +43,8 @@ interface ReconcilerContext extends ReconcilerEvents {
 
 /** How long a released address stays on lo, so that replies in flight can still be sent. */
 const lingerMs = 300
-/** The same in a handover. Clients send to this host until the next owner announces, and its program may be busy. */
-const handoverLingerMs = 1000
+/** The limit for a handover. Clients send to this host until the next owner announces, and its program may be busy. */
+const handoverLingerMs = 3000
 
 /** The same for a suspended address. The end of a lease resets its connections, and a reset needs its source address. */
 const resetMs = 50
@@ -78,6 +78,8 @@ export class AddressReconciler implements AcceptedAddresses {
   /** Addresses that the kernel refused. They are retried even if unwanted, so that this host can become eligible again. */
   readonly #errors = new Map<string, CarillonError>()
   readonly #handedOver = new Set<string>()
+  /** The latest release of each address that lingers. The timer of an earlier release must not remove the address. */
+  readonly #releases = new Map<string, readonly string[]>()
   readonly #toAdd = new Set<string>()
   readonly #toRemove = new Set<string>()
   readonly #toRenew = new Set<string>()
@@ -115,6 +117,7 @@ export class AddressReconciler implements AcceptedAddresses {
   }
 
   want(added: readonly string[], removed: readonly string[], handedOver: readonly string[] = []): void {
+    for (const address of [...added, ...removed]) this.#handedOver.delete(address)
     for (const address of handedOver) this.#handedOver.add(address)
     for (const address of removed) this.#wanted.delete(address)
     for (const address of added) this.#wanted.add(address)
@@ -141,28 +144,34 @@ export class AddressReconciler implements AcceptedAddresses {
   }
 
   #release(addresses: readonly string[]): void {
-    const { isSuspended } = this.#context
     const foreign = addresses.filter(address => this.#foreign.has(address))
     for (const address of foreign) this.#foreign.delete(address)
     this.#report(foreign)
     const held = addresses.filter(address => this.#store.has(address))
-    this.#removeAfter(
-      resetMs,
-      held.filter(address => isSuspended?.(address)),
-    )
-    this.#removeAfter(
-      handoverLingerMs,
-      held.filter(address => this.#handedOver.has(address)),
-    )
-    this.#removeAfter(
-      lingerMs,
-      held.filter(address => !this.#handedOver.has(address)),
-    )
+    for (const ms of [resetMs, lingerMs, handoverLingerMs])
+      this.#removeAfter(
+        ms,
+        held.filter(address => this.#lingerMsOf(address) === ms),
+      )
     for (const address of addresses) this.#handedOver.delete(address)
   }
 
+  #lingerMsOf(address: string): number {
+    if (this.#context.isSuspended?.(address)) return resetMs
+    return this.#handedOver.has(address) ? handoverLingerMs : lingerMs
+  }
+
   #removeAfter(ms: number, addresses: readonly string[]): void {
-    if (addresses.length > 0) this.#context.clock.after(ms, () => this.#remove(addresses))
+    if (addresses.length === 0) return
+    const { clock, isSuspended } = this.#context
+    for (const address of addresses) this.#releases.set(address, addresses)
+    clock.after(ms, () => {
+      const due = addresses.filter(
+        address => this.#releases.get(address) === addresses || isSuspended?.(address),
+      )
+      for (const address of due) this.#releases.delete(address)
+      this.#remove(due)
+    })
   }
 
   #remove(addresses: readonly string[]): void {

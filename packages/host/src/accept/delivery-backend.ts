@@ -23,6 +23,8 @@ export interface DeliveryBackend extends AsyncDisposable {
   start(): Promise<void>
   /** Accepts packets for exactly these addresses. */
   accept(addresses: ReadonlySet<string>): void
+  /** Stops accepting those of these addresses that this host has handed over, and whose next owner has announced them. */
+  endHandovers?(addresses: readonly string[], isAnnounced: (address: string) => boolean): void
   /** The current resources, if `planned` reads them. Endpoints can change while the plan stays the same. */
   readonly snapshot?: Snapshot
   /**

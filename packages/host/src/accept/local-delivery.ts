@@ -138,8 +138,8 @@ export class LocalDelivery implements Delivery {
     await this.#backend.planned?.(plan)
   }
 
-  /** Subscribes to a speaker's plans, which map BGP prefixes to Service addresses. */
-  follow(speaker: Pick<Speaker, 'plan' | 'events'>): void {
+  /** Subscribes to a speaker's plans, which map BGP prefixes to Service addresses, and to the reports that end a handover. */
+  follow(speaker: Pick<Speaker, 'plan' | 'events'> & Partial<Pick<Speaker, 'outcomes'>>): void {
     this.#speaker = speaker
     let isFirst = true
     speaker.events.on('plan:changed', plan => {
@@ -148,6 +148,11 @@ export class LocalDelivery implements Delivery {
       if (isFirst || this.#bgp.routesAny(new Set(plan.changed))) this.#update()
       isFirst = false
     })
+    const isAnnounced = (address: string): boolean => {
+      const owner = speaker.plan?.addresses.get(address)?.node
+      return owner !== undefined && speaker.outcomes?.of(owner, address)?.state === 'announced'
+    }
+    speaker.events.on('outcomes:changed', addresses => this.#backend.endHandovers?.(addresses, isAnnounced))
   }
 
   #update(): void {

@@ -1,5 +1,6 @@
 import type { Plan } from '@carillon/model'
-import type { CarillonError, Clock, Logger } from '@carillon/runtime'
+import { dutyOf } from '@carillon/model/unstable'
+import { type CarillonError, type Clock, familyOf, type Logger } from '@carillon/runtime'
 import { type ArpSettings, type Loopback, sameList } from '@carillon/runtime/unstable'
 import { localTable } from '@carillon/sockets/unstable'
 import type { KernelReconciler } from '../reconciler/kernel-reconciler.ts'
@@ -159,11 +160,24 @@ export class LoopbackBackend implements DeliveryBackend {
     const before = this.#wanted
     const added = [...addresses].filter(address => !before?.has(address))
     const removed = [...(before ?? [])].filter(address => !addresses.has(address))
-    const { node } = this.#options
-    const handedOver = removed.filter(address => (this.#plan?.addresses.get(address)?.node ?? node) !== node)
+    const handedOver = removed.filter(address => this.#isHandedOver(address))
     this.#wanted = addresses
     // The first call also removes the VIPs of a crashed process.
     if (!before || added.length + removed.length > 0) this.#addresses?.want(added, removed, handedOver)
+  }
+
+  #isHandedOver(address: string): boolean {
+    const { node = '' } = this.#options
+    const { unable, drained } = this.#plan?.nodes.get(node)?.inability ?? {}
+    // A node that is silent because it is isolated must not keep serving its side of a partition.
+    if (unable?.[dutyOf(familyOf(address))] !== undefined && !drained) return false
+    return (this.#plan?.addresses.get(address)?.node ?? node) !== node
+  }
+
+  endHandovers(addresses: readonly string[], isAnnounced: (address: string) => boolean): void {
+    const lingering = addresses.filter(address => this.#accepted.has(address) && !this.#wanted?.has(address))
+    const ended = lingering.filter(isAnnounced)
+    if (ended.length > 0) this.#addresses?.want([], ended)
   }
 
   async planned(plan: Plan): Promise<void> {

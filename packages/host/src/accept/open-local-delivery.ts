@@ -75,7 +75,7 @@ function createBackend({
       probe,
     })
   }
-  const backend = new LoopbackBackend({
+  return localBackend({
     ...common,
     node,
     lifetimeSeconds,
@@ -84,8 +84,12 @@ function createBackend({
     pinned,
     loopback: kernelLoopback(),
   })
+}
+
+function localBackend(options: LoopbackOptions & SourceRangeOptions): DeliveryBackend {
+  const backend = new LoopbackBackend(options)
   // The address of a term has no source ranges, and starting nft would delay the lease's renewals.
-  return openFence ? backend : new SourceRangeBackend(backend, common)
+  return options.openFence ? backend : new SourceRangeBackend(backend, options)
 }
 
 /**
@@ -113,7 +117,7 @@ export async function openKernelDelivery(options: KernelDeliveryOptions): Promis
 export async function openSimulatedDelivery(
   options: LoopbackOptions & SourceRangeOptions,
 ): Promise<LocalDelivery> {
-  const backend = new SourceRangeBackend(new LoopbackBackend(options), options)
+  const backend = localBackend(options)
   await backend.start()
   return new LocalDelivery(backend)
 }

@@ -86,6 +86,10 @@ export class SourceRangeBackend implements DeliveryBackend {
     this.#inner.accept(this.#passed)
   }
 
+  endHandovers(addresses: readonly string[], isAnnounced: (address: string) => boolean): void {
+    this.#inner.endHandovers?.(addresses, isAnnounced)
+  }
+
   #loaded(): void {
     if (this.#table.state === 'loaded') this.#enforced = this.#limited
     this.#updateUnprotected()
