@@ -33,7 +33,7 @@ interface FastFailureDetectorOptions {
 }
 
 /** `onPeerSilent` precedes the verdict by this time, which the announcers of a pair need for their probes. */
-const earlyNoticeMs = 35
+const earlyNoticeMs = 25
 
 /**
  * Heartbeat-based failure detector. It runs alongside SWIM's probes and uses only memberlist's message types.
@@ -399,7 +399,7 @@ export class FastFailureDetector {
     const repeatMs = silence < verdictMs && !target.hostResponds ? retryMs : this.#lag.stretch(intervalMs)
     // A lost heartbeat is normal, so the other paths are tried only after a ping went unanswered too.
     const unanswered = silence >= alarmMs + retryMs
-    if (isPair && unanswered && silence >= verdictMs - earlyNoticeMs) this.#onPeerSilent?.(target.name)
+    if (isPair && alarmed && silence >= verdictMs - earlyNoticeMs) this.#onPeerSilent?.(target.name)
     const pingDueAt = (): number => (alarmed ? target.pingedAt + repeatMs : target.pingDueAt(this.#settings))
     if (now >= pingDueAt()) {
       if (unanswered) this.#pings.pingOverStream(target, record)
