@@ -207,7 +207,7 @@ export class Swim {
     )
       return
     this.#cancelSuspicion(message.node)
-    if (!reclaim) this.#reportDeath(known)
+    if (!reclaim && !disproved) this.#reportDeath(known)
     const next: MemberRecord = {
       name: known.name,
       ...address,
@@ -246,7 +246,9 @@ export class Swim {
    */
   #reportDeath(record: MemberRecord): void {
     const { name: node, liveness, incarnation } = record
-    const wasDead = liveness === 'dead' && incarnation > 0 && !this.isUnconfirmedDead(node)
+    // In a pair, every verdict is unconfirmed.
+    const isInDoubt = this.isUnconfirmedDead(node) && this.members.size > 2
+    const wasDead = liveness === 'dead' && incarnation > 0 && !isInDoubt
     if (!wasDead || !this.dissemination.isSmallCluster) return
     const verdict = encodeMessage({ type: 'dead', incarnation, node, from: this.name })
     this.dissemination.sendRaw(record, [verdict], record)

@@ -63,13 +63,19 @@ export function nodeStep(
     case 'sourceReachable':
       return [state.name === 'isolated' ? { ...state, awaySince: undefined } : state]
     case 'survivor':
-      return [{ ...state, isSoleSurvivor: state.name === 'isolated' }]
+      return [state.name === 'isolated' ? soleSurvivor(context, state) : { ...state, isSoleSurvivor: false }]
     case 'holdDown':
       return state.name === 'holdDown' ? connected(state) : [state]
     default:
       if (state.name !== 'rejoining') return [state]
       return finish(context, { ...state, pending: state.pending.filter(task => task !== name) })
   }
+}
+
+/** This node now takes over, which ends an earlier hold-down. `isInDoubt` decides at the next contact whether another begins. */
+function soleSurvivor({ holdDownMs }: Context, state: NodeState): NodeState {
+  const endsHoldDown = holdDownMs > 0 && state.reason === 'absent' && !state.peers.isSeeking
+  return { ...state, isSoleSurvivor: true, reason: endsHoldDown ? undefined : state.reason }
 }
 
 const isAway = (peers: PeerSummary): boolean => !isConnected(peers) || !peers.canAnswer
