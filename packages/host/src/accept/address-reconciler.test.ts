@@ -49,11 +49,24 @@ it('adopts the routes of a crashed process, and removes those that are no longer
   expect(accepted()).toBe(100)
 })
 
-it('keeps accepting a VIP for a second while the next owner takes over', async () => {
+it('keeps accepting a VIP until its handover ends, for at most three seconds', async () => {
   const { clock, first, accepted } = await host()
   first.want([], vips, vips.slice(0, 10))
-  await clock.advanceAsync(999)
+  await clock.advanceAsync(2000)
   expect(accepted()).toBe(10)
+  first.want([], vips.slice(0, 4))
+  await clock.advanceAsync(999)
+  expect(accepted()).toBe(6)
   await clock.advanceAsync(10)
   expect(accepted()).toBe(0)
+})
+
+it('does not end a handover with the timer of an earlier release', async () => {
+  const { clock, first, accepted } = await host()
+  const returned = vips.slice(0, 10)
+  first.want([], vips)
+  first.want(returned, [])
+  first.want([], returned, returned)
+  await clock.advanceAsync(1000)
+  expect(accepted()).toBe(10)
 })
