@@ -3,7 +3,7 @@ import type { Clock, Member, Membership } from '@carillon/runtime'
 import { changedKeys, Debounce, diffLists } from '@carillon/runtime/unstable'
 import { encodeMessage, SpeakerMessages } from '../../speaker-messages.ts'
 import type { Peers } from '../inputs/peers.ts'
-import { handoverMs } from '../timeouts.ts'
+import { handoverMs, reportMs } from '../timeouts.ts'
 import { type Connectivity, MissingPeers } from './missing-peers.ts'
 
 /** What counts as a claim: the moment at which this node tells an external system that it owns a VIP. */
@@ -57,7 +57,7 @@ export class ClaimOrder implements Disposable {
   readonly #unreported = new Set<string>()
   /** The `run` of each peer that has not left on purpose. */
   readonly #runs = new Map<string, string>()
-  /** By when each peer that has failed will have sent its reports. Infinite until that peer returns. */
+  /** By when each peer that was unreachable will have sent its reports. Infinite until that peer returns. */
   readonly #reportsDueAt = new Map<string, number>()
   /** Since when each VIP in `#claims` has been missing from the plan, oldest first. */
   readonly #unplanned = new Map<string, number>()
@@ -124,7 +124,7 @@ export class ClaimOrder implements Disposable {
       for (const address of changedKeys(before?.addresses, plan.addresses)) this.#unreported.add(address)
       this.#report()
     }
-    this.#checkRestarts()
+    this.#checkRestarts(connectivity)
     this.#missingPeers.update(connectivity)
   }
 
@@ -134,13 +134,13 @@ export class ClaimOrder implements Disposable {
     if (peers.others().some(peer => peers.metadataOf(peer)?.run === undefined)) this.#repeat(addresses)
   }
 
-  #checkRestarts(): void {
+  #checkRestarts({ isIsolated }: Connectivity): void {
     const { node, membership, peers } = this.#context
     let hasForgotten = false
     for (const member of membership?.members() ?? []) {
       const { name, liveness } = member
       const run = peers.metadataOf(member)?.run
-      this.#updateReportsDue(member)
+      this.#updateReportsDue(member, isIsolated)
       // A peer that leaves just as it returns has frozen its plan, and reports nothing.
       if (liveness === 'left' && !this.#reportsDueAt.has(name)) this.#runs.delete(name)
       if (liveness !== 'alive' || name === node || run === undefined) continue
@@ -151,11 +151,13 @@ export class ClaimOrder implements Disposable {
     if (hasForgotten) this.#repeatOlderThan(this.#context.clock.now() - handoverMs)
   }
 
-  #updateReportsDue({ name, liveness }: Member): void {
+  #updateReportsDue({ name, liveness }: Member, isIsolated: boolean): void {
     const now = this.#context.clock.now()
-    const dueAt = liveness === 'dead' ? Number.POSITIVE_INFINITY : (this.#reportsDueAt.get(name) ?? now)
+    const isUnreachable = liveness === 'dead' || (isIsolated && liveness !== 'left')
+    const dueAt = isUnreachable ? Number.POSITIVE_INFINITY : (this.#reportsDueAt.get(name) ?? now)
     if (dueAt <= now) this.#reportsDueAt.delete(name)
-    else if (liveness === 'alive') this.#reportsDueAt.set(name, Math.min(dueAt, now + resendMs))
+    else if (liveness === 'alive' && !isIsolated)
+      this.#reportsDueAt.set(name, Math.min(dueAt, now + reportMs))
     else this.#reportsDueAt.set(name, Number.POSITIVE_INFINITY)
   }
 

@@ -1,6 +1,6 @@
 import type { Clock, Membership } from '@carillon/runtime'
 import { Debounce } from '@carillon/runtime/unstable'
-import { missingPeerMs } from '../timeouts.ts'
+import { missingPeerMs, reportMs } from '../timeouts.ts'
 
 interface MissingPeersContext {
   readonly clock: Clock
@@ -28,6 +28,8 @@ export class MissingPeers implements Disposable {
   #alive: ReadonlySet<string> | undefined
   /** When each peer that is not alive was lost. */
   readonly #lostAt = new Map<string, number>()
+  /** When each peer has returned, since the outage began. */
+  readonly #returnedAt = new Map<string, number>()
   /** The start of the outage whose peers have not been checked yet. */
   #outageAt: number | undefined
   #wasUplinkSilent = false
@@ -40,8 +42,8 @@ export class MissingPeers implements Disposable {
   /** Call after each plan. */
   update({ isIsolated, doUplinksReply }: Connectivity): void {
     const now = this.#context.clock.now()
-    this.#followMembers(now)
     const isConnected = doUplinksReply ?? !isIsolated
+    this.#followMembers(now, isConnected && !isIsolated)
     if (!isConnected) {
       this.#outageAt ??= now
       this.#wasUplinkSilent ||= doUplinksReply === false
@@ -49,14 +51,20 @@ export class MissingPeers implements Disposable {
     } else if (isIsolated && !this.#wasUplinkSilent) {
       // The first client of a quiet segment is no sign that a link has recovered.
       this.#outageAt = undefined
+      this.#returnedAt.clear()
     } else if (this.#outageAt !== undefined) this.#timer.within(missingPeerMs)
   }
 
-  #followMembers(now: number): void {
+  #followMembers(now: number, isConnected: boolean): void {
     const alive = this.#context.membership?.alive()
     if (alive === this.#alive) return
-    for (const name of this.#alive ?? []) this.#lostAt.set(name, now)
-    for (const name of alive ?? []) this.#lostAt.delete(name)
+    const hasReported = (name: string): boolean =>
+      isConnected && now - (this.#returnedAt.get(name) ?? now) > reportMs
+    for (const name of this.#alive ?? []) if (!hasReported(name)) this.#lostAt.set(name, now)
+    for (const name of alive ?? []) {
+      this.#lostAt.delete(name)
+      if (this.#outageAt !== undefined && !this.#alive?.has(name)) this.#returnedAt.set(name, now)
+    }
     this.#alive = alive
   }
 
@@ -68,6 +76,7 @@ export class MissingPeers implements Disposable {
       if (liveness === 'left') this.#lostAt.delete(name)
     const lostAt = Math.max(...this.#lostAt.values())
     this.#lostAt.clear()
+    this.#returnedAt.clear()
     this.#outageAt = undefined
     this.#wasUplinkSilent = false
     if (lostAt >= since) mayHaveClaimed(lostAt)
