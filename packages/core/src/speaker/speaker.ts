@@ -314,6 +314,7 @@ export class Speaker implements AsyncDisposable {
     if (this.#isShuttingDown) return
     this.#overlaps.reclaimedAt = this.#options.clock.now()
     this.#announcers.reannounce()
+    this.#inputs.uplinks.check()
     void this.#announcers.prepare()
     this.#claims.contested(addresses)
   }

@@ -50,7 +50,7 @@ const intervalAfter = (unchangedMs: number): number =>
  * Makes sure that announcements reach the router. They are not acknowledged, and gossip continues while the uplink of the members'
  * switch is down, so a router could keep the previous owner's MAC address for hours.
  *
- * Whenever this node acquires a VIP or the members change, it sends a request to its default gateway, or else to known neighbours.
+ * Whenever this node acquires or reclaims a VIP, or the members change, it sends a request to its default gateway, or else to known neighbours.
  * It repeats each request that gets no reply, and announces its VIPs again with the first reply. One reply does not speak for the other
  * neighbours, because it may come from the same switch, even from a member's second link. A node that has lost all its peers keeps
  * checking, because only its gateway can reveal an outage. Otherwise an idle node sends nothing.
@@ -83,7 +83,11 @@ export class UplinkMonitor implements Disposable {
     const haveMembersChanged = !sameSet(alive, before.alive ?? new Set<string>())
     if (haveMembersChanged) this.#context.prober.rememberMembers()
     this.#hadPeers ||= alive.size > 1
-    if (!haveMembersChanged && !hasGained(before.held, held)) return
+    if (haveMembersChanged || hasGained(before.held, held)) this.check()
+  }
+
+  /** Call after an announcement that the router must not miss. */
+  check(): void {
     this.#changedAt = this.#context.clock.now()
     this.#isOutdated = true
     if (!this.#isChecking && !this.#isClosed) this.#timer.within(uplinkCheck.delayMs)
@@ -147,7 +151,7 @@ export class UplinkMonitor implements Disposable {
     this.#isChecking = true
     this.#isOutdated = false
     const results = new Map(
-      await Promise.all(this.#uplinks.map(async uplink => [uplink.key, await this.#check(uplink)] as const)),
+      await Promise.all(this.#uplinks.map(async uplink => [uplink.key, await this.#probe(uplink)] as const)),
     )
     this.#isChecking = false
     if (this.#isClosed) return
@@ -161,7 +165,7 @@ export class UplinkMonitor implements Disposable {
       this.#timer.within(Math.max(0, startedAt + intervalAfter(startedAt - this.#changedAt) - clock.now()))
   }
 
-  async #check(uplink: Uplink): Promise<Result> {
+  async #probe(uplink: Uplink): Promise<Result> {
     const { prober, clock } = this.#context
     const before = this.#results.get(uplink.key) ?? noResult
     const known = await prober.neighboursOn(uplink)
