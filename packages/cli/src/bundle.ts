@@ -34,7 +34,9 @@ const modifiedAt = (path: string): number => statSync(path, { throwIfNoEntry: fa
  */
 function areUsable(): boolean {
   const packages = join(folder, '..', '..')
-  const names = readdirSync(packages)
+  const names = readdirSync(packages, { withFileTypes: true })
+    .filter(entry => !entry.isFile())
+    .map(({ name }) => name)
   const builtAt = modifiedAt(fileOf('program'))
   return (
     builtAt > 0 &&
