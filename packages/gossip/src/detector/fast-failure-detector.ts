@@ -73,6 +73,8 @@ export class FastFailureDetector {
   readonly #onPeerSilent: FastFailureDetectorOptions['onPeerSilent']
   #lastReceivedAt = 0
   #lastSignAt = 0
+  /** When a member last responded to this node, which shows that this node can send. */
+  #lastAckAt = 0
   /** A member that responds only over TCP is not expected to send anything before this time. */
   #streamOnlyUntil = Number.NEGATIVE_INFINITY
   #wokeAt = 0
@@ -141,6 +143,7 @@ export class FastFailureDetector {
         return
       }
       this.#lastSignAt = this.#now()
+      this.#lastAckAt = this.#now()
       target.onProof(this.#now())
       this.#onLifeSign(target, sign)
       if (target.streamOnlyUntil === 0) return
@@ -208,6 +211,7 @@ export class FastFailureDetector {
     const target = this.#list.get(name)
     if (heartbeat) target?.onHeartbeat(heartbeat)
     const isTrusted = target?.isTrusted(this.#now(), sign) ?? liveness !== 'dead'
+    if (sign === 'ack') this.#lastAckAt = this.#now()
     // Replayed heartbeats must not hide an isolation.
     if (sign === 'ack' || (sign === 'heartbeat' && isTrusted)) this.#lastSignAt = this.#now()
     if (target && isTrusted) this.#onLifeSign(target, sign, heartbeat && this.#list.quietMs)
@@ -435,10 +439,11 @@ export class FastFailureDetector {
    * Whether any member was heard after the target's heartbeat became overdue. If not, this node may be cut
    * off. Always true with two members, where the two cases cannot be told apart.
    */
-  #connectedSince({ silentSince }: WatchedMember): boolean {
-    return (
-      this.#swim.members.liveCount <= 2 || this.#lastReceivedAt >= silentSince + this.#settings.intervalMs
-    )
+  #connectedSince(target: WatchedMember): boolean {
+    if (this.#swim.members.liveCount <= 2) return true
+    // A member that ignores this node's challenges may never have received them.
+    const contactAt = target.isTrusted(this.#now()) ? this.#lastReceivedAt : this.#lastAckAt
+    return contactAt >= target.silentSince + this.#settings.intervalMs
   }
 
   /** Suspects a member and repeats the suspect message, so that two votes reach at least one watcher despite packet loss. */
