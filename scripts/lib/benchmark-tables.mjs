@@ -115,8 +115,16 @@ peak RSS of nft. Detours are removed by a second update, once the moved connecti
   {
     title: 'VIP failover between hosts',
     topic: 'failover',
-    method: `Downtime for a client that probes every 5 ms. \`fastest\` is a gossip profile; keepalived's number is \`advert_int\` (default 1).`,
-    products: ['Carillon', 'Carillon fastest', 'keepalived 1', 'keepalived 0.1', 'keepalived 0.01'],
+    method: `Downtime for a client that probes every 5 ms. \`fast\` (the default) and \`fastest\` are gossip profiles; keepalived's number is \`advert_int\` (default 1).`,
+    products: [
+      'Carillon',
+      'Carillon fastest',
+      'Carillon 0.2.0 fast',
+      'Carillon 0.2.0 fastest',
+      'keepalived 1',
+      'keepalived 0.1',
+      'keepalived 0.01',
+    ],
     rows: [
       { name: 'link cut, IPv4, 2 hosts', label: 'link cut, 2 hosts' },
       { name: 'link cut, IPv4, 3 hosts', label: 'link cut, 3 hosts' },
