@@ -135,8 +135,10 @@ export class LocalMember implements GossipMember {
 
   /** Whether this node's VIPs may have failed over to a peer. Correct even before a process pause has been detected. */
   get mayBeReplaced(): boolean {
-    this.#components.failureDetector?.syncOffload()
-    return this.#components.selfStatus.mayBeReplaced
+    const { selfStatus, failureDetector } = this.#components
+    // This runs for every frame, and the offload can only show that the process has run more recently.
+    if (selfStatus.mayBeReplaced) failureDetector?.syncOffload()
+    return selfStatus.mayBeReplaced
   }
 
   get local(): Endpoint {
