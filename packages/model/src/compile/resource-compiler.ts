@@ -119,12 +119,21 @@ export class ResourceCompiler {
 
 const isLocal = ({ spec }: Service): boolean => spec.externalTrafficPolicy === 'Local'
 
+const sharedSpecs = new WeakMap<readonly Layer2Ad[], Layer2Spec>()
+
+/** Most Services of a pool have this specification, so they share one object. */
+function sharedSpecFor(ads: readonly Layer2Ad[]): Layer2Spec {
+  const spec = sharedSpecs.get(ads) ?? { ads, refused: undefined }
+  sharedSpecs.set(ads, spec)
+  return spec
+}
+
 function layer2Spec(service: Service, poolAds: readonly Layer2Ad[], endpoints: Endpoints): Layer2Spec {
   const matches = ({ ad }: Layer2Ad): boolean => matchesAny(ad.serviceSelectors, service.metadata.labels)
   // The engine caches by the identity of this list.
   const ads = poolAds.every(matches) ? poolAds : poolAds.filter(matches)
   const refused = refusalOf(service, ads, endpoints)
-  if (!isLocal(service)) return { ads, refused }
+  if (!isLocal(service)) return refused ? { ads, refused } : sharedSpecFor(ads)
   return { ads, refused, locals: endpoints.nodes, terminating: endpoints.terminating }
 }
 

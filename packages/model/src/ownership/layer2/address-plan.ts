@@ -91,5 +91,7 @@ export function planAddress(
     before?.decidedBy === decidedBy &&
     before?.advertisement === advertisement &&
     sameList(before?.services ?? [], services)
-  return unchanged ? before : { address, services, node, decidedBy, advertisement }
+  // A reused advertisement already has an equal list, and a copy for each address would cost memory.
+  const keys = advertisement && announced === services ? advertisement.services : services
+  return unchanged ? before : { address, services: keys, node, decidedBy, advertisement }
 }
