@@ -1,6 +1,6 @@
 import type { Clock, Membership } from '@carillon/runtime'
 import { Debounce } from '@carillon/runtime/unstable'
-import { missingPeerMs, reportMs } from '../timeouts.ts'
+import { missingPeerMs } from '../timeouts.ts'
 
 interface MissingPeersContext {
   readonly clock: Clock
@@ -58,9 +58,11 @@ export class MissingPeers implements Disposable {
   #followMembers(now: number, isConnected: boolean): void {
     const alive = this.#context.membership?.alive()
     if (alive === this.#alive) return
-    const hasReported = (name: string): boolean =>
-      isConnected && now - (this.#returnedAt.get(name) ?? now) > reportMs
-    for (const name of this.#alive ?? []) if (!hasReported(name)) this.#lostAt.set(name, now)
+    for (const name of this.#alive ?? []) {
+      // A peer that fails after the outage can have taken over only until it returned.
+      const returnedAt = isConnected ? this.#returnedAt.get(name) : undefined
+      this.#lostAt.set(name, returnedAt ?? now)
+    }
     for (const name of alive ?? []) {
       this.#lostAt.delete(name)
       if (this.#outageAt !== undefined && !this.#alive?.has(name)) this.#returnedAt.set(name, now)

@@ -83,11 +83,16 @@ export class UplinkMonitor implements Disposable {
     const haveMembersChanged = !sameSet(alive, before.alive ?? new Set<string>())
     if (haveMembersChanged) this.#context.prober.rememberMembers()
     this.#hadPeers ||= alive.size > 1
-    if (haveMembersChanged || hasGained(before.held, held)) this.check()
+    if (haveMembersChanged || hasGained(before.held, held)) this.#startChecks()
   }
 
   /** Call after an announcement that the router must not miss. */
   check(): void {
+    // The change that has caused the announcement has its own check, and switches limit the frames per second.
+    if (this.#context.clock.now() - this.#changedAt > uplinkCheck.firstMs) this.#startChecks()
+  }
+
+  #startChecks(): void {
     this.#changedAt = this.#context.clock.now()
     this.#isOutdated = true
     if (!this.#isChecking && !this.#isClosed) this.#timer.within(uplinkCheck.delayMs)
