@@ -136,7 +136,7 @@ export class LocalMember implements GossipMember {
   /** Whether this node's VIPs may have failed over to a peer. Correct even before a process pause has been detected. */
   get mayBeReplaced(): boolean {
     const { selfStatus, failureDetector } = this.#components
-    // This runs for every frame, and the offload can only show that the process has run more recently.
+    // Every frame reads this value. A sync can only turn true into false, so false needs no sync.
     if (selfStatus.mayBeReplaced) failureDetector?.syncOffload()
     return selfStatus.mayBeReplaced
   }

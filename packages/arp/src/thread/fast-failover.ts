@@ -62,8 +62,8 @@ export class FastFailover {
   }
 
   /**
-   * Ends a takeover that no plan has confirmed, because another host claims the address. A blocked main thread may have missed a
-   * handover, so that the failed node was no longer the owner.
+   * Ends a takeover that no plan has confirmed, because another host claims the address. While the main thread is blocked, the
+   * standby list can name the wrong owner.
    */
   concede(address: string): AnnouncerChange | undefined {
     if (!this.#taken.has(address) || this.#planned.has(address)) return undefined

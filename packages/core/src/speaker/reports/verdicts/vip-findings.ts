@@ -57,6 +57,7 @@ export function findingsFor(address: string, observations: Observations): VipFin
 }
 
 const isAnnouncedByPeer = (address: string, { node, plan, outcomes }: Observations): boolean =>
+  outcomes.areExchanged &&
   [...plan.nodes.values()].some(
     ({ name, alive }) => alive && name !== node && outcomes.of(name, address)?.state === 'announced',
   )
