@@ -4,7 +4,7 @@ import { releaseAfterGrowth } from './idle-memory.ts'
 it.each([
   ['succeeds', async () => {}],
   ['fails', () => Promise.reject(new Error('Inspector is not available'))],
-])('releases memory once for each 24 MiB of growth, if releasing %s', async (_, release) => {
+])('releases memory after 24 MiB of growth and at the next check, if releasing %s', async (_, release) => {
   let megabytes = 10
   const released: number[] = []
   const check = releaseAfterGrowth({
@@ -14,6 +14,6 @@ it.each([
       return release()
     },
   })
-  for (megabytes of [20, 33, 34, 50, 15, 38, 39]) await check()
-  expect(released).toEqual([34, 39])
+  for (megabytes of [20, 33, 34, 50, 15, 38, 39, 40, 41]) await check()
+  expect(released).toEqual([34, 50, 39, 40])
 })

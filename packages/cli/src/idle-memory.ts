@@ -31,12 +31,18 @@ const ownMemory: Memory = {
   },
 }
 
-/** Returns a periodic check that releases memory if the heap has grown by `growthBytes` since the last release. */
+/**
+ * Returns a periodic check that releases memory if the heap has grown by `growthBytes` since the last release. The work may still
+ * be running then, so the next check releases the rest.
+ */
 export function releaseAfterGrowth({ heapBytes, release }: Memory): () => Promise<void> {
   let baseline = heapBytes()
+  let hadGrown = false
   return async () => {
     baseline = Math.min(baseline, heapBytes())
-    if (heapBytes() < baseline + growthBytes) return
+    const hasGrown = heapBytes() >= baseline + growthBytes
+    if (!hasGrown && !hadGrown) return
+    hadGrown = hasGrown
     // A Node without the inspector keeps the memory until V8 collects on its own.
     await release().catch(() => {})
     baseline = heapBytes()
