@@ -257,6 +257,10 @@ export function assemble(
       failureDetector?.received(member, sign, heartbeat)
     },
     silenceReported: name => failureDetector?.onSilenceReported(name),
+    // A member that cannot connect to its seeds learns of the cluster only in this way.
+    restarted: member => {
+      if (member.liveness === 'alive' && maySyncOften()) pushPull.syncRejoined(member)
+    },
     deathReceived: message => {
       if (watch) swim.dissemination.forwardDeath(message)
     },

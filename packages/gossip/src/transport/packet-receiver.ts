@@ -8,6 +8,7 @@ import type { Prober } from '../swim/prober.ts'
 import type { Swim } from '../swim/swim.ts'
 import { copyOf } from '../wire/copy.ts'
 import {
+  type Alive,
   type Dead,
   decodeMessage,
   messageTypes,
@@ -35,6 +36,8 @@ interface PacketReceiverOptions {
   readonly silenceReported: (name: string) => void
   /** Called for a dead message that changed the state of a member. */
   readonly deathReceived: (message: Dead) => void
+  /** Called when a member sends an older incarnation of itself, as after a restart that no peer has noticed. */
+  readonly restarted: (member: MemberRecord) => void
   readonly user: (payload: Uint8Array) => void
 }
 
@@ -153,10 +156,17 @@ export class PacketReceiver {
       prober.handleIndirectPing(message, from)
       silenceReported(message.node)
     } else if (message.type === 'nack') prober.handleNack(message.seqNo)
-    else if (message.type === 'alive') swim.alive(message)
+    else if (message.type === 'alive') this.#handleAlive(message, from)
     else if (message.type === 'suspect') swim.suspect(message)
     else if (message.type === 'dead') {
       if (swim.dead(message)) deathReceived(message)
     } else user(message.payload)
+  }
+
+  #handleAlive(message: Alive, from: Endpoint): void {
+    const { swim, restarted } = this.#options
+    const sender = swim.members.atAddress(from.address, from.port)
+    if (sender?.name === message.node && message.incarnation < sender.incarnation) restarted(sender)
+    swim.alive(message)
   }
 }
