@@ -116,7 +116,8 @@ export function vipStep(state: VipState, event: VipEvent, reception: Reception):
       if (!holdsVip(state) || (probes > 0 && isDecidedByReply(state))) return defer()
       return {
         state: { ...state, probes: 0, isWaiting: true, owesAnnouncement: true },
-        timerMs: timeouts.contestMs,
+        // The first host to probe defers. That should be the host whose earlier probes may have been lost.
+        timerMs: state.isContested ? timeouts.deferMs : timeouts.contestMs,
       }
     case 'lostTie':
       // Occasional probes, as from a host that receives nothing, must not keep a long series from ending.

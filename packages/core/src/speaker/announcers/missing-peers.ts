@@ -32,6 +32,8 @@ export class MissingPeers implements Disposable {
   readonly #returnedAt = new Map<string, number>()
   /** The start of the outage whose peers have not been checked yet. */
   #outageAt: number | undefined
+  /** The end of that outage. */
+  #recoveredAt: number | undefined
   #wasUplinkSilent = false
 
   constructor(context: MissingPeersContext) {
@@ -46,13 +48,17 @@ export class MissingPeers implements Disposable {
     this.#followMembers(now, isConnected && !isIsolated)
     if (!isConnected) {
       this.#outageAt ??= now
+      this.#recoveredAt = undefined
       this.#wasUplinkSilent ||= doUplinksReply === false
       this.#timer.cancel()
     } else if (isIsolated && !this.#wasUplinkSilent) {
       // The first client of a quiet segment is no sign that a link has recovered.
       this.#outageAt = undefined
       this.#returnedAt.clear()
-    } else if (this.#outageAt !== undefined) this.#timer.within(missingPeerMs)
+    } else if (this.#outageAt !== undefined) {
+      this.#recoveredAt ??= now
+      this.#timer.within(missingPeerMs)
+    }
   }
 
   #followMembers(now: number, isConnected: boolean): void {
@@ -81,7 +87,8 @@ export class MissingPeers implements Disposable {
     this.#returnedAt.clear()
     this.#outageAt = undefined
     this.#wasUplinkSilent = false
-    if (lostAt >= since) mayHaveClaimed(lostAt)
+    // The outage cannot have hidden the takeover of a VIP that this node has claimed since.
+    if (lostAt >= since) mayHaveClaimed(Math.min(lostAt, this.#recoveredAt ?? lostAt))
   }
 
   [Symbol.dispose](): void {

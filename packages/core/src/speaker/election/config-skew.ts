@@ -18,11 +18,13 @@ interface Agreement {
  * of an address, and the last to learn of its deletion, would each be its only candidate, and acquire it.
  *
  * A peer that has agreed with this node counts as up to date while both keep receiving changes. It is divergent once the configs
- * differ and either has not changed for `skewMs`.
+ * differ and either has not changed for `skewMs`, or for the failure detection time if that is longer: until then, this node may be
+ * cut off without knowing, and have missed the peer's change.
  */
 export class ConfigSkew implements Disposable {
   readonly #clock: Clock
   readonly #fetch: (peer: string, digest: string) => boolean
+  readonly #detectionMs: () => number
   readonly #expiry: Debounce
   readonly #agreements = new Map<string, Agreement>()
   /** The configs that this node has replaced within `skewMs`, by hash. */
@@ -31,7 +33,13 @@ export class ConfigSkew implements Disposable {
   #changedAt = 0
 
   /** @param fetch returns whether a peer's config has arrived, and requests it otherwise */
-  constructor(clock: Clock, changed: () => void, fetch: (peer: string, digest: string) => boolean) {
+  constructor(
+    clock: Clock,
+    changed: () => void,
+    fetch: (peer: string, digest: string) => boolean,
+    detectionMs: () => number = () => 0,
+  ) {
+    this.#detectionMs = detectionMs
     this.#fetch = fetch
     this.#clock = clock
     this.#expiry = new Debounce(clock, changed)
@@ -61,7 +69,9 @@ export class ConfigSkew implements Disposable {
     agreement.endedAt ??= now
     if (agreement.knows !== knows) agreement.changedAt = now
     agreement.knows = knows
-    const until = Math.max(agreement.endedAt, Math.min(this.#changedAt, agreement.changedAt ?? 0)) + skewMs
+    const toleratedMs = Math.max(skewMs, this.#detectionMs())
+    const until =
+      Math.max(agreement.endedAt, Math.min(this.#changedAt, agreement.changedAt ?? 0)) + toleratedMs
     if (now >= until && this.#fetch(name, knows)) {
       this.#agreements.delete(name)
       return peer

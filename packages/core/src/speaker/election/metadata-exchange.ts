@@ -83,7 +83,8 @@ export class MetadataExchange {
       void membership?.send?.(member, encodeMessage(message))
     this.#configs = new ElectionConfigs({ node, clock, log, standalone, classes, send, changed })
     const fetch = (peer: string, digest: string): boolean => this.#configs.find(peer, digest) !== undefined
-    this.#skew = standalone && !options.list ? undefined : new ConfigSkew(clock, changed, fetch)
+    const detectionMs = (): number => membership?.takeoverMs ?? 0
+    this.#skew = standalone && !options.list ? undefined : new ConfigSkew(clock, changed, fetch, detectionMs)
     if (membership) SpeakerMessages.of(membership).on('view', message => this.#configs.receive(message))
   }
 

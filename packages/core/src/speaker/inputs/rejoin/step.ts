@@ -98,7 +98,8 @@ function observe(context: Context, before: NodeState, peers: PeerSummary, takeov
   // Gossip cannot tell which node of a pair was cut off. A peer that comes back in hold-down had the outage itself.
   const isCutOff = peers.isPair && !peers.hasPeersInHoldDown && hasKubeProxy && state.awaySince !== undefined
   const isContact = isFirstPeer || (name === 'isolated' && isConnected(peers))
-  const wasReplaced = isCutOff || (peers.isPair && !peers.hasPeersInHoldDown && before.peers.isInDoubt)
+  const hasSuccessor = peers.isPair ? !peers.hasPeersInHoldDown : peers.hasEstablishedPeers
+  const wasReplaced = isCutOff || (hasSuccessor && before.peers.isInDoubt)
   if ((wasReplaced && isContact) || (name === 'paused' && peers.hasUnconfirmedPeers))
     state = { ...state, reason: 'absent' }
   if (peers.membership !== 'confirmed' || peers.isSeeking) return follow(context, state)
