@@ -25,6 +25,9 @@ export const topics = {
   released: 4096,
   /** When the sender last claimed VIPs that the receiver now owns: `speaker/announcers/claim-order.ts`. */
   claimed: 16 << 20,
+  /** Request and response for the age of a process: `speaker/announcers/peer-restarts.ts`. */
+  uptimeRequest: 4096,
+  uptime: 4096,
   /** The addresses that a speaker really announces: `speaker/reports/outcomes/outcome-message.ts`. */
   outcomes: 16 << 20,
   /** The hash buckets in which a node has connections, for direct server return. Handled in `@carillon/host`. */

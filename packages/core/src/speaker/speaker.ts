@@ -151,14 +151,15 @@ export class Speaker implements AsyncDisposable {
     this.#inputs = inputs
     this.#reconciler = reconciler
     this.#vips = new VipInputs(options, { classes, peers, hostPrefixes, changed })
-    this.#overlaps = new Overlaps({ node, clock, membership, peers, ended: rejoin.contested })
+    const isOutdated = (): boolean => reconciler.outdated !== undefined
+    this.#overlaps = new Overlaps({ node, clock, membership, peers, isOutdated, ended: rejoin.contested })
     this.#claims = new ClaimOrder({
       ...options.claims,
       node,
       clock,
       membership,
       peers,
-      isOutdated: () => reconciler.outdated !== undefined,
+      isOutdated,
       overtaken: this.#affirm,
     })
     this.claims = this.#claims

@@ -1,10 +1,11 @@
 import type { Advertisement, Plan } from '@carillon/model'
-import type { Clock, Member, Membership } from '@carillon/runtime'
+import type { Clock, Membership } from '@carillon/runtime'
 import { changedKeys, Debounce, diffLists } from '@carillon/runtime/unstable'
 import { encodeMessage, SpeakerMessages } from '../../speaker-messages.ts'
 import type { Peers } from '../inputs/peers.ts'
-import { handoverMs, reportMs } from '../timeouts.ts'
+import { handoverMs } from '../timeouts.ts'
 import { type Connectivity, MissingPeers } from './missing-peers.ts'
+import { PeerRestarts } from './peer-restarts.ts'
 
 /** What counts as a claim: the moment at which this node tells an external system that it owns a VIP. */
 export interface ClaimSettings {
@@ -47,7 +48,7 @@ export const runIdOf = ({ earlier }: ClaimSettings, startedAt: Date): string =>
  *
  * A node that no longer holds a VIP reports the age of its last claim to the owner, which claims again if its own claim is older.
  * Ages need no common clock, and a report can be sent any number of times. Without a report, the owner repeats only if the peer cannot
- * send one: its process has forgotten its claims, its version sends no reports, or it is one of the `MissingPeers`.
+ * send one: see `PeerRestarts` and `MissingPeers`. Older versions send no reports either.
  */
 export class ClaimOrder implements Disposable {
   readonly #context: ClaimOrderContext
@@ -55,26 +56,31 @@ export class ClaimOrder implements Disposable {
   readonly #held = new Set<string>()
   /** The VIPs in `#claims` whose owner may not have the report. */
   readonly #unreported = new Set<string>()
-  /** The `run` of each peer that has not left on purpose. */
-  readonly #runs = new Map<string, string>()
-  /** By when each peer that was unreachable will have sent its reports. Infinite until that peer returns. */
-  readonly #reportsDueAt = new Map<string, number>()
   /** Since when each VIP in `#claims` has been missing from the plan, oldest first. */
   readonly #unplanned = new Map<string, number>()
   readonly #resends: Debounce
   readonly #missingPeers: MissingPeers
+  readonly #restarts: PeerRestarts
   #list: readonly Advertisement[] = []
   #plan: Plan | undefined
   #isClosed = false
 
   constructor(context: ClaimOrderContext) {
-    const { clock, membership, earlier = [] } = context
+    const { node, clock, membership, peers, earlier = [] } = context
     this.#context = context
     this.#resends = new Debounce(clock, () => this.#report())
     this.#missingPeers = new MissingPeers({
       clock,
       membership,
       mayHaveClaimed: lostAt => this.#repeatOlderThan(lostAt),
+    })
+    this.#restarts = new PeerRestarts({
+      node,
+      clock,
+      membership,
+      peers,
+      holdsAnyVip: () => this.#held.size > 0,
+      mayHaveClaimed: until => this.#repeatOlderThan(until),
     })
     for (const [address, date] of earlier) {
       const at = clock.now() - Math.max(0, clock.date().getTime() - date.getTime())
@@ -124,7 +130,7 @@ export class ClaimOrder implements Disposable {
       for (const address of changedKeys(before?.addresses, plan.addresses)) this.#unreported.add(address)
       this.#report()
     }
-    this.#checkRestarts(connectivity)
+    this.#restarts.update(connectivity.isIsolated)
     this.#missingPeers.update(connectivity)
   }
 
@@ -132,33 +138,6 @@ export class ClaimOrder implements Disposable {
   contested(addresses: ReadonlySet<string> | undefined): void {
     const { peers } = this.#context
     if (peers.others().some(peer => peers.metadataOf(peer)?.run === undefined)) this.#repeat(addresses)
-  }
-
-  #checkRestarts({ isIsolated }: Connectivity): void {
-    const { node, membership, peers } = this.#context
-    let hasForgotten = false
-    for (const member of membership?.members() ?? []) {
-      const { name, liveness } = member
-      const run = peers.metadataOf(member)?.run
-      this.#updateReportsDue(member, isIsolated)
-      // A peer that leaves just as it returns has frozen its plan, and reports nothing.
-      if (liveness === 'left' && !this.#reportsDueAt.has(name)) this.#runs.delete(name)
-      if (liveness !== 'alive' || name === node || run === undefined) continue
-      hasForgotten ||= (this.#runs.get(name) ?? run) !== run
-      this.#runs.set(name, run)
-    }
-    // The peer's earlier process has ended before a claim that this node has only just made.
-    if (hasForgotten) this.#repeatOlderThan(this.#context.clock.now() - handoverMs)
-  }
-
-  #updateReportsDue({ name, liveness }: Member, isIsolated: boolean): void {
-    const now = this.#context.clock.now()
-    const isUnreachable = liveness === 'dead' || (isIsolated && liveness !== 'left')
-    const dueAt = isUnreachable ? Number.POSITIVE_INFINITY : (this.#reportsDueAt.get(name) ?? now)
-    if (dueAt <= now) this.#reportsDueAt.delete(name)
-    else if (liveness === 'alive' && !isIsolated)
-      this.#reportsDueAt.set(name, Math.min(dueAt, now + reportMs))
-    else this.#reportsDueAt.set(name, Number.POSITIVE_INFINITY)
   }
 
   #repeatOlderThan(time: number): void {
@@ -263,6 +242,7 @@ export class ClaimOrder implements Disposable {
   [Symbol.dispose](): void {
     this.#isClosed = true
     this.#resends.cancel()
+    this.#restarts[Symbol.dispose]()
     this.#missingPeers[Symbol.dispose]()
   }
 }

@@ -14,6 +14,8 @@ interface OverlapsContext {
   readonly clock: Clock
   readonly membership: Membership | undefined
   readonly peers: Peers
+  /** Whether the plan lacks VIPs, because the address list of this node is outdated. */
+  readonly isOutdated: () => boolean
   /** A peer has held these VIPs of this node at the same time, and has now released them. Undefined: possibly all. */
   readonly ended: (addresses: readonly string[] | undefined) => void
 }
@@ -86,13 +88,17 @@ export class Overlaps implements Disposable {
     const { peers } = this.#context
     const readers = released.length > 0 ? peers.others().filter(peers.isReader) : []
     for (const [i, { name }] of readers.entries()) {
-      const addresses = released
-        .filter(address => this.#plan?.addresses.get(address)?.node === name)
-        .slice(0, maxAddresses)
+      const addresses = released.filter(address => this.#mayOwn(name, address)).slice(0, maxAddresses)
       const relay = fields.isRelayed ? name : (readers.at(i - 1)?.name ?? name)
       for (const to of addresses.length > 0 ? new Set([name, relay]) : [])
         void this.#send(to, encodeMessage({ says: 'released', addresses, ...fields }), to === name)
     }
+  }
+
+  #mayOwn(peer: string, address: string): boolean {
+    const planned = this.#plan?.addresses.get(address)
+    // Any peer may own a VIP that this node withholds.
+    return planned ? planned.node === peer : this.#context.isOutdated()
   }
 
   /** The owner has no other way to learn of the overlap, so its notice is repeated for as long as the owner is alive. */
