@@ -375,7 +375,13 @@ export class FastFailureDetector {
    */
   #checkIsolation(now: number): void {
     const { isVerifying, resumedAt } = this.#selfStatus
+    const { alarmMs, retryMs } = this.#settings
+    // If only UDP is blocked, the first TCP ping will get a response.
+    const awaitsStreamPing = [...this.#list.all()].every(
+      target => target.silence(now) < alarmMs + 2 * retryMs,
+    )
     const isUndecided =
+      awaitsStreamPing ||
       (isVerifying && now - resumedAt < this.#lag.stretch(startupMs)) ||
       now < this.#streamOnlyUntil + this.#settings.accuseMs
     const [peer] = this.#list.all()

@@ -137,17 +137,22 @@ export class WatchedMember {
     this.#heardAt = Math.max(this.#heardAt, now + quietMs)
     if (sign !== 'other') this.#respondedAt = now
     if (sign === 'heartbeat') this.#heartbeatAt = Math.max(this.#heartbeatAt, now + quietMs)
-    // Several TCP pings of one silence may be acknowledged. Count only the first ack.
-    const ended = this.streamPings > 0 ? 1 : 0
-    this.#streamAcks = sign === 'stream' ? this.#streamAcks + ended : 0
-    // UDP is blocked: more pings would not help.
-    this.streamOnlyUntil = this.#streamAcks >= streamAcksNeeded ? now + streamOnlyMs : 0
+    // A member that cannot receive UDP still sends pings and gossip.
+    if (sign !== 'other') this.#updateStreamOnly(sign, now)
     this.pingedIndirectlyAt = Number.NEGATIVE_INFINITY
     this.graceMs = 0
     this.streamPings = 0
     this.hostResponds = false
     this.suspected = false
     this.isReportedSilent = false
+  }
+
+  #updateStreamOnly(sign: LifeSign, now: number): void {
+    // Several TCP pings of one silence may be acknowledged. Count only the first ack.
+    const ended = this.streamPings > 0 ? 1 : 0
+    this.#streamAcks = sign === 'stream' ? this.#streamAcks + ended : 0
+    // UDP is blocked: more pings would not help.
+    this.streamOnlyUntil = this.#streamAcks >= streamAcksNeeded ? now + streamOnlyMs : 0
   }
 
   /** A peer gets no response from the member. Backdates the silence to the last sign of life, by at most `ms`. */
