@@ -51,7 +51,13 @@ export class NodeInputs implements AsyncDisposable {
       links: () => this.links ?? [],
       isVip: address => plan()?.addresses.has(address) === true,
     })
-    const uplinks = new UplinkMonitor({ clock, prober, reannounce, changed: replan })
+    const uplinks = new UplinkMonitor({
+      clock,
+      prober,
+      reannounce,
+      checksAsStandby: holdDownMs > 0,
+      changed: replan,
+    })
     const peers = new Peers(node, membership)
     const rejoin = new Rejoin({
       clock,

@@ -9,6 +9,8 @@ interface UplinkMonitorContext {
   readonly prober: LinkProber
   /** Repeats the gratuitous ARP and unsolicited NA of this node's VIPs. */
   readonly reannounce: () => void
+  /** Checks also while this node holds no VIP: the result decides about its hold-down after a partition. */
+  readonly checksAsStandby?: boolean
   /** Called when a result has changed. */
   readonly changed: () => void
 }
@@ -147,12 +149,12 @@ export class UplinkMonitor implements Disposable {
   }
 
   async #checkAll(): Promise<void> {
-    const { clock, prober } = this.#context
+    const { clock, prober, checksAsStandby } = this.#context
     const { held, subnets = [] } = this.#situation
+    const targets = held.length === 0 && checksAsStandby ? [...subnets] : held.map(({ address }) => address)
     const startedAt = clock.now()
     // A node that has released its VIPs because it is cut off must notice the recovery.
-    if (!this.isCutOff)
-      this.#uplinks = prober.uplinksOf(subnets, new Set(held.map(({ address }) => familyOf(address))))
+    if (!this.isCutOff) this.#uplinks = prober.uplinksOf(subnets, new Set(targets.map(familyOf)))
     this.#isChecking = true
     this.#isOutdated = false
     const results = new Map(

@@ -176,7 +176,7 @@ export class Rejoin implements Disposable {
 
   /**
    * Nodes that are cut off together are not isolated, and both sides of a partition refute their deaths. Only the gateway shows which
-   * side must observe the hold-down. A node that is still in its hold-down holds no VIP, and so does not check its gateway.
+   * side must observe the hold-down. A node that is still in its hold-down has been replaced in any case.
    */
   #returnsFromPartition(before: ReadonlySet<string> | undefined): boolean {
     const { holdDownMs, uplinks, peers } = this.#context
