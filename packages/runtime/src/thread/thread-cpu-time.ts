@@ -1,5 +1,4 @@
 import { readFileSync } from 'node:fs'
-import { performance } from 'node:perf_hooks'
 
 /**
  * CPU time of the calling thread in milliseconds. If the kernel does not report it: the active time of the
