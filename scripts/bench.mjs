@@ -1,11 +1,12 @@
-// npm run bench [-- [--write] topic...]: runs each bench/<topic>.ts in a separate process, against the
+// npm run bench [-- [--write] [--baseline] topic...]: runs each bench/<topic>.ts in a separate process, against the
 // compiled packages, in the given order. --write stores the results in docs/benchmarks and regenerates the
-// published tables.
+// published tables. --baseline first runs each topic in a checkout of the previous release.
 import './lib/node-version.mjs'
 import { fork } from 'node:child_process'
-import { mkdirSync, mkdtempSync, readdirSync, rmSync, writeFileSync } from 'node:fs'
+import { existsSync, mkdirSync, mkdtempSync, readdirSync, rmSync, writeFileSync } from 'node:fs'
 import { arch, availableParallelism, cpus, release, tmpdir, totalmem, type } from 'node:os'
 import { dirname, join } from 'node:path'
+import { pathToFileURL } from 'node:url'
 import { figuresOf, formatNumber, resultFile } from './lib/bench-results.mjs'
 import { benchmarkFiles } from './lib/benchmarks-page.mjs'
 import { build } from './lib/build.mjs'
@@ -18,6 +19,7 @@ import { table } from './lib/table.mjs'
 
 /** @import { Measurement } from './lib/bench-results.mjs' */
 /** @typedef {{ results: Measurement['results'], peers: string[], versions: string[] }} TopicResults */
+/** @typedef {{ root: string, images: string }} Checkout a built tree, and the cache of its container images */
 
 /** Topics that need a real Kubernetes cluster. */
 const inCluster = ['clients', 'connections', 'ingress', 'metallb', 'speed']
@@ -28,7 +30,7 @@ await main(async () => {
     .map(name => name.slice(0, -'.ts'.length))
     .sort()
   const write = process.argv.includes('--write')
-  const patterns = process.argv.slice(2).filter(arg => arg !== '--write')
+  const patterns = process.argv.slice(2).filter(arg => !['--write', '--baseline'].includes(arg))
   const topics =
     patterns.length === 0
       ? all
@@ -40,12 +42,8 @@ await main(async () => {
   // `leaders` compares with etcd.
   if (needsCluster || topics.includes('leaders'))
     process.env.KUBEBUILDER_ASSETS = await installKubernetes('current-etcd')
-  if (needsCluster) {
-    // All topics share one build of the container images.
-    const images = mkdtempSync(join(tmpdir(), 'carillon-images-'))
-    process.env.CARILLON_E2E_IMAGE_CACHE = images
-    process.once('exit', () => rmSync(images, { recursive: true, force: true }))
-  }
+  const current = checkoutAt(at())
+  const previous = process.argv.includes('--baseline') ? await previousCheckout() : undefined
 
   const { version } = readJson(at('packages/core/package.json'))
   const versions = [`carillon ${version}`, `Node ${process.versions.node}`]
@@ -56,12 +54,15 @@ await main(async () => {
   let failed = 0
   for (const topic of topics) {
     console.log(`\n${topic}`)
-    const { results, peers = [], versions: programs = [] } = (await runTopic(topic)) ?? {}
+    const isCompared = previous !== undefined && existsSync(programOf(topic, previous))
+    const baseline = isCompared ? (await runTopic(topic, previous))?.results : undefined
+    if (isCompared && !baseline) failed++
+    const { results, peers = [], versions: programs = [] } = (await runTopic(topic, current)) ?? {}
     if (results === undefined) {
       failed++
       continue
     }
-    console.log(resultTable(results))
+    console.log(resultTable(results, baseline))
     if (write)
       saveMeasurement({
         topic,
@@ -70,19 +71,57 @@ await main(async () => {
         versions: [...versions, ...programs, ...peers.map(name => `${name} ${debianVersion(name)}`)],
         settings: settings(),
         results,
+        ...(baseline && { baseline }),
       })
   }
   if (write) for (const [name, text] of benchmarkFiles()) save(at(name), text)
   return failed > 0 ? 1 : 0
 })
 
-/** @param {Measurement['results']} results */
-function resultTable(results) {
+/**
+ * @param {string} root
+ * @returns {Checkout}
+ */
+function checkoutAt(root) {
+  // All topics share one build of the container images.
+  const images = mkdtempSync(join(tmpdir(), 'carillon-images-'))
+  process.once('exit', () => rmSync(images, { recursive: true, force: true }))
+  return { root, images }
+}
+
+async function previousCheckout() {
+  const { buildRelease, previousRelease } = await import(
+    pathToFileURL(cache('test/support/previous-release.js')).href
+  )
+  await buildRelease(previousRelease.commit)
+  return checkoutAt(previousRelease.folder)
+}
+
+/**
+ * @param {string} topic
+ * @param {Checkout} checkout
+ */
+function programOf(topic, { root }) {
+  return join(root, 'node_modules/.cache/bench', `${topic}.js`)
+}
+
+/**
+ * @param {Measurement['results']} results
+ * @param {Measurement['results']} baseline
+ */
+function resultTable(results, baseline = []) {
+  const before = new Map(
+    figuresOf(baseline).map(({ name, product, value }) => [`${name} ${product}`, formatNumber(value)]),
+  )
   const rows = figuresOf(results).map(({ name, product, runs = 1, value, max, unit, note = '' }) => [
     ...[name, product, `${runs}`, formatNumber(value)],
-    ...[max === undefined ? '' : formatNumber(max), unit, note],
+    ...[max === undefined ? '' : formatNumber(max), before.get(`${name} ${product}`) ?? '', unit, note],
   ])
-  return table(['benchmark', 'product', 'runs', 'median', 'maximum', 'unit', 'note'], rows, [2, 3, 4])
+  return table(
+    ['benchmark', 'product', 'runs', 'median', 'maximum', 'baseline', 'unit', 'note'],
+    rows,
+    [2, 3, 4, 5],
+  )
 }
 
 /** The `CARILLON_BENCH_*` variables, stored with the results so that the run can be reproduced. */
@@ -110,11 +149,14 @@ function save(path, text) {
  * error.
  *
  * @param {string} topic
+ * @param {Checkout} checkout
  * @returns {Promise<TopicResults | undefined>}
  */
-function runTopic(topic) {
+function runTopic(topic, checkout) {
   return new Promise(resolve => {
-    const child = fork(at('scripts/lib/bench-child.mjs'), [cache('bench', `${topic}.js`)], {
+    const child = fork(at('scripts/lib/bench-child.mjs'), [programOf(topic, checkout)], {
+      cwd: checkout.root,
+      env: { ...process.env, CARILLON_E2E_IMAGE_CACHE: checkout.images },
       // The simulation of 1,000 members needs more than the default heap.
       execArgv: ['--expose-gc', '--enable-source-maps', '--max-old-space-size=8192'],
     })

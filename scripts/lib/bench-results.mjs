@@ -13,6 +13,7 @@ import { at, readJson } from './project.mjs'
  * @property {string[]} versions
  * @property {NodeJS.ProcessEnv} settings
  * @property {BenchResult[]} results
+ * @property {BenchResult[]} [baseline] the results of the previous release in the same run
  */
 
 /** @typedef {Figure & { name: string, product: string, unit: string, note?: string }} ProductFigure */

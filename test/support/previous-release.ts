@@ -18,6 +18,8 @@ const run = (command: string, args: readonly string[], cwd: string): Promise<unk
 
 /** A released version with its image, for upgrade tests. `setup` builds it from the git history. */
 export const previousRelease = {
+  commit,
+  folder,
   program: join(folder, 'packages/cli/bin/carillon.js'),
   kustomization: join(folder, 'deploy/kustomize/base'),
   image: `carillon:0.2.0-${commit.slice(0, 7)}`,
