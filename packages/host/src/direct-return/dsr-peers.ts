@@ -175,7 +175,9 @@ export class DsrPeers implements Disposable {
   get claimants(): readonly string[] {
     return [...this.#running.keys()].filter(name => {
       const claims = this.#exchange?.peers.get(name)
-      return claims?.isReady && claims.buckets.size > 0
+      // Outdated claims may be from before a restart. Probes would then fail until the peer has rules, and reset its connections.
+      const isKnown = claims?.isCurrent || this.#options.isBlocked?.(name)
+      return isKnown && claims?.isReady && claims.buckets.size > 0
     })
   }
 
