@@ -102,6 +102,16 @@ describe('DsrPeers', () => {
     expect(a().counts('b', 'tcp')).toBe(false)
   })
 
+  it('probes the tunnel to a restarted peer only once the new process is ready', async () => {
+    await stop('b', 'left')
+    cluster.liveness.set('b', 'alive')
+    await update()
+    expect([a().claimants, a().counts('b', 'tcp')]).toEqual([['c'], true])
+    start('b', 2n)
+    await update()
+    expect(a().claimants).toEqual(['b', 'c'])
+  })
+
   it('floods and takes no connections after a restart, until it has the claims of its peers', async () => {
     await stop('a', 'left')
     cluster.unreachable.add('a')
