@@ -37,7 +37,8 @@ const ownMemory: Memory = {
  */
 export function releaseAfterGrowth({ heapBytes, release }: Memory): () => Promise<void> {
   let baseline = heapBytes()
-  let hadGrown = false
+  // The start leaves garbage too.
+  let hadGrown = true
   return async () => {
     baseline = Math.min(baseline, heapBytes())
     const hasGrown = heapBytes() >= baseline + growthBytes
