@@ -26,7 +26,7 @@ const readStamp = () => (existsSync(stamp) ? readFileSync(stamp, 'utf8') : undef
 export async function installDependencies() {
   const wanted = wantedStamp()
   if (readStamp() === wanted && existsSync(at('node_modules', '.modules.yaml'))) return
-  console.log(`Installing dependencies with ${manifest.packageManager}`)
+  console.error(`Installing dependencies with ${manifest.packageManager}`)
   const args = ['--yes', manifest.packageManager, 'install', '--frozen-lockfile', '--prefer-offline']
   // CI: no pnpm prompts.
   const { code, output } = await run('npx', args, { capture: true, env: { CI: 'true', CARILLON_SETUP: '1' } })

@@ -10,6 +10,7 @@ import { advertisedAddress } from './join/advertised-address.ts'
 import { info, type MemberInfo } from './swim/member-info.ts'
 import { isLive } from './swim/member-record.ts'
 import { endpointOf, sameBytes } from './swim/node-address.ts'
+import { openPort } from './transport/open-port.ts'
 import { encodeMessage } from './wire/index.ts'
 
 /** A member that runs in the calling thread. */
@@ -37,15 +38,12 @@ export class LocalMember implements GossipMember {
     const address = advertise.address ?? (await advertisedAddress(options, bind.address))
     // A socket on 0.0.0.0 receives no IPv6, and one on :: receives both.
     const needsIPv6 = bind.address === '0.0.0.0' && familyOf(address) === 6
-    const datagrams = await network.datagrams(needsIPv6 ? { ...bind, address: '::' } : bind)
-    let streams: Streams | undefined
+    const { datagrams, streams } = await openPort(network, needsIPv6 ? { ...bind, address: '::' } : bind)
     try {
       const at = datagrams.local
-      const listening = await network.listen(at)
-      streams = listening
       const node = { addr: unmap(parseAddress(address)), port: advertise.port ?? at.port }
       return emitter => {
-        const member = new LocalMember(assemble(options, node, datagrams, emitter), datagrams, listening)
+        const member = new LocalMember(assemble(options, node, datagrams, emitter), datagrams, streams)
         member.#takesPart = options.takePart ?? true
         member.#start()
         member.#watchMainThread(options)
@@ -54,7 +52,7 @@ export class LocalMember implements GossipMember {
         return member
       }
     } catch (error) {
-      await Promise.allSettled([datagrams[Symbol.asyncDispose](), streams?.[Symbol.asyncDispose]()])
+      await Promise.allSettled([datagrams[Symbol.asyncDispose](), streams[Symbol.asyncDispose]()])
       throw error
     }
   }
