@@ -16,7 +16,7 @@ it.each([
         return release()
       },
     })
-    for (megabytes of [10, 20, 33, 34, 50, 15, 38, 39, 40, 41]) await check()
+    for (megabytes of [12, 11, 10, 20, 33, 34, 50, 15, 38, 39, 40, 41]) await check()
     expect(released).toEqual([10, 34, 50, 39, 40])
   },
 )
