@@ -6,7 +6,7 @@ import { AddressReconciler } from './address-reconciler.ts'
 const vips = Array.from({ length: 300 }, (_, i) => `10.0.${i >> 8}.${i & 255}`)
 const settings = { port: 0, metric: 747_200, lifetimeSeconds: 8, marker: '127.74.72.1', isFenced: false }
 
-async function host(wanted = vips) {
+async function host() {
   const clock = new FakeClock()
   const machine = new MemoryNetwork({ clock, random: seededRandom(1) }).machine('a')
   const { loopback } = platformOf(machine.spawn().options.network) ?? expect.unreachable()
@@ -20,24 +20,17 @@ async function host(wanted = vips) {
   }
   const accepted = (): number => vips.filter(vip => machine.accepts(vip)).length
   const first = await open()
-  first.want(wanted, [])
+  first.want(vips, [])
   await clock.advanceAsync(20_000)
   return { clock, loopback, open, first, accepted }
 }
 
-it('accepts a long list without addresses, and lets all VIPs expire without the process', async () => {
+it('accepts a long list with few addresses, and lets all VIPs expire without the process', async () => {
   const { clock, loopback, first, accepted } = await host()
-  expect([accepted(), (await loopback.list()).length]).toEqual([300, 0])
+  expect([accepted(), (await loopback.list()).length]).toEqual([300, 128])
   first.stop()
   await clock.advanceAsync(8000)
   expect(accepted()).toBe(0)
-})
-
-it('keeps a list of 128 as addresses, and adds routes when the list grows', async () => {
-  const { clock, loopback, first, accepted } = await host(vips.slice(0, 128))
-  first.want(vips.slice(128, 129), [])
-  await clock.advanceAsync(1000)
-  expect([accepted(), (await loopback.list()).length]).toEqual([129, 128])
 })
 
 it('restores the routes after their anchor was removed', async () => {

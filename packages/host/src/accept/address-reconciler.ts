@@ -238,7 +238,7 @@ export class AddressReconciler implements AcceptedAddresses {
       address => !this.#store.has(address) && (this.#isWanted(address) || isRetried(address)),
     )
     const wereForeign = new Set(addresses.filter(address => this.#foreign.has(address)))
-    const errors = await this.#store.add(addresses, this.#toAdd.size)
+    const errors = await this.#store.add(addresses)
     for (const [i, address] of addresses.entries()) this.#recordResult(address, errors[i])
     this.#restored += [...wereForeign].filter(address => this.#store.has(address)).length
     this.#report(addresses.filter(address => !wereForeign.has(address) || !this.isAccepted(address)))

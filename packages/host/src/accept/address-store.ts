@@ -12,7 +12,7 @@ export interface StoreSettings {
 }
 
 /**
- * With more VIPs, new IPv4 VIPs become local routes, because adding or renewing an address costs the kernel a walk over all addresses.
+ * Further IPv4 VIPs become local routes, because adding or renewing an address costs the kernel a walk over all addresses.
  * IPv6 VIPs are always addresses: a program cannot bind to an IPv6 route.
  */
 const maxAddresses = 128
@@ -59,15 +59,11 @@ export class AddressStore {
     for (const address of await this.#localRoutes.list()) this.#routes.add(address)
   }
 
-  /**
-   * Resolves to one result per address. `EEXIST` means that another program has added the address.
-   *
-   * @param queued the number of VIPs that will be added next
-   */
-  async add(addresses: readonly string[], queued: number): Promise<Errors> {
-    const isLongList = this.#addresses.size + this.#routes.size + addresses.length + queued > maxAddresses
+  /** Resolves to one result per address. `EEXIST` means that another program has added the address. */
+  async add(addresses: readonly string[]): Promise<Errors> {
+    const room = Math.max(0, maxAddresses - this.#addresses.size)
     const surplus = addresses.filter(
-      address => isLongList && familyOf(address) === 4 && !this.pinned.has(address),
+      (address, i) => i >= room && familyOf(address) === 4 && !this.pinned.has(address),
     )
     if (surplus.length > 0 && this.#anchor === 'unknown') await this.#createAnchor()
     const routed = this.#anchor === 'present' ? surplus : []
