@@ -1,11 +1,11 @@
 // Bundles the compiled program into dist/bundle/program.cjs, which bin/carillon.js runs, and the code of the
-// network thread into thread.cjs. Each bundle is wrapped in a function, like a CommonJS module, and
-// src/bundle.ts calls it. Library users still import the unbundled modules.
+// network thread into thread.cjs. V8 keeps the source text of a script in memory, so the program is split into
+// chunks at its dynamic imports: a command loads only its own code. src/bundle.ts loads the scripts.
 import { spawnSync } from 'node:child_process'
 import { existsSync, mkdirSync, readFileSync, rmSync, utimesSync, writeFileSync } from 'node:fs'
 import { join, relative, sep } from 'node:path'
 import { fileURLToPath } from 'node:url'
-import { build } from 'esbuild'
+import { build, transform } from 'esbuild'
 
 /** @param {...string} parts */
 const at = (...parts) => join(fileURLToPath(new URL('..', import.meta.url)), ...parts)
@@ -38,19 +38,13 @@ import '../../runtime/dist/thread/worker.js'
 ${threadModules.map(path => `$modules.set($placeOf('${path}'), () => import('../../${path}'))`).join('\n')}
 `
 
-/** Stands in for `import.meta.url`: modules locate the addon, the dashboard and thread scripts relative to it. */
-const places = `const $placeOf=path=>new URL('../../../'+path,require('node:url').pathToFileURL(__filename)).href;`
-/**
- * Wraps a bundle in the function that src/bundle.ts calls.
- *
- * @param {string} contents
- */
-const scriptOf = contents => ({
-  contents,
-  before: `(function(exports,require,module,__filename,$thread,$load){${places}
-const $modules=new Map,$importModule=url=>$modules.get(url)?.()??$load(url);`,
+/** The function around each script, which src/bundle.ts calls. */
+const wrapper = {
+  before: '(function(exports,require,module,$placeOf,$thread,$modules,$importModule){"use strict";',
   after: '})',
-})
+}
+/** `$placeOf` for a file that Node loads without src/bundle.ts. */
+const places = `const $placeOf=path=>new URL('../../../'+path,require('node:url').pathToFileURL(__filename)).href;`
 
 /**
  * Patches to Carillon's modules, selected by path suffix.
@@ -60,8 +54,9 @@ const $modules=new Map,$importModule=url=>$modules.get(url)?.()??$load(url);`,
 const changes = [
   [
     'core/dist/source/text/parse-yaml.js',
-    /createRequire\(moduleFile\(import\.meta\.url\)\)\('js-yaml'\)/,
-    "require('js-yaml')",
+    // `require` would add the CommonJS build of js-yaml to the ES module that other packages import.
+    /^(.*)createRequire\(moduleFile\(import\.meta\.url\)\)\('js-yaml'\)/s,
+    "import * as jsYaml from 'js-yaml';$1jsYaml",
   ],
   ['runtime/dist/thread/network-worker.js', /threadModule\('worker', import\.meta\.url\)/, '$thread'],
   ['runtime/dist/thread/(worker|import-network).js', /\bimport\((\w+\()?module\)+/, '$importModule(module)'],
@@ -82,6 +77,8 @@ const ownModules = {
     onLoad({ filter: /[\\/]packages[\\/][a-z-]+[\\/]dist[\\/].*\.js$/ }, ({ path }) => {
       const place = relative(at('..'), path).split(sep).join('/')
       let contents = readFileSync(path, 'utf8')
+      // src/bundle.ts copies the exports of a chunk once.
+      if (/^export (let|var) /m.test(contents)) throw new Error(`${place} exports a variable`)
       for (const [end, pattern, replacement] of changes) {
         if (!new RegExp(`^${end}$`).test(place)) continue
         if (!pattern.test(contents)) throw new Error(`${place} has no ${pattern}`)
@@ -111,42 +108,68 @@ const http2OnDemand = {
   },
 }
 
+/** @satisfies {import('esbuild').CommonOptions} */
+const output = {
+  target: 'node20.19',
+  format: 'cjs',
+  // Identifiers are not minified, so stack traces stay readable.
+  minifySyntax: true,
+  minifyWhitespace: true,
+  // V8 stores non-Latin-1 source text with two bytes per character.
+  charset: 'ascii',
+  legalComments: 'none',
+  logLevel: 'warning',
+}
+
+/** @typedef {{ file: string, text: string }} Script */
+
 /**
  * @param {string} name
- * @param {ReturnType<typeof scriptOf>} script
+ * @param {string} contents of the entry point
+ * @param {import('esbuild').BuildOptions} [options]
+ * @returns {Promise<Script[]>}
  */
-async function bundle(name, { contents, before, after }) {
+async function bundle(name, contents, options) {
   const { outputFiles } = await build({
+    ...output,
+    ...options,
     absWorkingDir: at(),
     stdin: { contents, resolveDir: at('dist') },
-    outfile: `${name}.cjs`,
+    outdir: folder,
+    entryNames: name,
+    outExtension: { '.js': '.cjs' },
     write: false,
     bundle: true,
     platform: 'node',
-    target: 'node20.19',
-    format: 'cjs',
-    // V8 keeps the source text in memory. Identifiers are not minified, so stack traces stay readable.
-    minifySyntax: true,
-    minifyWhitespace: true,
-    // V8 stores non-Latin-1 source text with two bytes per character.
-    charset: 'ascii',
-    legalComments: 'none',
     // Fastify only needs these for schema compilation and request injection.
     external: ['@fastify/ajv-compiler', '@fastify/fast-json-stringify-compiler', 'light-my-request'],
-    banner: { js: before },
-    footer: { js: after },
     plugins: [ownModules, http2OnDemand],
-    logLevel: 'warning',
   })
-  return { file: join(folder, `${name}.cjs`), text: outputFiles[0].text }
+  return outputFiles.map(({ path, text }) => ({ file: path, text }))
 }
 
-const bundles = await Promise.all([
-  bundle('program', scriptOf(program)),
-  bundle('thread', scriptOf(thread)),
+/**
+ * esbuild splits only ES modules, and Node 20 has no code cache for them.
+ *
+ * @param {Script} chunk
+ */
+async function toCommonJs({ file, text }) {
+  const { code } = await transform(text, { ...output, supported: { 'dynamic-import': false } })
+  return { file, text: code }
+}
+
+/** @param {Script} script */
+const wrapped = ({ file, text }) => ({ file, text: `${wrapper.before}${text}${wrapper.after}` })
+
+const [chunks, threadScripts, threadStart] = await Promise.all([
+  // The hash keeps a running process from loading a chunk of another version.
+  bundle('program', program, { format: 'esm', splitting: true, chunkNames: '[hash]' }),
+  bundle('thread', thread),
   // Node starts this file directly. As CommonJS, the thread needs 1 MB less than with ES modules.
-  bundle('start-thread', { contents: "import './thread.js'", before: places, after: '' }),
+  bundle('start-thread', "import './thread.js'", { banner: { js: places } }),
 ])
+const programScripts = await Promise.all(chunks.map(toCommonJs))
+const bundles = [...programScripts.map(wrapped), ...threadScripts.map(wrapped), ...threadStart]
 for (const [end] of changes) if (!changed.has(end)) throw new Error(`no bundle has ${end}`)
 if (bundles.every(({ file, text }) => existsSync(file) && readFileSync(file, 'latin1') === text)) {
   const now = new Date()

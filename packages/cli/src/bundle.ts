@@ -1,6 +1,6 @@
 import { readdirSync, readFileSync, statSync, writeFileSync } from 'node:fs'
 import { createRequire } from 'node:module'
-import { dirname, join } from 'node:path'
+import { basename, dirname, join } from 'node:path'
 import { arch, versions } from 'node:process'
 import { fileURLToPath } from 'node:url'
 import { Script } from 'node:vm'
@@ -9,13 +9,10 @@ import type { runProgram } from './run-program.ts'
 
 const folder = dirname(fileURLToPath(import.meta.url))
 
-/** `program`: all commands; `thread`: the code of the network thread. */
-export type BundleName = 'program' | 'thread'
+const fileOf = (name: string): string => join(folder, 'bundle', `${name}.cjs`)
 
-const fileOf = (name: BundleName): string => join(folder, 'bundle', `${name}.cjs`)
-
-/** Path of a bundle's code cache, which is only valid for one V8 version and architecture. */
-export const codeCacheOf = (name: BundleName): string =>
+/** Path of a script's code cache, which is only valid for one V8 version and architecture. */
+export const codeCacheOf = (name: string): string =>
   join(folder, 'bundle', `${name}-${versions.v8}-${arch}.cache`)
 
 /** Exports of the program bundle; see scripts/bundle.mjs. */
@@ -53,8 +50,8 @@ const readOptional = (path: string): Buffer | undefined => {
   }
 }
 
-/** Compiles a bundle, using its code cache if there is one. */
-export function compile(name: BundleName): Script {
+/** Compiles a script of the bundles, using its code cache if there is one. */
+export function compile(name: string): Script {
   const filename = fileOf(name)
   const cachedData = readOptional(codeCacheOf(name))
   return new Script(readFileSync(filename, 'latin1'), {
@@ -63,23 +60,52 @@ export function compile(name: BundleName): Script {
   })
 }
 
-/** Runs a bundle and returns its exports. `thread` is the entry point of the network thread. */
-export function evaluate(script: Script, name: BundleName, thread?: URL): unknown {
-  const module = { exports: {} }
-  const file = fileOf(name)
-  const load = (url: string): Promise<unknown> => import(url)
-  script.runInThisContext()(module.exports, createRequire(file), module, file, thread, load)
-  return module.exports
+/** Stands in for `import.meta.url`: modules locate the addon, the dashboard and thread scripts relative to it. */
+const placeOf = (path: string): string => new URL(`../../${path}`, import.meta.url).href
+
+interface LoaderOptions {
+  /** The entry point of the network thread. */
+  readonly thread?: URL
+  /** Receives each script that is loaded, by name, for `writeCodeCaches`. */
+  readonly scripts?: Map<string, Script>
+}
+
+/** Runs `program` (all commands) or `thread` (the network thread), and returns its exports. Chunks load on first use. */
+export function loadBundle(entry: 'program' | 'thread', { thread, scripts }: LoaderOptions = {}): unknown {
+  const loaded = new Map<string, object>()
+  const requireExternal = createRequire(fileOf(entry))
+  const requireAny = (id: string): unknown =>
+    id.startsWith('./') ? load(basename(id, '.cjs')) : requireExternal(id)
+  /** The bundled modules that the network thread imports by URL. */
+  const modules = new Map<string, () => Promise<unknown>>()
+  const importModule = (url: string): Promise<unknown> => modules.get(url)?.() ?? import(url)
+
+  function evaluate(name: string): object {
+    const script = compile(name)
+    scripts?.set(name, script)
+    const module = { exports: {} }
+    script.runInThisContext()(module.exports, requireAny, module, placeOf, thread, modules, importModule)
+    // The copy replaces esbuild's getters, which would slow down every call between chunks. No module reassigns an export.
+    return { __esModule: true, ...module.exports }
+  }
+
+  function load(name: string): object {
+    const exported = loaded.get(name) ?? evaluate(name)
+    loaded.set(name, exported)
+    return exported
+  }
+
+  return load(entry)
 }
 
 /** Loads the bundled program, which starts twice as fast as the modules. Undefined if the bundles are missing or outdated. */
 export function openBundle(): ProgramBundle | undefined {
   if (!areUsable()) return undefined
   const thread = new URL('./bundle/start-thread.cjs', import.meta.url)
-  return evaluate(compile('program'), 'program', thread) as ProgramBundle
+  return loadBundle('program', { thread }) as ProgramBundle
 }
 
-/** Saves the code cache of a bundle, for later starts with the same version of Node. */
-export function writeCodeCache(script: Script, name: BundleName): void {
-  writeFileSync(codeCacheOf(name), script.createCachedData())
+/** Saves the code caches of scripts, for later starts with the same version of Node. */
+export function writeCodeCaches(scripts: ReadonlyMap<string, Script>): void {
+  for (const [name, script] of scripts) writeFileSync(codeCacheOf(name), script.createCachedData())
 }
