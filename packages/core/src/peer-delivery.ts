@@ -34,7 +34,7 @@ interface Outbox<State> {
 }
 
 /** With a connection to every peer at once, the network thread would miss heartbeats. */
-const maxConnections = 8
+export const maxConnections = 8
 /** After this time a connection no longer counts, so that unreachable peers cannot block the others. */
 const slowMs = 250
 

@@ -1,7 +1,9 @@
 import type { Gossip } from '@carillon/gossip'
 import { CarillonError, type Clock, type Logger } from '@carillon/runtime'
-import { ConnectionLimiter } from './connection-limiter.ts'
+import { ConnectionLimiter } from '@carillon/runtime/unstable'
 import { isRecord } from './member-data.ts'
+
+const maxConnections = 4
 
 /** A JSON message between members. The first release reads only `from` and `message`. */
 export interface Frame {
@@ -33,7 +35,7 @@ export class Transport {
 
   constructor(options: TransportOptions) {
     this.#options = options
-    this.#connections = new ConnectionLimiter(options.clock)
+    this.#connections = new ConnectionLimiter(options.clock, maxConnections)
     options.gossip.on('user:message', payload => this.#receive(payload))
   }
 

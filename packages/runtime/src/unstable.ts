@@ -7,6 +7,7 @@
 export { isUnicast } from './address.ts'
 export { msUntilAligned, setAlignedInterval } from './aligned-interval.ts'
 export { sumWords } from './bytes.ts'
+export { ConnectionLimiter } from './connection-limiter.ts'
 export { coalesce, cooldownFactor, Debounce } from './debounce.ts'
 export { digestOf, headOf } from './election/digest.ts'
 export { countDown, type Deadline, type Fence, fencedMs } from './fence.ts'

@@ -1,6 +1,7 @@
 import type { Advertisement, Plan } from '@carillon/model'
 import type { Clock, Membership } from '@carillon/runtime'
-import { changedKeys, Debounce, diffLists } from '@carillon/runtime/unstable'
+import { ConnectionLimiter, changedKeys, Debounce, diffLists } from '@carillon/runtime/unstable'
+import { maxConnections } from '../../peer-delivery.ts'
 import { encodeMessage, SpeakerMessages } from '../../speaker-messages.ts'
 import type { Peers } from '../inputs/peers.ts'
 import { handoverMs } from '../timeouts.ts'
@@ -58,6 +59,7 @@ export class ClaimOrder implements Disposable {
   readonly #unreported = new Set<string>()
   /** Since when each VIP in `#claims` has been missing from the plan, oldest first. */
   readonly #unplanned = new Map<string, number>()
+  readonly #connections: ConnectionLimiter
   readonly #resends: Debounce
   readonly #missingPeers: MissingPeers
   readonly #restarts: PeerRestarts
@@ -68,6 +70,7 @@ export class ClaimOrder implements Disposable {
   constructor(context: ClaimOrderContext) {
     const { node, clock, membership, peers, earlier = [] } = context
     this.#context = context
+    this.#connections = new ConnectionLimiter(clock, maxConnections)
     this.#resends = new Debounce(clock, () => this.#report())
     this.#missingPeers = new MissingPeers({
       clock,
@@ -79,6 +82,7 @@ export class ClaimOrder implements Disposable {
       clock,
       membership,
       peers,
+      connections: this.#connections,
       holdsAnyVip: () => this.#held.size > 0,
       mayHaveClaimed: until => this.#repeatOlderThan(until),
     })
@@ -228,9 +232,11 @@ export class ClaimOrder implements Disposable {
       ])
       return (await membership?.send?.(to, encodeMessage({ says: 'claimed', ages }))) !== false
     }
-    // A report that waits for the end of an outage makes old claims look new. So an empty report waits in its place.
-    const isReachable = await send([])
-    const isSent = isReachable && (await send(claims))
+    const isSent = await this.#connections.run(async () => {
+      // A report that waits for the end of an outage makes old claims look new. So an empty report waits in its place.
+      const isReachable = await send([])
+      return isReachable ? send(claims) : false
+    })
     if (isSent || this.#isClosed) return
     for (const [address, claim] of claims) {
       claim.reported = undefined

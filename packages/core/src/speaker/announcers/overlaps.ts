@@ -1,6 +1,7 @@
 import type { Advertisement, Plan } from '@carillon/model'
 import type { Clock, Membership } from '@carillon/runtime'
-import { diffLists, Timers } from '@carillon/runtime/unstable'
+import { ConnectionLimiter, diffLists, Timers } from '@carillon/runtime/unstable'
+import { maxConnections } from '../../peer-delivery.ts'
 import { encodeMessage, SpeakerMessages } from '../../speaker-messages.ts'
 import type { Peers } from '../inputs/peers.ts'
 import { handoverMs } from '../timeouts.ts'
@@ -8,6 +9,17 @@ import { handoverMs } from '../timeouts.ts'
 /** A full message may be truncated, so it makes the owner repeat all its addresses. */
 const maxAddresses = 16
 const resendMs = 1000
+/** The peers that relay a notice to all. Either of them may be the owner, whose path from the sender is broken. */
+const broadcastRelays = 2
+
+interface Notice {
+  readonly isBrief: unknown
+  /** The receiver does not relay the notice. */
+  readonly isRelayed: boolean
+}
+
+const encodeNotice = (addresses: readonly string[], notice: Notice): Uint8Array =>
+  encodeMessage({ says: 'released', addresses: addresses.slice(0, maxAddresses), ...notice })
 
 interface OverlapsContext {
   readonly node: string
@@ -30,6 +42,7 @@ export class Overlaps implements Disposable {
   /** When this node last repeated its claims, which can coincide with a handover. */
   reclaimedAt: number = Number.NEGATIVE_INFINITY
   readonly #context: OverlapsContext
+  readonly #connections: ConnectionLimiter
   readonly #resends: Timers<Uint8Array>
   #isClosed = false
   #plan: Plan | undefined
@@ -41,6 +54,7 @@ export class Overlaps implements Disposable {
   constructor(context: OverlapsContext) {
     const { clock, membership, ended } = context
     this.#context = context
+    this.#connections = new ConnectionLimiter(clock, maxConnections)
     this.#resends = new Timers(clock)
     if (!membership) return
     SpeakerMessages.of(membership).on('released', ({ addresses, isBrief, isRelayed }) => {
@@ -81,30 +95,41 @@ export class Overlaps implements Disposable {
     )
   }
 
-  #notify(
-    released: readonly string[],
-    fields: { readonly isBrief: unknown; readonly isRelayed: boolean },
-  ): void {
-    const { peers } = this.#context
-    const readers = released.length > 0 ? peers.others().filter(peers.isReader) : []
-    for (const [i, { name }] of readers.entries()) {
-      const addresses = released.filter(address => this.#mayOwn(name, address)).slice(0, maxAddresses)
-      const relay = fields.isRelayed ? name : (readers.at(i - 1)?.name ?? name)
-      for (const to of addresses.length > 0 ? new Set([name, relay]) : [])
-        void this.#send(to, encodeMessage({ says: 'released', addresses, ...fields }), to === name)
+  #notify(released: readonly string[], notice: Notice): void {
+    if (released.length === 0) return
+    const { peers, isOutdated } = this.#context
+    const readers = peers
+      .others()
+      .filter(peers.isReader)
+      .map(({ name }) => name)
+    this.#notifyOwners(readers, released, notice)
+    // Any peer may own a VIP that this node withholds.
+    const withheld = isOutdated() ? released.filter(address => !this.#plan?.addresses.has(address)) : []
+    if (withheld.length > 0) this.#notifyAll(readers, withheld, notice)
+  }
+
+  #notifyOwners(readers: readonly string[], released: readonly string[], notice: Notice): void {
+    for (const [i, owner] of readers.entries()) {
+      const owned = released.filter(address => this.#plan?.addresses.get(address)?.node === owner)
+      if (owned.length === 0) continue
+      void this.#send(owner, encodeNotice(owned, notice), true)
+      const relay = readers.at(i - 1) ?? owner
+      if (!notice.isRelayed && relay !== owner) void this.#send(relay, encodeNotice(owned, notice), false)
     }
   }
 
-  #mayOwn(peer: string, address: string): boolean {
-    const planned = this.#plan?.addresses.get(address)
-    // Any peer may own a VIP that this node withholds.
-    return planned ? planned.node === peer : this.#context.isOutdated()
+  /** An outdated relay notifies all peers too, so the number of relays must not grow with the cluster. */
+  #notifyAll(readers: readonly string[], withheld: readonly string[], notice: Notice): void {
+    for (const [i, peer] of readers.entries()) {
+      const isRelayed = notice.isRelayed || i >= broadcastRelays
+      void this.#send(peer, encodeNotice(withheld, { ...notice, isRelayed }), true)
+    }
   }
 
   /** The owner has no other way to learn of the overlap, so its notice is repeated for as long as the owner is alive. */
   async #send(to: string, message: Uint8Array, isOwner: boolean): Promise<void> {
     const { membership } = this.#context
-    const isSent = await membership?.send?.(to, message)
+    const isSent = await this.#connections.run(async () => membership?.send?.(to, message))
     if (isSent !== false || !isOwner || this.#isClosed || !membership?.alive()?.has(to)) return
     this.#resends.set(message, resendMs, () => void this.#send(to, message, true))
   }

@@ -1,5 +1,5 @@
 import type { Clock, Member, Membership } from '@carillon/runtime'
-import { Debounce } from '@carillon/runtime/unstable'
+import { type ConnectionLimiter, Debounce } from '@carillon/runtime/unstable'
 import { encodeMessage, SpeakerMessages } from '../../speaker-messages.ts'
 import type { Peers } from '../inputs/peers.ts'
 import { handoverMs, reportMs } from '../timeouts.ts'
@@ -9,6 +9,7 @@ interface PeerRestartsContext {
   readonly clock: Clock
   readonly membership: Membership | undefined
   readonly peers: Peers
+  readonly connections: ConnectionLimiter
   readonly holdsAnyVip: () => boolean
   /** An earlier process of a peer may have claimed any VIP until this time, and cannot report that. */
   readonly mayHaveClaimed: (until: number) => void
@@ -39,10 +40,10 @@ export class PeerRestarts implements Disposable {
     if (!membership) return
     const startedAt = clock.now()
     const messages = SpeakerMessages.of(membership)
+    const uptime = (): Uint8Array =>
+      encodeMessage({ says: 'uptime', from: node, ms: Math.floor(clock.now() - startedAt) })
     messages.on('uptimeRequest', ({ from }) => {
-      const ms = Math.floor(clock.now() - startedAt)
-      if (typeof from === 'string')
-        void membership.send?.(from, encodeMessage({ says: 'uptime', from: node, ms }))
+      if (typeof from === 'string') this.#send(from, uptime)
     })
     messages.on('uptime', ({ from, ms }) => {
       if (typeof from === 'string' && typeof ms === 'number') this.#settle(from, ms)
@@ -76,10 +77,16 @@ export class PeerRestarts implements Disposable {
   }
 
   #requestUptime(peer: string): void {
-    const { node, clock, membership } = this.#context
+    const { node, clock } = this.#context
     this.#requestedAt.set(peer, clock.now())
     this.#timeout.within(reportMs)
-    void membership?.send?.(peer, encodeMessage({ says: 'uptimeRequest', from: node }))
+    this.#send(peer, () => encodeMessage({ says: 'uptimeRequest', from: node }))
+  }
+
+  /** Writes the message once a connection is free, so that the wait does not shorten an uptime. */
+  #send(peer: string, write: () => Uint8Array): void {
+    const { connections, membership } = this.#context
+    void connections.run(async () => membership?.send?.(peer, write()))
   }
 
   #settle(peer: string, uptimeMs: number): void {

@@ -1,6 +1,5 @@
-import type { Clock } from '@carillon/runtime'
+import type { Clock } from './clock.ts'
 
-const maxConnections = 4
 /** Time after which a connection no longer counts, so that an unreachable member cannot block the queue. */
 const slowMs = 250
 
@@ -10,16 +9,18 @@ const slowMs = 250
  */
 export class ConnectionLimiter {
   readonly #clock: Clock
+  readonly #maxConnections: number
   readonly #waiting: (() => void)[] = []
   #open = 0
 
-  constructor(clock: Clock) {
+  constructor(clock: Clock, maxConnections: number) {
+    this.#maxConnections = maxConnections
     this.#clock = clock
   }
 
   /** Calls `connect` once a slot is free, and returns its result. */
   async run<Result>(connect: () => Promise<Result>): Promise<Result> {
-    if (this.#open < maxConnections) this.#open++
+    if (this.#open < this.#maxConnections) this.#open++
     else await new Promise<void>(resolve => this.#waiting.push(resolve))
     let isReleased = false
     const release = (): void => {
