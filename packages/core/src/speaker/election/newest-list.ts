@@ -41,6 +41,8 @@ export class NewestList {
   #expiresAt: number | undefined
   /** The last revision of each node, also while the node restarts. */
   readonly #revisions = new Map<string, string>()
+  /** The revisions of the nodes that were absent when revisions fell. Such a node may return before it has read the restored list. */
+  readonly #obsolete = new Map<string, string>()
   #lists: ReadonlyMap<string, RevisedList> = new Map()
   /** The results of `current` for the newest list. */
   #filtered = new WeakMap<VipSpecs, VipSpecs>()
@@ -59,9 +61,11 @@ export class NewestList {
     if (this.#expiresAt !== undefined && now >= this.#expiresAt) this.#newest = undefined
     // Revisions start again, as after the restore of a backup.
     if ([...lists].some(([node, { revision }]) => isNewer(this.#revisions.get(node), revision)))
-      this.#newest = undefined
+      this.#restart(lists)
     if (!this.#newest) this.#revisions.clear()
     for (const [node, list] of lists) {
+      if (this.#obsolete.get(node) === list.revision) continue
+      this.#obsolete.delete(node)
       this.#revisions.set(node, list.revision)
       if (!isNewer(this.#newest?.revision, list.revision)) this.#newest = list
     }
@@ -70,6 +74,11 @@ export class NewestList {
     const isOrphaned = this.#newest !== undefined && ![...lists.values()].includes(this.#newest)
     this.#expiresAt = isOrphaned ? (this.#expiresAt ?? now + orphanedListMs) : undefined
     return this.#expiresAt
+  }
+
+  #restart(lists: ReadonlyMap<string, RevisedList>): void {
+    this.#newest = undefined
+    for (const [node, revision] of this.#revisions) if (!lists.has(node)) this.#obsolete.set(node, revision)
   }
 
   /** Removes each address that the newest list has deleted or changed. All `nodes` have the list `specs`. */
