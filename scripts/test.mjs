@@ -28,13 +28,23 @@ await main(async () => {
   await stage('types and build', () => build({ capture: true }))
 
   const results = new Results()
-  for (const suite of selected) {
+  /** @type {Suite | undefined} */
+  let deferred
+  for (const [index, suite] of selected.entries()) {
+    const nextProjects = selected[index + 1]?.runs.flat() ?? []
+    if (isPart && nextProjects.some(project => project === suite.alongside)) {
+      deferred = suite
+      continue
+    }
     const distribution = suite.kubernetes && newestKubernetes ? 'newest' : suite.kubernetes
     if (distribution && isPart) await stage('Kubernetes', () => installKubernetes(distribution))
     const env = { KUBEBUILDER_ASSETS: distribution && installedKubernetes(distribution) }
+    const background = deferred && runSuite(deferred, patterns, {}, results, runInBackground)
+    deferred = undefined
     // Outside a part, the tests run on the kernel of this machine.
     if (suite.isInGuest && isPart) await runInGuests(suite, patterns, kernel, results)
     else await runSuite(suite, patterns, env, results)
+    await background
   }
   const skippedIsFailed = isPart || process.env.CARILLON_TEST_ALL === '1'
   const { lines, hasPassed } = results.summary({ skippedIsFailed })
@@ -47,8 +57,9 @@ await main(async () => {
  * @param {readonly string[]} patterns
  * @param {NodeJS.ProcessEnv} env
  * @param {Results} results
+ * @param {import('./lib/guest.mjs').Runner} [runner]
  */
-async function runSuite({ scripts = {}, runs, isRandom }, patterns, env, results) {
+async function runSuite({ scripts = {}, runs, isRandom }, patterns, env, results, runner) {
   const checks = Object.entries(scripts).filter(([name]) => isLinux || portableChecks.includes(name))
   await Promise.all(checks.map(([name, args]) => stage(name, () => check(name, args))))
   if (!isLinux) {
@@ -62,7 +73,9 @@ async function runSuite({ scripts = {}, runs, isRandom }, patterns, env, results
     const node = isRandom && projects.includes('unit') ? await newestNode() : process.execPath
     const excluded = isLinux ? [] : Object.keys(linuxOnlyTests).map(glob => `--exclude=${glob}`)
     const args = [...projects.flatMap(project => ['--project', project]), ...excluded, ...patterns]
-    results.add(await stage(projects.join(', '), () => vitest(node, args, { ...env, CARILLON_SEED: seed })))
+    results.add(
+      await stage(projects.join(', '), () => vitest(node, args, { ...env, CARILLON_SEED: seed }, runner)),
+    )
   }
 }
 
@@ -81,6 +94,16 @@ async function runInGuests({ runs }, patterns, kernel, results) {
       results.add(await stage(file, () => vitest(process.execPath, ['--project', project, file], {}, runner)))
   }
   await Promise.all([work(), work()])
+}
+
+/**
+ * Runs a command on CPU time that no other process wants, and prints its output in one piece.
+ * @type {import('./lib/guest.mjs').Runner}
+ */
+async function runInBackground(command, args, { env }) {
+  const { code, output } = await run('chrt', ['--idle', '0', command, ...args], { env, capture: true })
+  process.stdout.write(output)
+  return { code }
 }
 
 async function newestNode() {

@@ -6,6 +6,7 @@
  * @property {readonly string[]} [needs] purposes in system-packages.mjs
  * @property {import('./kubernetes.mjs').Distribution} [kubernetes]
  * @property {Readonly<Record<string, readonly string[]>>} [scripts] further checks by name: a script and its arguments
+ * @property {string} [alongside] a project that mostly waits; if that project runs next, this suite uses its idle CPU time
  * @property {boolean} [isInGuest] runs on a distribution's kernel, in an emulated machine
  * @property {boolean} [isRandom] runs with a fresh seed, and the unit tests under the newest supported Node
  */
@@ -26,7 +27,7 @@ const inCluster = { needs: ['lab', 'cluster'], kubernetes: 'current-etcd' }
 
 /** `npm run test:part`. `.ci/run` includes the first two. @type {Readonly<Record<string, Suite>>} */
 export const parts = {
-  simulation: { runs: [['simulated-long']] },
+  simulation: { runs: [['simulated-long']], alongside: 'lab' },
   lab: { runs: [['lab'], ['lab-apiserver']], needs: ['lab'], kubernetes: 'prebuilt' },
   hosts: { runs: [['hosts']], needs: ['lab', 'hosts', 'browser'] },
   dataplane: { runs: [['dataplane']], needs: ['lab'], kubernetes: 'prebuilt' },
