@@ -17,7 +17,10 @@ const manifests = [
 ]
 const [before, after] = ['2001:db8:1::', '2001:db8:2::'] as const
 
-it('every IP keeps an owner while hosts learn a new IPv6 prefix one by one, or lose the old prefix', async () => {
+const all = ['a', 'b', 'c']
+
+/** Three hosts that have the prefix `before`. */
+async function threeHosts() {
   const hosts = daemons(1, manifests)
   const give = (name: string, ...prefixes: readonly string[]): void => {
     const { machine, address } = hosts.node(name)
@@ -26,13 +29,17 @@ it('every IP keeps an owner while hosts learn a new IPv6 prefix one by one, or l
   /** Returns, for each Service, the hosts that announce its IP under `prefix`. */
   const holders = (prefix: string): readonly string[] =>
     names.map((_, i) => hosts.holders(`${prefix}1:${i.toString(16)}`).join())
-  const all = ['a', 'b', 'c']
   for (const name of all) give(name)
   await hosts.form(all)
   for (const name of all) give(name, before)
   await hosts.run(1000)
   const owners = holders(before)
   expect(new Set(owners)).toEqual(new Set(all))
+  return { hosts, give, holders, owners }
+}
+
+it('every IP keeps an owner while hosts learn a new IPv6 prefix one by one, or lose the old prefix', async () => {
+  const { hosts, give, holders, owners } = await threeHosts()
   for (const name of all) {
     give(name, after, before)
     await hosts.run(300, () => expect(holders(before)).toEqual(owners))
@@ -45,4 +52,19 @@ it('every IP keeps an owner while hosts learn a new IPv6 prefix one by one, or l
   expect(holders(after)).toEqual(owners)
   expect(holders(before).map((owner, i) => (owners[i] === 'b' ? 'b' : owner))).toEqual(owners)
   expect(new Set(holders(before))).toEqual(new Set(['a', 'c']))
+})
+
+it('no standby acquires an IP while its prefix appears or expires on one host after the other', async () => {
+  const { hosts, give, holders, owners } = await threeHosts()
+  const standbys = (prefix: string) =>
+    holders(prefix).filter((holder, i) => ![owners[i], ''].includes(holder))
+  for (const prefixes of [[after, before], [after]]) {
+    for (const name of all) {
+      give(name, ...prefixes)
+      await hosts.run(500, () => expect([...standbys(before), ...standbys(after)]).toEqual([]))
+    }
+    await hosts.run(5000)
+  }
+  expect(holders(after)).toEqual(owners)
+  expect(new Set(holders(before))).toEqual(new Set(['']))
 })

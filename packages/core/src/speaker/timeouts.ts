@@ -53,6 +53,9 @@ export const rolloutMs = 5000
 /** Nodes get the same objects or address list up to three seconds apart. The rest is for gossip. */
 export const skewMs = 3500
 
+/** Linux checks the lifetimes of addresses about once a second, so a prefix ends at different times on the hosts. */
+export const prefixSkewMs = 1500
+
 /** Interval at which a link that does not count as working is checked. */
 export const linkPollMs = 300
 

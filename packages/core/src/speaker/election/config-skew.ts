@@ -18,13 +18,12 @@ interface Agreement {
  * of an address, and the last to learn of its deletion, would each be its only candidate, and acquire it.
  *
  * A peer that has agreed with this node counts as up to date while both keep receiving changes. It is divergent once the configs
- * differ and either has not changed for `skewMs`, or for the failure detection time if that is longer: until then, this node may be
- * cut off without knowing, and have missed the peer's change.
+ * differ and either has not changed for `toleratedMs`.
  */
 export class ConfigSkew implements Disposable {
   readonly #clock: Clock
   readonly #fetch: (peer: string, digest: string) => boolean
-  readonly #detectionMs: () => number
+  readonly #toleratedMs: () => number
   readonly #expiry: Debounce
   readonly #agreements = new Map<string, Agreement>()
   /** The configs that this node has replaced within `skewMs`, by hash. */
@@ -37,9 +36,9 @@ export class ConfigSkew implements Disposable {
     clock: Clock,
     changed: () => void,
     fetch: (peer: string, digest: string) => boolean,
-    detectionMs: () => number = () => 0,
+    toleratedMs: () => number = () => skewMs,
   ) {
-    this.#detectionMs = detectionMs
+    this.#toleratedMs = toleratedMs
     this.#fetch = fetch
     this.#clock = clock
     this.#expiry = new Debounce(clock, changed)
@@ -69,7 +68,7 @@ export class ConfigSkew implements Disposable {
     agreement.endedAt ??= now
     if (agreement.knows !== knows) agreement.changedAt = now
     agreement.knows = knows
-    const toleratedMs = Math.max(skewMs, this.#detectionMs())
+    const toleratedMs = this.#toleratedMs()
     const until =
       Math.max(agreement.endedAt, Math.min(this.#changedAt, agreement.changedAt ?? 0)) + toleratedMs
     if (now >= until && this.#fetch(name, knows)) {

@@ -15,6 +15,7 @@ import { encodeMessage, SpeakerMessages } from '../../speaker-messages.ts'
 import { compactRanges, expandRanges } from '../inputs/eligibility/compact-ranges.ts'
 import type { Peers } from '../inputs/peers.ts'
 import type { Vips } from '../inputs/vip-inputs.ts'
+import { prefixSkewMs, skewMs } from '../timeouts.ts'
 import { ConfigSkew } from './config-skew.ts'
 import type { ElectionConfigMessage } from './election-config-message.ts'
 import { ElectionConfigs } from './election-configs.ts'
@@ -60,8 +61,8 @@ const configTimeoutMs = 1000
 export class MetadataExchange {
   readonly #options: MetadataExchangeOptions
   readonly #configs: ElectionConfigs
-  /** Absent with manifests, which are edited host by host. */
-  readonly #skew: ConfigSkew | undefined
+  readonly #skew: ConfigSkew
+  #hasDynamicPrefix = false
   #conditions: ReadonlyMap<string, NodeConditions> = new Map()
   /** The last published metadata: its input, its encoding, and the possibly truncated value that peers decode. */
   #published:
@@ -83,9 +84,22 @@ export class MetadataExchange {
       void membership?.send?.(member, encodeMessage(message))
     this.#configs = new ElectionConfigs({ node, clock, log, standalone, classes, send, changed })
     const fetch = (peer: string, digest: string): boolean => this.#configs.find(peer, digest) !== undefined
-    const detectionMs = (): number => membership?.takeoverMs ?? 0
-    this.#skew = standalone && !options.list ? undefined : new ConfigSkew(clock, changed, fetch, detectionMs)
+    this.#skew = new ConfigSkew(clock, changed, fetch, () => this.#toleratedSkewMs)
     if (membership) SpeakerMessages.of(membership).on('view', message => this.#configs.receive(message))
+  }
+
+  get #toleratedSkewMs(): number {
+    const { standalone, list, membership } = this.#options
+    // Manifests are edited host by host. Only their dynamic prefixes change on all hosts together.
+    if (standalone && !list) return this.#hasDynamicPrefix ? prefixSkewMs : 0
+    // Until a failure is detected, this node may be cut off without knowing, and have missed a peer's change.
+    return Math.max(skewMs, membership?.takeoverMs ?? 0)
+  }
+
+  #metadataWithoutSkew(): ReadonlyMap<string, NodeMetadata> {
+    const published = this.#options.peers.metadataByNode()
+    if (!this.#published || this.#toleratedSkewMs === 0) return published
+    return this.#skew.hide(this.#published.metadata, published)
   }
 
   /** Publishes this node's conditions, the hash of its election config, and whether it is in hold-down. */
@@ -96,6 +110,7 @@ export class MetadataExchange {
   ): void {
     const { membership, peers, spread, sticky, standsBy, direct } = this.#options
     this.#configs.setOwn(config)
+    this.#hasDynamicPrefix = ownConfig.pools.some(({ prefixOf }) => prefixOf !== undefined)
     const { from, metadata: before } = this.#published ?? {}
     if (
       from !== conditions ||
@@ -155,9 +170,7 @@ export class MetadataExchange {
    */
   update(own: NodeConditions, context: Omit<ElectionContext, 'inabilities' | 'rules'>): ElectionInputs {
     const { node, peers } = this.#options
-    const published = peers.metadataByNode()
-    const metadataByNode =
-      (this.#published && this.#skew?.hide(this.#published.metadata, published)) ?? published
+    const metadataByNode = this.#metadataWithoutSkew()
     const { isCompatibilityMode, protocolVersion } = peers
     const conditionsByNode = new Map<string, NodeConditions>()
     // A node in hold-down sets `last` only for older speakers. This election ranks it by `held` instead.
@@ -252,7 +265,7 @@ export class MetadataExchange {
 
   [Symbol.dispose](): void {
     this.#configs[Symbol.dispose]()
-    this.#skew?.[Symbol.dispose]()
+    this.#skew[Symbol.dispose]()
     this.#wake?.()
   }
 }
