@@ -21,6 +21,8 @@ const deterministic: Settings = {
   // Most tests run too briefly to repay V8's inlining, which costs a tenth of the CPU time.
   execArgv: ['--no-turbo-inlining'],
 }
+/** Alongside the labs, these tests get only idle CPU time, so a healthy test can wait for minutes. */
+const longSimulations: Settings = { ...deterministic, execArgv: [], testTimeout: 3 * timeoutMs }
 /** Labs wait more than they compute, so two run at once. */
 const lab: Settings = {
   ...common,
@@ -61,7 +63,7 @@ export default defineConfig({
       project('unit', deterministic, 'packages/*/src/**', 'test/fuzz', 'bench/support/**'),
       project('simulated', deterministic, 'test/simulated'),
       project('repository', deterministic, 'test/{acceptance,checks,docs,kube}/**'),
-      project('simulated-long', { ...deterministic, execArgv: [] }, 'test/simulated/long'),
+      project('simulated-long', longSimulations, 'test/simulated/long'),
       project('lab', lab, 'test/lab', 'test/lab/{bgp,gossip,sockets,tools}'),
       project('lab-apiserver', realApiServer, 'test/lab/apiserver'),
       project('hosts', lab, 'test/hosts/**'),

@@ -260,7 +260,7 @@ it('a broadcast from the owner corrects a switch that learned its MAC address on
 
 it.each(seeds)(
   'an hour of node starts, stops and failures causes no false reports (CARILLON_SEED=%i)',
-  { timeout: 180_000 },
+
   async seed => {
     const segment = await form(['a', 'b', 'c', 'd'], { seed })
     const { random } = segment
@@ -284,7 +284,7 @@ it.each(seeds)(
   },
 )
 
-it('an hour with 10 % frame loss causes no false reports', { timeout: 180_000 }, async () => {
+it('an hour with 10 % frame loss causes no false reports', async () => {
   const segment = await cluster('a', 'b', 'c')
   const before = ownersOf(segment)
   segment.network.impair({ loss: 0.1 }, ({ frame }) => frame !== undefined)
