@@ -10,7 +10,8 @@ import type { BenchResult } from './support/result.ts'
 import { summary } from './support/statistics.ts'
 
 const runs = 9
-const idleMs = 30_000
+/** The garbage of the start is collected within a minute. */
+const idleMs = 60_000
 const vip = '10.79.0.100'
 /** Runs its arguments on a host of their own, with one link. */
 const onHost = `ip link set lo up && ip link add eth0 type veth peer name port && ip address add 10.79.0.1/24 dev eth0 &&

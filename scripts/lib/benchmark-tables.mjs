@@ -190,7 +190,7 @@ thread from the call until 1.5 s after the announcement, so it includes the row 
     title: 'Cost of the library',
     topic: 'library',
     method:
-      "What `import 'carillon'` adds to a Node.js process, and a whole process whose speaker has held one VIP for 30 s. The separate packages,\nsuch as `@carillon/speaker`, are not bundled, and cost about as much as 0.2.0.",
+      "What `import 'carillon'` adds to a Node.js process, and a whole process whose speaker has held one VIP for a minute. The separate packages,\nsuch as `@carillon/speaker`, are not bundled, and cost about as much as 0.2.0.",
     products: ['Carillon', '0.2.0', 'carillon run'],
     rows: [
       ...['import: CPU', 'import: RSS'].map(name => ({ name, only: ['Carillon', '0.2.0'] })),
