@@ -57,7 +57,7 @@ it('a command loads only its own code', () => {
 
 it('each chunk loads on its own, with all its exports initialised', () => {
   const names = readdirSync(join(copy, 'cli/dist/bundle')).flatMap(
-    file => /^[A-Z\d]+(?=\.cjs)/.exec(file) ?? [],
+    file => /^chunk-\w+(?=\.cjs)/.exec(file) ?? [],
   )
   const script = `
     import { loadBundle } from ${JSON.stringify(pathToFileURL(join(copy, 'cli/dist/bundle.js')))}

@@ -5,7 +5,8 @@ import { spawnSync } from 'node:child_process'
 import { existsSync, mkdirSync, readFileSync, rmSync, utimesSync, writeFileSync } from 'node:fs'
 import { join, relative, sep } from 'node:path'
 import { fileURLToPath } from 'node:url'
-import { build, transform } from 'esbuild'
+import { transform } from 'esbuild'
+import { build } from 'rolldown'
 
 /** @param {...string} parts */
 const at = (...parts) => join(fileURLToPath(new URL('..', import.meta.url)), ...parts)
@@ -33,6 +34,8 @@ const threadModules = [
   'runtime/dist/thread/lease-guard.js',
   'sockets/dist/index.js',
 ]
+/** The only modules that are imported for their side effects. */
+const threadEntries = ['cli/dist/thread.js', 'runtime/dist/thread/worker.js']
 const thread = `
 import '../../runtime/dist/thread/worker.js'
 ${threadModules.map(path => `$modules.set($placeOf('${path}'), () => import('../../${path}'))`).join('\n')}
@@ -40,7 +43,7 @@ ${threadModules.map(path => `$modules.set($placeOf('${path}'), () => import('../
 
 /** The function around each script, which src/bundle.ts calls. */
 const wrapper = {
-  before: '(function(exports,require,module,$placeOf,$thread,$modules,$importModule){"use strict";',
+  before: '(function(exports,require,module,$placeOf,$thread,$modules,$importModule){',
   after: '})',
 }
 /** `$placeOf` for a file that Node loads without src/bundle.ts. */
@@ -70,106 +73,115 @@ const changes = [
 /** Path suffixes in `changes` that matched a module. The build fails unless all of them match. */
 const changed = new Set()
 
-/** @type {import('esbuild').Plugin} */
+const ownModule = /[\\/]packages[\\/][a-z-]+[\\/]dist[\\/].*\.js$/
+
+/** @type {import('rolldown').Plugin} */
 const ownModules = {
   name: 'own modules',
-  setup: ({ onLoad }) =>
-    onLoad({ filter: /[\\/]packages[\\/][a-z-]+[\\/]dist[\\/].*\.js$/ }, ({ path }) => {
-      const place = relative(at('..'), path).split(sep).join('/')
-      let contents = readFileSync(path, 'utf8')
-      // src/bundle.ts copies the exports of a chunk once.
-      if (/^export (let|var) /m.test(contents)) throw new Error(`${place} exports a variable`)
-      for (const [end, pattern, replacement] of changes) {
-        if (!new RegExp(`^${end}$`).test(place)) continue
-        if (!pattern.test(contents)) throw new Error(`${place} has no ${pattern}`)
-        contents = contents.replace(pattern, replacement)
-        changed.add(end)
-      }
-      return { contents: contents.replaceAll('import.meta.url', `$placeOf('${place}')`), loader: 'js' }
-    }),
-}
-
-/**
- * Makes Fastify load HTTP/2 (1 MB) lazily.
- *
- * @type {import('esbuild').Plugin}
- */
-const http2OnDemand = {
-  name: 'HTTP/2 on demand',
-  setup({ onResolve, onLoad }) {
-    const namespace = 'on-demand'
-    onResolve({ filter: /^node:http2$/ }, ({ importer }) =>
-      importer.endsWith('/fastify/lib/server.js') ? { path: 'http2', namespace } : undefined,
-    )
-    const functions = ['createServer', 'createSecureServer']
-    /** @param {string} name */
-    const getter = name => `get ${name}() { return require('node:http2').${name} }`
-    onLoad({ filter: /./, namespace }, () => ({ contents: `module.exports = { ${functions.map(getter)} }` }))
+  load(path) {
+    if (!ownModule.test(path)) return undefined
+    const place = relative(at('..'), path).split(sep).join('/')
+    let contents = readFileSync(path, 'utf8')
+    // src/bundle.ts copies the exports of a chunk once.
+    if (/^export (let|var) /m.test(contents)) throw new Error(`${place} exports a variable`)
+    for (const [end, pattern, replacement] of changes) {
+      if (!new RegExp(`^${end}$`).test(place)) continue
+      if (!pattern.test(contents)) throw new Error(`${place} has no ${pattern}`)
+      contents = contents.replace(pattern, replacement)
+      changed.add(end)
+    }
+    return {
+      code: contents.replaceAll('import.meta.url', `$placeOf('${place}')`),
+      // Otherwise each command would load all modules of a package, through its index.
+      moduleSideEffects: threadEntries.includes(place),
+    }
   },
 }
 
-/** @satisfies {import('esbuild').CommonOptions} */
-const output = {
-  target: 'node20.19',
-  format: 'cjs',
-  // Identifiers are not minified, so stack traces stay readable.
-  minifySyntax: true,
-  minifyWhitespace: true,
-  // V8 stores non-Latin-1 source text with two bytes per character.
-  charset: 'ascii',
-  legalComments: 'none',
-  logLevel: 'warning',
-}
+/**
+ * Supplies the code of a module.
+ *
+ * @param {string} path at which the module appears to be
+ * @param {string} code
+ * @param {(specifier: string, importer?: string) => boolean} [replaces]
+ * @returns {import('rolldown').Plugin}
+ */
+const virtualModule = (path, code, replaces = specifier => specifier === path) => ({
+  name: path,
+  resolveId: (specifier, importer) => (replaces(specifier, importer) ? path : undefined),
+  load: id => (id === path ? code : undefined),
+})
 
-/** @typedef {{ file: string, text: string }} Script */
+/** Makes Fastify load HTTP/2 (1 MB) lazily. */
+const http2OnDemand = virtualModule(
+  at('dist/http2-on-demand.cjs'),
+  `module.exports = {
+    get createServer() { return require('node:http2').createServer },
+    get createSecureServer() { return require('node:http2').createSecureServer },
+  }`,
+  (specifier, importer = '') =>
+    specifier === 'node:http2' && importer.endsWith(join('fastify', 'lib', 'server.js')),
+)
+
+/** @param {string} text */
+async function minify(text) {
+  const { code } = await transform(text, {
+    target: 'node20.19',
+    // Identifiers are not minified, so stack traces stay readable.
+    minifySyntax: true,
+    minifyWhitespace: true,
+    // V8 stores non-Latin-1 source text with two bytes per character.
+    charset: 'ascii',
+    legalComments: 'none',
+  })
+  return code
+}
 
 /**
  * @param {string} name
  * @param {string} contents of the entry point
- * @param {import('esbuild').BuildOptions} [options]
- * @returns {Promise<Script[]>}
+ * @param {{ before: string, after: string, isSplit?: boolean }} options
  */
-async function bundle(name, contents, options) {
-  const { outputFiles } = await build({
-    ...output,
-    ...options,
-    absWorkingDir: at(),
-    stdin: { contents, resolveDir: at('dist') },
-    outdir: folder,
-    entryNames: name,
-    outExtension: { '.js': '.cjs' },
+async function bundle(name, contents, { before, after, isSplit = false }) {
+  const entry = at(`dist/${name}-entry.mjs`)
+  const { output } = await build({
+    cwd: at(),
+    input: entry,
     write: false,
-    bundle: true,
     platform: 'node',
     // Fastify only needs these for schema compilation and request injection.
     external: ['@fastify/ajv-compiler', '@fastify/fast-json-stringify-compiler', 'light-my-request'],
-    plugins: [ownModules, http2OnDemand],
+    plugins: [virtualModule(entry, contents), ownModules, http2OnDemand],
+    checks: { pluginTimings: false },
+    output: {
+      // Node 20 has no code cache for ES modules.
+      format: 'cjs',
+      strict: true,
+      exports: 'named',
+      codeSplitting: isSplit,
+      // Only a file that Node itself loads can call `import()`.
+      dynamicImportInCjs: name === 'start-thread',
+      entryFileNames: `${name}.cjs`,
+      // The hash keeps a running process from loading a chunk of another version.
+      chunkFileNames: 'chunk-[hash].cjs',
+      hashCharacters: 'base36',
+    },
   })
-  return outputFiles.map(({ path, text }) => ({ file: path, text }))
+  const chunks = output.filter(file => file.type === 'chunk')
+  return Promise.all(
+    chunks.map(async ({ fileName, code }) => ({
+      file: join(folder, fileName),
+      text: `${before}${await minify(code)}${after}`,
+    })),
+  )
 }
 
-/**
- * esbuild splits only ES modules, and Node 20 has no code cache for them.
- *
- * @param {Script} chunk
- */
-async function toCommonJs({ file, text }) {
-  const { code } = await transform(text, { ...output, supported: { 'dynamic-import': false } })
-  return { file, text: code }
-}
-
-/** @param {Script} script */
-const wrapped = ({ file, text }) => ({ file, text: `${wrapper.before}${text}${wrapper.after}` })
-
-const [chunks, threadScripts, threadStart] = await Promise.all([
-  // The hash keeps a running process from loading a chunk of another version.
-  bundle('program', program, { format: 'esm', splitting: true, chunkNames: '[hash]' }),
-  bundle('thread', thread),
+const bundles = [
+  ...(await bundle('program', program, { ...wrapper, isSplit: true })),
+  ...(await bundle('thread', thread, wrapper)),
   // Node starts this file directly. As CommonJS, the thread needs 1 MB less than with ES modules.
-  bundle('start-thread', "import './thread.js'", { banner: { js: places } }),
-])
-const programScripts = await Promise.all(chunks.map(toCommonJs))
-const bundles = [...programScripts.map(wrapped), ...threadScripts.map(wrapped), ...threadStart]
+  ...(await bundle('start-thread', "import './thread.js'", { before: places, after: '' })),
+]
 for (const [end] of changes) if (!changed.has(end)) throw new Error(`no bundle has ${end}`)
 if (bundles.every(({ file, text }) => existsSync(file) && readFileSync(file, 'latin1') === text)) {
   const now = new Date()

@@ -85,8 +85,8 @@ export function loadBundle(entry: 'program' | 'thread', { thread, scripts }: Loa
     scripts?.set(name, script)
     const module = { exports: {} }
     script.runInThisContext()(module.exports, requireAny, module, placeOf, thread, modules, importModule)
-    // The copy replaces esbuild's getters, which would slow down every call between chunks. No module reassigns an export.
-    return { __esModule: true, ...module.exports }
+    // The copy replaces the bundler's getters, which would slow down every call between chunks. No module reassigns an export.
+    return { ...module.exports }
   }
 
   function load(name: string): object {

@@ -22,8 +22,7 @@ const exitTimeoutMs = 200
  * journal of systemd.
  */
 export async function makeLogger(level: LogLevel, wanted?: LogFormat): Promise<Logger> {
-  // In the bundle, the dynamic import of a CommonJS package has only a default export.
-  const { default: pino } = await import('pino')
+  const { pino } = await import('pino')
   const options = {
     level,
     base: null,

@@ -16,7 +16,7 @@ function printable(value: unknown, key = ''): unknown {
 
 /** Returns a function that formats a JSON line of a log as readable text. */
 export async function prettyFormat(colorize: boolean): Promise<(line: string) => string> {
-  const { prettyFactory } = (await import('pino-pretty')).default
+  const { prettyFactory } = await import('pino-pretty')
   const pretty = prettyFactory({ colorize, translateTime: 'SYS:HH:MM:ss.l' })
   return line => pretty(printable(JSON.parse(line))) ?? ''
 }
