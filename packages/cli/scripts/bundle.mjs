@@ -149,6 +149,8 @@ async function bundle(name, contents, { before, after, isSplit = false }) {
     input: entry,
     write: false,
     platform: 'node',
+    // The modules are compiled already, and the build of the image lacks some of the projects.
+    tsconfig: false,
     // Fastify only needs these for schema compilation and request injection.
     external: ['@fastify/ajv-compiler', '@fastify/fast-json-stringify-compiler', 'light-my-request'],
     plugins: [virtualModule(entry, contents), ownModules, http2OnDemand],
