@@ -35,7 +35,9 @@ export const protocolVersions = {
   bucketClaims: 8,
   /** With `externalTrafficPolicy: Local`, a node whose Pods all terminate announces only if no eligible node has a ready Pod. */
   terminatingEndpoints: 9,
+  /** The first endpoints on a node also wait while the only other endpoints are terminating, but still serve. */
+  rolloutSettling: 10,
 } as const
 
 /** The highest election protocol version that this release supports. */
-export const latestProtocolVersion: number = protocolVersions.terminatingEndpoints
+export const latestProtocolVersion: number = protocolVersions.rolloutSettling
