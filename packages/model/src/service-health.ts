@@ -34,4 +34,10 @@ export interface ServiceHealth {
    * @default never
    */
   isStrict?(service: Service, address: string): boolean
+  /**
+   * Whether the address has a health check. Its first election then waits until the peers have published their results.
+   *
+   * @default never
+   */
+  isChecked?(address: string): boolean
 }

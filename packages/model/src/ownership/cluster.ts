@@ -10,7 +10,7 @@ export interface NodeFacts {
   /** Undefined: there is no Node object, so no advertisement includes it. */
   readonly labels: LabelMap | undefined
   readonly alive: boolean
-  /** The node is in hold-down: it is elected only if there is no other candidate. */
+  /** The node is in hold-down: it takes no address from a node that serves it equally well. */
   readonly held: boolean
   readonly networkUnavailable: boolean
   /** Excluded by label, unless that label is ignored. */
@@ -23,6 +23,8 @@ export interface NodeFacts {
   readonly inability: NodeConditions | undefined
   /** The node's election config diverges from this plan's, so it is not a candidate in this plan. */
   readonly apart: boolean
+  /** Set for all nodes while some speaker is too old for the current ranking. */
+  readonly hasLegacyRank?: true
 }
 
 /** Every known node by name: Node objects and members. */
@@ -34,7 +36,7 @@ export interface ClusterInputs {
   /** Names of the members that are alive or suspect. If undefined, every Node object counts as alive. */
   readonly alive: ReadonlySet<string> | undefined
   /**
-   * Members in hold-down, which are elected only if there is no other candidate. Does not affect
+   * Members in hold-down, which are elected only if no other candidate serves an address equally well. Does not affect
    * announcements that every eligible node makes, such as BGP routes.
    *
    * @default none
@@ -104,6 +106,7 @@ function sameFacts(a: NodeFacts, b: NodeFacts): boolean {
     a.excluded === b.excluded &&
     a.leaving === b.leaving &&
     a.apart === b.apart &&
+    a.hasLegacyRank === b.hasLegacyRank &&
     a.taints === b.taints &&
     sameInability(a.inability, b.inability) &&
     sameLabels(a.labels, b.labels)
@@ -122,10 +125,11 @@ export function cluster(inputs: ClusterInputs, previous: Cluster = new Map()): C
     ignoreExcludeLb,
     rules = latestProtocolVersion,
   } = inputs
-  const reported = (name: string): Pick<NodeFacts, 'held' | 'inability' | 'apart'> => ({
+  const reported = (name: string): Pick<NodeFacts, 'held' | 'inability' | 'apart' | 'hasLegacyRank'> => ({
     held: held?.has(name) ?? false,
     inability: conditionsForVersion(rules, inabilities?.get(name)),
     apart: apart?.has(name) ?? false,
+    ...(rules < protocolVersions.rankingTable && { hasLegacyRank: true }),
   })
   const next = new Map<string, NodeFacts>()
   let same = true

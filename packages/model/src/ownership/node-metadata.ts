@@ -21,6 +21,8 @@ export interface NodeConditions {
   readonly unable: Readonly<Partial<Record<SpeakerRole, string>>>
   /** The unavailable interfaces, by role: named by an advertisement but unusable, or with their link down. */
   readonly without: Readonly<Partial<Record<SpeakerRole, ReadonlySet<string>>>>
+  /** The roles in `without` for which no link is down: the node only lacks interfaces that an advertisement names. */
+  readonly linksUp?: ReadonlySet<SpeakerRole>
   /**
    * Addresses for which the node has the lowest priority. Combines subnets whose link is down with ranges
    * (`a-b`) for which clients cannot reach the node or its health checks fail, and `everyAddress` if it is cordoned.
@@ -31,9 +33,11 @@ export interface NodeConditions {
    * any speaker is too old to publish subnets; elections then ignore them.
    */
   readonly subnets?: ReadonlySet<string>
+  /** The interfaces of those `subnets` that also contain addresses which are announced only on other interfaces. */
+  readonly subnetLinks?: ReadonlyMap<string, ReadonlySet<string>>
   /**
    * The ranges (`a-b`) whose health checks fail, each with a reason, which may be empty. With BGP, the node announces these
-   * ranges only if no healthy node can. They are in `lost` too, unless the node keeps them as their last healthy owner.
+   * ranges only if no healthy node can. They are in `lost` too, unless the node is their last healthy owner.
    */
   readonly unserved?: ReadonlyMap<string, string>
   /** The ranges in `unserved` whose check is strict. The node is ineligible for them. */
@@ -42,6 +46,8 @@ export interface NodeConditions {
   readonly drained?: true
   /** The node is still rejoining after isolation, and has the lowest priority in every layer 2 election. */
   readonly last?: true
+  /** The node is `held` because it is starting or rejoining, and not only for the preemption delay that follows. */
+  readonly rejoining?: true
 }
 
 /** The election data that a speaker publishes in its gossip member metadata. */
@@ -65,8 +71,12 @@ export interface NodeMetadata extends NodeConditions {
   readonly standsBy?: true
   /** The node accepts connections that other nodes forward to its Pods for direct server return (DSR). */
   readonly direct?: true
-  /** Hash of the complete `lost` and `unserved` if they exceed the metadata limit. The speaker sends them separately. */
+  /** Hash of the complete conditions if they exceed the metadata limit. The speaker sends them on request. */
   readonly details?: string
+  /** The exact `unserved` and `strict` in a packed form, without reasons, if those fields have only a summary. */
+  readonly packed?: string
+  /** Subnets or interfaces had no room, and are complete only in `details`. */
+  readonly truncated?: true
   /** The node rejoined recently and is in hold-down. See `ClusterInputs.held`. */
   readonly held?: true
 }
@@ -134,8 +144,8 @@ function shrinkSubnets(subnets: readonly string[], excess: number): readonly str
  * Encodes node metadata as JSON within the gossip limit of 512 bytes.
  *
  * Oversized metadata is reduced in this order: reasons are shortened, health check reasons are dropped,
- * adjacent subnets are merged, subnets are dropped, the remaining reasons are dropped, and finally interface
- * names and ranges are dropped. Every node, including the publisher, must elect with the reduced data.
+ * adjacent subnets are merged, subnets are dropped, the remaining reasons are dropped, and finally `packed`, interface
+ * names and ranges are dropped. A speaker offers what is missing as `details`.
  */
 export function encodeNodeMetadata(metadata: NodeMetadata): Uint8Array {
   const {
@@ -155,7 +165,11 @@ export function encodeNodeMetadata(metadata: NodeMetadata): Uint8Array {
     strict,
     drained,
     last,
+    rejoining,
+    linksUp,
+    truncated,
   } = metadata
+  let { packed } = metadata
   let subnets: readonly string[] = [...(metadata.subnets ?? [])].sort()
   const kept = [...(unserved ?? [])].filter(([range]) => !lost?.has(range))
   let maxNames = Math.max(kept.length, lost?.size ?? 0, ...roles.map(role => without[role]?.size ?? 0))
@@ -167,6 +181,9 @@ export function encodeNodeMetadata(metadata: NodeMetadata): Uint8Array {
     const unservedRanges = encodeUnserved(ranges, unserved, reasonLength)
     const keptRanges = kept.slice(0, maxNames).map(([range, why]) => [range, why.slice(0, reasonLength)])
     const strictIndexes = [...ranges.keys()].filter(i => strict?.has(ranges[i] as string))
+    const subnetLinks = [...(metadata.subnetLinks ?? [])]
+      .filter(([subnet]) => subnets.includes(subnet))
+      .map(([subnet, links]) => [subnet, [...links]])
     const document = {
       carillon: latestProtocolVersion,
       knows,
@@ -177,9 +194,13 @@ export function encodeNodeMetadata(metadata: NodeMetadata): Uint8Array {
       ...(standsBy && { standsBy }),
       ...(direct && { direct }),
       ...(details !== undefined && { details }),
+      packed,
+      truncated,
       ...(held && { held }),
+      rejoining,
       ...(hasEntries(why) && { unable: why }),
       ...(hasEntries(names) && { without: names }),
+      ...(linksUp && { linksUp: [...linksUp] }),
       ...(ranges.length > 0 && { lost: ranges }),
       ...(hasEntries(unservedRanges) && { unserved: unservedRanges }),
       ...(keptRanges.length > 0 && { kept: Object.fromEntries(keptRanges) }),
@@ -187,12 +208,14 @@ export function encodeNodeMetadata(metadata: NodeMetadata): Uint8Array {
       ...(drained && { drained }),
       ...(last && { last }),
       ...(subnets.length > 0 && { subnets }),
+      ...(subnetLinks.length > 0 && { subnetLinks: Object.fromEntries(subnetLinks) }),
     }
     const bytes = encoder.encode(JSON.stringify(document))
     if (bytes.length <= maxBytes) return bytes
     if (length > shortReasonLength) length = Math.floor(length / 2)
     else if (subnets.length > 0) subnets = shrinkSubnets(subnets, bytes.length - maxBytes)
     else if (length > 0) length = Math.floor(length / 2)
+    else if (packed !== undefined) packed = undefined
     else maxNames--
   }
 }
@@ -218,6 +241,13 @@ function decodeHealth({
   }
 }
 
+function decodeSubnetLinks(record: UnknownRecord): ReadonlyMap<string, ReadonlySet<string>> {
+  const bySubnet = new Map<string, ReadonlySet<string>>()
+  for (const [subnet, links] of Object.entries(record))
+    if (Array.isArray(links)) bySubnet.set(subnet, stringSetOf(links))
+  return bySubnet
+}
+
 /** Decodes node metadata. Returns undefined for metadata in any other format. Never throws. */
 export function decodeNodeMetadata(meta: Uint8Array | undefined): NodeMetadata | undefined {
   if (meta?.[0] !== 0x7b) return undefined
@@ -240,6 +270,11 @@ export function decodeNodeMetadata(meta: Uint8Array | undefined): NodeMetadata |
     drained,
     last,
     subnets,
+    packed,
+    truncated,
+    rejoining,
+    linksUp,
+    subnetLinks,
   } = document
   if (typeof carillon !== 'number' || carillon < 1 || typeof knows !== 'string') return undefined
   if (!isRecord(unable) || !isRecord(without)) return undefined
@@ -253,7 +288,12 @@ export function decodeNodeMetadata(meta: Uint8Array | undefined): NodeMetadata |
     ...(standsBy === true && { standsBy }),
     ...(direct === true && { direct }),
     ...(typeof details === 'string' && { details }),
+    ...(typeof packed === 'string' && { packed }),
+    ...(truncated === true && { truncated }),
     ...(held === true && { held }),
+    ...(rejoining === true && { rejoining }),
+    ...(Array.isArray(linksUp) && { linksUp: new Set(roles.filter(role => linksUp.includes(role))) }),
+    ...(isRecord(subnetLinks) && { subnetLinks: decodeSubnetLinks(subnetLinks) }),
     unable: mapByRole(unable, text => (typeof text === 'string' ? text : undefined)),
     without: mapByRole(without, names => (Array.isArray(names) ? stringSetOf(names) : undefined)),
     ...(Array.isArray(lost) && lost.length > 0 && { lost: stringSetOf(lost) }),
@@ -283,6 +323,9 @@ export function sameInability(a: NodeConditions | undefined, b: NodeConditions |
     !a ||
     !b ||
     a.last !== b.last ||
+    a.rejoining !== b.rejoining ||
+    !sameSet(a.linksUp, b.linksUp) ||
+    !sameSubnetLinks(a, b) ||
     a.drained !== b.drained ||
     !sameSet(a.lost, b.lost) ||
     !sameMap(a.unserved, b.unserved) ||
@@ -291,4 +334,9 @@ export function sameInability(a: NodeConditions | undefined, b: NodeConditions |
   )
     return false
   return roles.every(role => a.unable[role] === b.unable[role] && sameSet(a.without[role], b.without[role]))
+}
+
+function sameSubnetLinks({ subnetLinks: a }: NodeConditions, { subnetLinks: b }: NodeConditions): boolean {
+  if (!a || !b) return a === b
+  return a.size === b.size && [...a].every(([subnet, links]) => sameSet(links, b.get(subnet)))
 }

@@ -1,10 +1,11 @@
 import { type Candidate, familyOf, type RankedCandidate, rank } from '@carillon/runtime'
 import type { Cluster } from './cluster.ts'
-import { canAnnounce, priorityBonus } from './layer2/candidate-set.ts'
+import { candidatesFor } from './layer2/candidate-set.ts'
 import { type Election, electionFor } from './layer2/elect-owner.ts'
-import { layer2IneligibleReason, layer2Score } from './layer2/intent.ts'
+import { layer2IneligibleReason } from './layer2/intent.ts'
+import { preferenceOf } from './layer2/node-matcher.ts'
 import type { PreferredOwners } from './layer2/preferred-owner.ts'
-import { syncStep } from './layer2/sync-candidates.ts'
+import { preferenceLevels } from './layer2/ranking.ts'
 import { heldBy, ownerOf, type ServiceRecord } from './record.ts'
 
 /** The parts of a plan that determine the candidates and their order. */
@@ -50,7 +51,7 @@ export class Placement {
   /**
    * Why the owner beat the next candidate. Undefined if there is no other candidate.
    *
-   * - `place`: the other candidates are in hold-down, reach the clients less well, or lack ready local endpoints.
+   * - `place`: the other candidates are unhealthy or in hold-down, reach the clients less well, or lack ready local endpoints.
    * - `preference`: an advertisement prefers the owner.
    * - `digest`: the owner has the smallest hash.
    * - `claim`: the ranking was overridden by `--sticky`, by `--spread`, or to keep a Service's addresses on
@@ -65,7 +66,7 @@ export class Placement {
     return first.score > second.score ? 'preference' : 'digest'
   }
 
-  /** The candidates in failover order, grouped into tiers of equal `priorityBonus`. */
+  /** The candidates in failover order, grouped into tiers whose ranks differ only by preferences. */
   #tiers(): readonly (readonly RankedCandidate[])[] {
     const layer2 = this.#layer2
     const first = this.electedBy
@@ -83,14 +84,15 @@ export class Placement {
       for (const [node, facts] of cluster) {
         const score = scores.get(node)
         if (score === undefined || layer2IneligibleReason(layer2, facts)) continue
-        const tier = Math.floor(score / syncStep)
-        add(tier, { node, score: score - tier * syncStep })
+        const tier = Math.floor(score / preferenceLevels)
+        add(tier, { node, score: score - tier * preferenceLevels })
       }
     } else {
-      const scope = { ...layer2, family: familyOf(first) }
-      for (const facts of cluster.values())
-        if (!layer2IneligibleReason(layer2, facts) && canAnnounce(layer2.ads, scope.family, facts))
-          add(priorityBonus(scope, facts), { node: facts.name, score: layer2Score(layer2, facts) })
+      const { scores } = candidatesFor({ ...layer2, family: familyOf(first) }, cluster)
+      for (const [node, score] of scores) {
+        const preference = preferenceOf(layer2.ads, cluster.get(node)?.labels)
+        add(score - preference, { node, score: preference })
+      }
     }
     return [...tiers].sort(([a], [b]) => b - a).map(([, candidates]) => rank(first, candidates))
   }

@@ -37,6 +37,10 @@ export const protocolVersions = {
   terminatingEndpoints: 9,
   /** The first endpoints on a node also wait while the only other endpoints are terminating, but still serve. */
   rolloutSettling: 10,
+  /** Nodes rank by the table in `layer2/ranking.ts`: health outranks a hold-down, and the last healthy owner has a row. */
+  rankingTable: 10,
+  /** A range of failing addresses contains no other address, and conditions that exceed the metadata limit count in full. */
+  exactConditions: 10,
 } as const
 
 /** The highest election protocol version that this release supports. */

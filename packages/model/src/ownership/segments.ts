@@ -8,6 +8,10 @@ export interface Segment extends AddressRange {
   readonly text: string
 }
 
+/** Orders ranges by family, and then by their first address. */
+export const compareRanges = (a: AddressRange, b: AddressRange): number =>
+  a.family - b.family || Number(a.first - b.first)
+
 /** Parses prefixes and ranges, skipping invalid entries. */
 export function segmentsOf(texts: Iterable<string>): readonly Segment[] {
   return [...texts].flatMap(text => {
@@ -21,7 +25,7 @@ export function segmentsOf(texts: Iterable<string>): readonly Segment[] {
 
 /** Merges adjacent prefixes into ranges (`a-b`). The result is in numeric order. */
 export function joinSegments(texts: readonly string[]): readonly string[] {
-  const segments = segmentsOf(texts).toSorted((a, b) => a.family - b.family || (a.first < b.first ? -1 : 1))
+  const segments = segmentsOf(texts).toSorted(compareRanges)
   return joinRanges(segments).map(({ family, first, last }) => {
     const same = segments.find(
       segment => segment.family === family && segment.first === first && segment.last === last,

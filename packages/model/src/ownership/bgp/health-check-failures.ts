@@ -1,8 +1,9 @@
 import { familyOf, parseAddress } from '@carillon/runtime'
+import type { AddressRange } from '../../config/config.ts'
 import { addressToNumber } from '../../resources/ranges.ts'
 import type { Cluster, NodeFacts } from '../cluster.ts'
 import type { NodeConditions } from '../node-metadata.ts'
-import { type Segment, segmentsOf } from '../segments.ts'
+import { compareRanges, type Segment, segmentsOf } from '../segments.ts'
 import { type BgpIntent, bgpIneligibleReason, prefixesWith } from './intent.ts'
 
 interface FailingRange extends Segment {
@@ -20,15 +21,32 @@ export interface CheckFailure {
 
 interface NodeFailures {
   readonly node: string
+  /** Sorted. The ranges of one node do not overlap. */
   readonly ranges: readonly FailingRange[]
 }
 
 const failingRanges = ({ unserved, strict }: NodeConditions): readonly FailingRange[] =>
-  segmentsOf(unserved?.keys() ?? []).map(segment => ({
-    ...segment,
-    why: unserved?.get(segment.text) ?? '',
-    isStrict: strict?.has(segment.text) === true,
-  }))
+  segmentsOf(unserved?.keys() ?? [])
+    .map(segment => ({
+      ...segment,
+      why: unserved?.get(segment.text) ?? '',
+      isStrict: strict?.has(segment.text) === true,
+    }))
+    .sort(compareRanges)
+
+/** A binary search, because a shared check can fail for thousands of addresses that are not adjacent. */
+function rangeWith(ranges: readonly FailingRange[], address: AddressRange): FailingRange | undefined {
+  let low = 0
+  let high = ranges.length
+  while (low < high) {
+    const middle = (low + high) >> 1
+    if (compareRanges(ranges[middle] as FailingRange, address) <= 0) low = middle + 1
+    else high = middle
+  }
+
+  const range = ranges[low - 1]
+  return range?.family === address.family && address.last <= range.last ? range : undefined
+}
 
 const byCluster = new WeakMap<Cluster, HealthCheckFailures>()
 
@@ -58,7 +76,7 @@ export class HealthCheckFailures {
     const value = addressToNumber(parseAddress(address))
     const failures: CheckFailure[] = []
     for (const { node, ranges } of this.#failing) {
-      const range = ranges.find(each => each.family === family && each.first <= value && value <= each.last)
+      const range = rangeWith(ranges, { family, first: value, last: value })
       if (range) failures.push({ node, why: range.why, isStrict: range.isStrict })
     }
     return failures

@@ -38,7 +38,7 @@ export interface ElectionOverrides {
 
 /** The election for one family of a Service, or for one of its several addresses. */
 export interface Election {
-  /** The candidates: `candidatesFor` has the rules of eligibility and of the scores. */
+  /** The candidates: `rankNode` has the rules of eligibility and of the scores. */
   readonly group: ElectionGroup
   /** The key that is hashed: the first address of the Service or of a dual-stack pair, or the name of the sync group. */
   readonly address: string

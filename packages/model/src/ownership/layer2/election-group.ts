@@ -1,8 +1,9 @@
 import type { Family } from '@carillon/runtime'
 import { digestOf, sameMap } from '@carillon/runtime/unstable'
 import type { Cluster, NodeChange, NodeFacts } from '../cluster.ts'
-import { type CandidateSet, candidatesFor, type ElectionScope, mayKeep } from './candidate-set.ts'
-import { hasLinkDown, type SyncScope, syncCandidatesFor } from './sync-candidates.ts'
+import { type CandidateSet, candidatesFor, mayKeep } from './candidate-set.ts'
+import type { ElectionScope, SyncScope } from './election-scope.ts'
+import { hasLinkDown, syncCandidatesFor } from './sync-candidates.ts'
 import { TopCandidates } from './top-candidates.ts'
 
 /** Cached keys of scopes that do not restrict nodes, by advertisements, then by family and subnets. */

@@ -1,11 +1,10 @@
 import { familyOf } from '@carillon/runtime'
 import { sameList } from '@carillon/runtime/unstable'
 import type { Cluster, NodeChange } from '../cluster.ts'
-import type { ElectionScope } from './candidate-set.ts'
 import type { Election } from './elect-owner.ts'
 import { ElectionGroup, electionGroupKey } from './election-group.ts'
+import type { ElectionScope, SyncScope } from './election-scope.ts'
 import type { Layer2Intent } from './intent.ts'
-import type { SyncScope } from './sync-candidates.ts'
 import type { SyncGroup } from './sync-groups.ts'
 
 const none: readonly never[] = []

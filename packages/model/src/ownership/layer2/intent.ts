@@ -4,8 +4,8 @@ import type { NodeAddresses } from '../../node-addresses.ts'
 import type { NodeFacts } from '../cluster.ts'
 import type { EligibilityCheck, SilenceReason } from '../verdict.ts'
 import type { Layer2Spec } from '../vip-spec.ts'
-import { canAnnounce, failsStrictCheck } from './candidate-set.ts'
-import { type Layer2Ad, totalScore } from './node-matcher.ts'
+import { canAnnounce, failsStrictCheck } from './eligibility.ts'
+import type { Layer2Ad } from './node-matcher.ts'
 import type { AddressSubnets, SubnetIndex } from './subnet-index.ts'
 
 /** Sorted interface names, or `all` for every interface of the node. */
@@ -85,7 +85,7 @@ export function sameLayer2Intent(a: Layer2Intent | undefined, b: Layer2Intent | 
 
 /**
  * The layer 2 eligibility checks in order; the first failure is the reason. They are only used for
- * explanations, and must agree with `candidatesFor`, which selects the candidates.
+ * explanations, and must agree with `isCandidate`, which selects the candidates.
  */
 export const layer2Checks: readonly EligibilityCheck<Layer2Intent>[] = [
   { because: 'notAlive', passes: (_, { alive }) => alive },
@@ -116,16 +116,6 @@ export const layer2Checks: readonly EligibilityCheck<Layer2Intent>[] = [
 /** Why a node cannot be elected for the Service, or undefined if it is a candidate. */
 export function layer2IneligibleReason(intent: Layer2Intent, facts: NodeFacts): SilenceReason | undefined {
   return layer2Checks.find(check => !check.passes(intent, facts))?.because
-}
-
-/** The node's preference score: the sum of the weights of the matching preferences. */
-export function layer2Score({ ads }: Layer2Intent, { labels }: NodeFacts): number {
-  return (
-    totalScore(
-      ads.map(({ matcher }) => matcher),
-      labels,
-    ) ?? 0
-  )
 }
 
 /** The union of the interfaces of all advertisements that match the Service and include the node. */

@@ -37,19 +37,6 @@ export class NodeMatcher {
   }
 }
 
-/** The score of a node over all advertisements that match a Service; undefined: none includes the node. */
-export function totalScore(
-  matchers: readonly NodeMatcher[],
-  labels: LabelMap | undefined,
-): number | undefined {
-  let total: number | undefined
-  for (const matcher of matchers) {
-    const score = matcher.score(labels)
-    if (score !== undefined) total = (total ?? 0) + score
-  }
-  return total
-}
-
 /** A layer 2 advertisement with its cached matcher. */
 export interface Layer2Ad {
   readonly ad: L2Ad
@@ -62,4 +49,11 @@ export interface Layer2Ad {
 export function layer2AdOf(ad: L2Ad, matcher: NodeMatcher = new NodeMatcher(ad)): Layer2Ad {
   const { name: _name, serviceSelectors: _serviceSelectors, ...forElections } = ad
   return { ad, matcher, text: textOf(forElections) }
+}
+
+/** The sum of the weights with which these advertisements prefer a node. */
+export function preferenceOf(ads: readonly Layer2Ad[], labels: LabelMap | undefined): number {
+  let total = 0
+  for (const { matcher } of ads) total += matcher.score(labels) ?? 0
+  return total
 }

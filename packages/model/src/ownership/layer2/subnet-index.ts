@@ -16,7 +16,7 @@ export interface AddressSubnets {
 /** The result for addresses that are in no published subnet or range. */
 export const noSubnets: AddressSubnets = { 4: [], 6: [], key: '' }
 
-/** Index of all subnets and ranges that speakers publish, both usable (`subnets`) and degraded (`lost`). */
+/** Index of all subnets and ranges that speakers publish, both usable (`subnets`) and degraded (`lost`, `unserved`). */
 export class SubnetIndex {
   readonly #texts: ReadonlySet<string>
   /** Single-address ranges, by address. Indexed because a node may publish hundreds of failing addresses. */
@@ -39,6 +39,7 @@ export class SubnetIndex {
     for (const { inability: conditions } of cluster.values()) {
       for (const text of conditions?.subnets ?? []) texts.add(text)
       for (const text of conditions?.lost ?? []) texts.add(text)
+      for (const text of conditions?.unserved?.keys() ?? []) texts.add(text)
     }
     return sameSet(texts, previous.#texts) ? previous : new SubnetIndex(texts)
   }
@@ -74,40 +75,3 @@ export class SubnetIndex {
 /** Whether a node has a working interface in the subnet of one of the addresses. */
 export const isInSubnet = (conditions: NodeConditions | undefined, addressSubnets: AddressSubnets): boolean =>
   [...addressSubnets[4], ...addressSubnets[6]].some(text => conditions?.subnets?.has(text))
-
-/** The highest value that `reachability` returns. */
-export const maxReachability = 31
-
-/**
- * Rates how well a node can reach the clients of an address; higher is better. The result is a five-bit
- * number. From the most significant bit:
- *
- * 1. The node is not degraded for the address (`lost`, `last`).
- * 2. The node has a working interface in the address's subnet.
- * 3. As 1, for the other address of a dual-stack pair, so that one node wins both.
- * 4. As 2, for the other address.
- * 5. The node is in either subnet, or can use all of its interfaces. If it is in neither subnet, clients may
- * be behind any interface.
- *
- * @param usesAll whether the node can use all interfaces on which it would announce the address
- */
-export function reachability(
-  conditions: NodeConditions | undefined,
-  addressSubnets: AddressSubnets,
-  family: Family,
-  usesAll: () => boolean,
-): number {
-  if (!conditions) return maxReachability
-  const { subnets, lost, last = false } = conditions
-  const [own, other] = [addressSubnets[family], addressSubnets[family === 4 ? 6 : 4]]
-  const isReachable = (texts: readonly string[]): boolean =>
-    !last && !(lost && texts.some(text => lost.has(text)))
-  // Some speaker is too old to publish subnets.
-  if (!subnets) return isReachable(own) && isReachable(other) ? maxReachability : 0
-  const isIn = (texts: readonly string[]): boolean => texts.some(text => subnets.has(text))
-  const [inOwn, inOther] = [isIn(own), isIn(other)]
-  return [isReachable(own), inOwn, isReachable(other), inOther, inOwn || inOther || usesAll()].reduce(
-    (sum, holds) => 2 * sum + Number(holds),
-    0,
-  )
-}
