@@ -4,11 +4,10 @@ import { FakeClock } from '@carillon/core/testing'
 import { ManifestReader } from '@carillon/core/unstable'
 import { readElectionConfig } from '../../../packages/core/src/speaker/election/election-config.ts'
 import { readElectionConfigMessage } from '../../../packages/core/src/speaker/election/election-config-message.ts'
+import { readDetails } from '../../../packages/core/src/speaker/election/metadata/details.ts'
+import { fitMetadata } from '../../../packages/core/src/speaker/election/metadata/fit-metadata.ts'
+import { unpackRanges } from '../../../packages/core/src/speaker/election/metadata/packed-ranges.ts'
 import { decodeClaims } from '../../../packages/core/src/speaker/election/ownership-claims.ts'
-import {
-  compactRanges,
-  expandRanges,
-} from '../../../packages/core/src/speaker/inputs/eligibility/compact-ranges.ts'
 import { readMonitorMessage } from '../../../packages/core/src/speaker/inputs/owner-checks/monitor-message.ts'
 import { readFaults } from '../../../packages/core/src/speaker/reports/faults/fault-message.ts'
 import { readOutcomes } from '../../../packages/core/src/speaker/reports/outcomes/outcome-message.ts'
@@ -18,14 +17,12 @@ import { readReportMessage } from '../../../packages/speaker/src/queries/report-
 import { RouteFailures } from '../../../packages/speaker/src/queries/route-failures.ts'
 import { assertUnpolluted, kindsOf, type Parser, textOf } from '../parser.ts'
 
-/** Expands the input as a peer's exact ranges, one item per line, and compacts the result. */
+/** Reads the input as a peer's packed ranges, and as its details with one item per line, which it fits into metadata again. */
 function ranges(bytes: Uint8Array): string {
-  const conditions = expandRanges(
-    { unable: {}, without: {} },
-    { digest: '', items: textOf(bytes).split('\n') },
-  )
+  unpackRanges(textOf(bytes).slice(0, 512))
+  const conditions = readDetails({ digest: '', items: textOf(bytes).split('\n') })
   const count = segmentsOf(conditions.lost ?? []).length
-  return `${Math.min(count, 2)} ranges, ${compactRanges(conditions).details ? 'compacted' : 'exact'}`
+  return `${Math.min(count, 2)} ranges, ${fitMetadata({ ...conditions, knows: '' }, true).details ? 'compacted' : 'exact'}`
 }
 
 /** Delivers the input to a speaker that is waiting for the route state of node-b. */

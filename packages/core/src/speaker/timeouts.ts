@@ -53,6 +53,9 @@ export const rolloutMs = 5000
 /** Nodes get the same objects or address list up to three seconds apart. The rest is for gossip. */
 export const skewMs = 3500
 
+/** How long a peer's previous health counts while its new details have not arrived. Allows for one repeated request. */
+export const detailsTimeoutMs = 1500
+
 /** Linux checks the lifetimes of addresses about once a second, so a prefix ends at different times on the hosts. */
 export const prefixSkewMs = 1500
 

@@ -1,18 +1,11 @@
 import type { ClassOptions, Config, L2Ad, LabelMap } from '@carillon/model'
-import {
-  decodeNodeMetadata,
-  encodeNodeMetadata,
-  matchesAny,
-  type NodeConditions,
-  type NodeMetadata,
-  type PlanInputs,
-} from '@carillon/model'
+import { matchesAny, type NodeConditions, type NodeMetadata, type PlanInputs } from '@carillon/model'
 import { dutyOf, protocolVersions, sameInability, type VipSpecs } from '@carillon/model/unstable'
 import type { Clock, Logger, Membership } from '@carillon/runtime'
-import { sleep } from '@carillon/runtime/unstable'
+import { sameList, sleep } from '@carillon/runtime/unstable'
 import type { SourceList } from '../../source/source.ts'
 import { encodeMessage, SpeakerMessages } from '../../speaker-messages.ts'
-import { compactRanges, expandRanges } from '../inputs/eligibility/compact-ranges.ts'
+import { spanUnassigned } from '../inputs/eligibility/health-ranges.ts'
 import type { Peers } from '../inputs/peers.ts'
 import type { Vips } from '../inputs/vip-inputs.ts'
 import { prefixSkewMs, skewMs } from '../timeouts.ts'
@@ -20,6 +13,8 @@ import { ConfigSkew } from './config-skew.ts'
 import type { ElectionConfigMessage } from './election-config-message.ts'
 import { ElectionConfigs } from './election-configs.ts'
 import type { ElectionContext } from './group-election.ts'
+import { ExactMetadata } from './metadata/exact-metadata.ts'
+import { type FittedMetadata, fitMetadata } from './metadata/fit-metadata.ts'
 import { isNewer } from './newest-list.ts'
 
 export interface MetadataExchangeOptions {
@@ -53,7 +48,7 @@ const configTimeoutMs = 1000
  *
  * There is no coordinator: every speaker runs the election locally, so all speakers must feed it the same
  * inputs. Two rules ensure that. The election uses the lowest protocol version among the alive members. And
- * this node uses its own conditions as its peers decode them, after truncation to the metadata size limit.
+ * this node uses its own conditions as its peers read them.
  *
  * MetalLB speakers publish no metadata and elect among all alive members. Alongside them (compatibility
  * mode), leaving the gossip cluster is the only way for this node to avoid addresses that it cannot announce.
@@ -61,13 +56,13 @@ const configTimeoutMs = 1000
 export class MetadataExchange {
   readonly #options: MetadataExchangeOptions
   readonly #configs: ElectionConfigs
+  readonly #exact: ExactMetadata
   readonly #skew: ConfigSkew
   #hasDynamicPrefix = false
   #conditions: ReadonlyMap<string, NodeConditions> = new Map()
-  /** The last published metadata: its input, its encoding, and the possibly truncated value that peers decode. */
-  #published:
-    | { readonly from: NodeConditions; readonly meta: Uint8Array; readonly metadata: NodeMetadata }
-    | undefined
+  #published: FittedMetadata | undefined
+  /** The inputs of `#published`. */
+  #publishedFor: readonly unknown[] = []
   #wake: (() => void) | undefined
   /** False until this node has joined. Until then it must assume that there are MetalLB peers. */
   #membersKnown = false
@@ -83,6 +78,7 @@ export class MetadataExchange {
     const send = (member: string, message: ElectionConfigMessage): void =>
       void membership?.send?.(member, encodeMessage(message))
     this.#configs = new ElectionConfigs({ node, clock, log, standalone, classes, send, changed })
+    this.#exact = new ExactMetadata(clock, (peer, digest) => this.#configs.find(peer, digest), changed)
     const fetch = (peer: string, digest: string): boolean => this.#configs.find(peer, digest) !== undefined
     this.#skew = new ConfigSkew(clock, changed, fetch, () => this.#toleratedSkewMs)
     if (membership) SpeakerMessages.of(membership).on('view', message => this.#configs.receive(message))
@@ -96,47 +92,52 @@ export class MetadataExchange {
     return Math.max(skewMs, membership?.takeoverMs ?? 0)
   }
 
-  #metadataWithoutSkew(): ReadonlyMap<string, NodeMetadata> {
-    const published = this.#options.peers.metadataByNode()
-    if (!this.#published || this.#toleratedSkewMs === 0) return published
-    return this.#skew.hide(this.#published.metadata, published)
+  /** The complete metadata of the alive members and of this node, without the skew of their configs. */
+  #readMetadata(protocolVersion: number): ReadonlyMap<string, NodeMetadata> {
+    const { node, peers } = this.#options
+    const published = new Map(peers.metadataByNode())
+    // Gossip runs in another thread, and may still have the previous metadata of this node.
+    if (this.#published) published.set(node, this.#published.metadata)
+
+    const exact = this.#exact.update(published, protocolVersion)
+    const own = exact.get(node)
+    return own && this.#toleratedSkewMs > 0 ? this.#skew.hide(own, exact) : exact
   }
 
   /** Publishes this node's conditions, the hash of its election config, and whether it is in hold-down. */
   publish(
-    { electionConfig: config, ownConfig, labels }: Vips,
+    { electionConfig: config, ownConfig, labels, specs }: Vips,
     conditions: NodeConditions,
     inHoldDown = false,
   ): void {
     const { membership, peers, spread, sticky, standsBy, direct } = this.#options
     this.#configs.setOwn(config)
     this.#hasDynamicPrefix = ownConfig.pools.some(({ prefixOf }) => prefixOf !== undefined)
-    const { from, metadata: before } = this.#published ?? {}
-    if (
-      from !== conditions ||
-      before?.knows !== config.digest ||
-      Boolean(before.held) !== inHoldDown ||
-      this.#isRevisionDue(before)
-    ) {
-      const { compacted, details } = compactRanges(conditions)
-      if (details) this.#configs.offer(details)
-      const meta = encodeNodeMetadata({
-        ...compacted,
+    const hasOlderPeers = peers.protocolVersion < protocolVersions.exactConditions
+    const spansRanges = hasOlderPeers && conditions.unserved !== undefined
+    const inputs = [conditions, config.digest, inHoldDown, hasOlderPeers, spansRanges && specs]
+    const before = this.#published?.metadata
+    if (!before || !sameList(inputs, this.#publishedFor) || this.#isRevisionDue(before)) {
+      const vips = (): readonly string[] =>
+        [...specs.values()].flatMap(({ assignment }) => assignment.addresses)
+      const complete: NodeMetadata = {
+        // Older peers misjudge ranges that do not fit as text, so they get as few as possible.
+        ...(spansRanges ? spanUnassigned(conditions, vips) : conditions),
         knows: config.digest,
         revision: this.#options.list?.revision,
         run: this.#options.run,
-        ...(details && { details: details.digest }),
         ...(spread && { spread }),
         ...(sticky && { sticky }),
         ...(standsBy && { standsBy }),
         ...(direct && { direct }),
         // Older speakers ignore `held`, so `last` (lowest priority) is set too.
         ...(inHoldDown && { held: inHoldDown, last: inHoldDown }),
-      })
-      const metadata = decodeNodeMetadata(meta)
-      this.#published = metadata && { from: conditions, meta, metadata }
+      }
+      this.#publishedFor = inputs
+      this.#published = fitMetadata(complete, hasOlderPeers)
+      if (this.#published.details) this.#configs.offer(this.#published.details)
     }
-    if (this.#published) membership?.publish?.(this.#published.meta)
+    if (this.#published) membership?.publish?.(this.#published.bytes)
     const mayHaveMetalLbPeers = !this.#membersKnown || peers.isCompatibilityMode
     membership?.takePart?.(!(mayHaveMetalLbPeers && risksWrongElection(ownConfig, labels, conditions)))
   }
@@ -170,24 +171,17 @@ export class MetadataExchange {
    */
   update(own: NodeConditions, context: Omit<ElectionContext, 'inabilities' | 'rules'>): ElectionInputs {
     const { node, peers } = this.#options
-    const metadataByNode = this.#metadataWithoutSkew()
     const { isCompatibilityMode, protocolVersion } = peers
+    const metadataByNode = this.#readMetadata(protocolVersion)
     const conditionsByNode = new Map<string, NodeConditions>()
     // A node in hold-down sets `last` only for older speakers. This election ranks it by `held` instead.
     if (!isCompatibilityMode)
       for (const [name, metadata] of metadataByNode)
-        conditionsByNode.set(
-          name,
-          this.#withExactRanges(
-            name,
-            metadata.held ? withoutLowestPriority(metadata) : metadata,
-            protocolVersion,
-          ),
-        )
+        conditionsByNode.set(name, metadata.held ? withoutLowestPriority(metadata) : metadata)
     const inHoldDown = context.held?.has(node)
     conditionsByNode.set(
       node,
-      this.#asPublished(inHoldDown ? withoutLowestPriority(own) : own, protocolVersion),
+      asPublished(inHoldDown ? withoutLowestPriority(own) : own, metadataByNode.get(node), protocolVersion),
     )
     const before = this.#conditions
     const same =
@@ -207,7 +201,7 @@ export class MetadataExchange {
       },
       this.#options.list?.revision,
     )
-    this.#waiting = divergence.waiting
+    this.#waiting = divergence.waiting || this.#exact.isWaiting
     const { divergentNodes, rivals } = divergence
     return {
       inabilities: this.#conditions,
@@ -218,36 +212,8 @@ export class MetadataExchange {
     }
   }
 
-  /** Replaces compacted ranges with the exact ranges, once they have been fetched from the member. */
-  #withExactRanges(
-    name: string,
-    conditions: NodeConditions & Pick<NodeMetadata, 'details'>,
-    protocolVersion: number,
-  ): NodeConditions {
-    const { details } = conditions
-    const exact =
-      protocolVersion < protocolVersions.healthDetails || details === undefined
-        ? undefined
-        : this.#configs.find(name, details)
-    return exact ? expandRanges(conditions, exact) : conditions
-  }
-
-  /** This node's conditions as its peers see them, so that all nodes elect from the same input. */
-  #asPublished(own: NodeConditions, protocolVersion: number): NodeConditions {
-    if (!this.#published) return own
-    const { last: _, ...published } = this.#withExactRanges(
-      this.#options.node,
-      this.#published.metadata,
-      protocolVersion,
-    )
-    // A strict check holds even if the peers cannot learn of it.
-    const { strict, last, unable } = own
-    const hasAllStrict = [...(strict ?? [])].every(range => published.strict?.has(range))
-    return { ...(hasAllStrict ? published : withoutLowestPriority(own)), unable, ...(last && { last }) }
-  }
-
   /**
-   * Resolves when the election configs of all peers are known, or after `configTimeoutMs`.
+   * Resolves when the election configs and the conditions of all peers are known, or after `configTimeoutMs`.
    *
    * @param replan must call `update`
    */
@@ -265,9 +231,24 @@ export class MetadataExchange {
 
   [Symbol.dispose](): void {
     this.#configs[Symbol.dispose]()
+    this.#exact[Symbol.dispose]()
     this.#skew[Symbol.dispose]()
     this.#wake?.()
   }
+}
+
+/** This node's conditions as its peers see them, so that all nodes elect from the same input. */
+function asPublished(
+  own: NodeConditions,
+  published: NodeMetadata | undefined,
+  protocolVersion: number,
+): NodeConditions {
+  if (!published) return own
+  const { strict, last, unable } = own
+  // The oldest peers read only the summary, but a strict check holds even if they cannot learn of it.
+  if (strict && published.details !== undefined && protocolVersion < protocolVersions.healthDetails)
+    return own
+  return { ...withoutLowestPriority(published), unable, ...(last && { last }) }
 }
 
 function withoutLowestPriority(conditions: NodeConditions): NodeConditions {

@@ -1,14 +1,14 @@
 import { channel } from 'node:diagnostics_channel'
 import type { ClassOptions, NodeConditions, Plan, PlanInputs, Problem, StandbyAddress } from '@carillon/model'
-import { Engine, type EngineInputs, isStandingBy, roleOf } from '@carillon/model/unstable'
-import { sameSet } from '@carillon/runtime/unstable'
+import { Engine, type EngineInputs, isStandingBy, protocolVersions, roleOf } from '@carillon/model/unstable'
 import type { AnnouncerRunner } from '../announcers/announcer-runner.ts'
 import type { HeldVips } from '../announcers/held-vips.ts'
+import { ConfigRollout } from '../inputs/config-rollout.ts'
 import type { NodeLiveness } from '../inputs/eligibility/alive-nodes.ts'
-import { type AppliedPlan, keptAsLastHealthyOwner } from '../inputs/eligibility/last-healthy-owner.ts'
+import type { AppliedPlan } from '../inputs/eligibility/last-healthy-owner.ts'
 import { LocalConditions } from '../inputs/eligibility/local-conditions.ts'
+import { LocalHealth } from '../inputs/eligibility/local-health.ts'
 import { PeerHealth } from '../inputs/eligibility/peer-health.ts'
-import { onlyStrict, UnhealthyAddresses } from '../inputs/eligibility/unhealthy-addresses.ts'
 import type { LinkStates } from '../inputs/links/link-states.ts'
 import type { UplinkMonitor } from '../inputs/links/uplink-monitor.ts'
 import type { Peers } from '../inputs/peers.ts'
@@ -22,6 +22,7 @@ import { MetadataExchange } from './metadata-exchange.ts'
 import type { OutdatedList } from './newest-list.ts'
 import { SharedFlag, spreadFlag, stickyFlag, vrrpFlag } from './shared-flag.ts'
 import { StickyOwners } from './sticky-owners.ts'
+import { UnreportedChecks } from './unreported-checks.ts'
 
 /** Dependencies of `Reconciler` besides the speaker's options. */
 interface ReconcilerContext {
@@ -71,15 +72,15 @@ export class Reconciler implements Disposable {
   readonly #spreadFlag: SharedFlag | undefined
   readonly #stickyFlag: SharedFlag | undefined
   readonly #vrrpFlag: SharedFlag | undefined
-  readonly #unhealthy: UnhealthyAddresses
+  readonly #rollout: ConfigRollout
+  readonly #health: LocalHealth
+  readonly #unreported: UnreportedChecks
   /** Present only with both sticky ownership and health checks. */
   readonly #peerHealth: PeerHealth | undefined
-  #plan: Plan | undefined
-  #applied: AppliedPlan | undefined
-  /** The inputs and the result of `keptAsLastHealthyOwner` for the latest plan. */
-  #kept:
-    | { readonly find: (applied: AppliedPlan) => ReadonlySet<string>; readonly ids: ReadonlySet<string> }
-    | undefined
+  /** Undefined while the latest plan lacks outdated or unreported addresses, whose health checks still count. */
+  #completePlan: Plan | undefined
+  /** The arguments of the latest `update`. */
+  #latest: { readonly vips: Vips; readonly suppressed: ReadonlySet<string> } | undefined
   #outdated: OutdatedList | undefined
   #rivals: AppliedPlan['rivals']
   #divergentNodes = noNames
@@ -91,7 +92,17 @@ export class Reconciler implements Disposable {
     const { classes, runners, peers, rejoin, report, prepare, changed, replan } = context
     if (sticky && spread)
       throw new TypeError('addresses are either sticky or spread: set only one of the options')
-    this.#unhealthy = new UnhealthyAddresses(options.health, address => this.#holdersOf(address), replan)
+    this.#rollout = new ConfigRollout(peers)
+    this.#unreported = new UnreportedChecks(options.health, this.#rollout)
+    this.#health = new LocalHealth({
+      node,
+      health: options.health,
+      isSticky: Boolean(sticky),
+      peers,
+      rollout: this.#rollout,
+      holdersOf: address => this.#completePlan && (this.#completePlan.addresses.get(address)?.services ?? []),
+      changed: replan,
+    })
     this.#peerHealth = sticky && options.health ? new PeerHealth(clock, peers, changed) : undefined
     this.#conditions = new LocalConditions({
       runners,
@@ -211,10 +222,14 @@ export class Reconciler implements Disposable {
     suppressed: ReadonlySet<string> = noNames,
   ): Plan {
     const { standalone = false, ignoreExcludeLb = false } = this.#options
-    const { snapshot, specs, pools, nodeAddresses } = vips
+    const { snapshot, specs, pools, nodeAddresses, electionConfig } = vips
+    this.#latest = { vips, suppressed }
+
     // 1. Publish what this node can announce.
+    this.#rollout.update(electionConfig.digest, this.#divergentNodes)
     this.#updateConditions(vips, suppressed)
     this.#metadata.publish(vips, this.#conditions.published, inHoldDown)
+
     // 2. Read what the peers have published.
     const common = {
       ...liveness,
@@ -224,9 +239,14 @@ export class Reconciler implements Disposable {
     const fromPeers = this.#metadata.update(this.#conditions.own, { ...common, snapshot, specs })
     this.#divergentNodes = fromPeers.apart ?? noNames
     this.#rivals = fromPeers.rivals
+    // A peer that has just become divergent ends the wait for its health.
+    this.#rollout.update(electionConfig.digest, this.#divergentNodes)
+    this.#unreported.update(specs)
+
     // 3. Elect.
+    const current = this.#metadata.withoutOutdated(specs)
     const inputs: EngineInputs = {
-      specs: this.#metadata.withoutOutdated(specs),
+      specs: this.#unreported.withhold(current),
       nodes: snapshot.nodes,
       pools,
       nodeAddresses,
@@ -237,9 +257,9 @@ export class Reconciler implements Disposable {
       isIsolated: this.#context.rejoin.policy.isIsolated,
     }
     const plan = this.#engine.apply(inputs)
-    this.#plan = plan
+    this.#completePlan = inputs.specs === specs ? plan : undefined
     const { newestRevision } = this.#metadata
-    this.#outdated = inputs.specs === specs ? undefined : { specs, current: inputs.specs, newestRevision }
+    this.#outdated = current === specs ? undefined : { specs, current, newestRevision }
     if (plans.hasSubscribers)
       plans.publish({ options: this.#options, vips, inputs, plan, engine: this.#engine } satisfies PlanRecord)
     return plan
@@ -247,29 +267,16 @@ export class Reconciler implements Disposable {
 
   #updateConditions({ snapshot, specs, ownConfig, labels }: Vips, suppressed: ReadonlySet<string>): void {
     const { node, health, avoidCordoned } = this.#options
-    const failures = this.#unhealthy.update(specs)
-    const find = (applied: AppliedPlan): ReadonlySet<string> =>
-      keptAsLastHealthyOwner(node, failures, specs, applied)
-    // A sticky owner stays anyway, and its peers need to see its failure: see `#toleratesBusy`.
-    const kept = this.#applied && !this.#stickyOwners ? find(this.#applied) : noNames
-    this.#kept = this.#stickyOwners ? undefined : { find, ids: kept }
-    const unhealthy = this.#unhealthy.ranges(specs, id => kept.has(id), this.#toleratesBusy())
-    // MetalLB's election has no priorities, so in compatibility mode only strict health checks count.
-    const priorities = this.#context.peers.isCompatibilityMode
-      ? { unhealthy: onlyStrict(unhealthy) }
-      : {
-          suppressed,
-          unhealthy,
-          cordoned:
-            avoidCordoned &&
-            snapshot.nodes.find(({ metadata }) => metadata.name === node)?.spec.unschedulable,
-        }
-    this.#conditions.update(ownConfig, labels, { ...priorities, drained: health?.isDrained })
-  }
-
-  /** Undefined while the plan lacks outdated addresses, whose health checks still count. */
-  #holdersOf(address: string): readonly string[] | undefined {
-    return this.#outdated ? undefined : (this.#plan?.addresses.get(address)?.services ?? [])
+    const { isCompatibilityMode, protocolVersion } = this.#context.peers
+    const cordoned =
+      avoidCordoned && snapshot.nodes.find(({ metadata }) => metadata.name === node)?.spec.unschedulable
+    this.#conditions.update(ownConfig, labels, {
+      drained: health?.isDrained,
+      unhealthy: this.#health.update(specs, this.#toleratesBusy()),
+      hasLegacyRank: protocolVersion < protocolVersions.rankingTable,
+      // MetalLB's election has no priorities.
+      ...(!isCompatibilityMode && { suppressed, cordoned }),
+    })
   }
 
   /**
@@ -303,10 +310,12 @@ export class Reconciler implements Disposable {
   /** Call once the announcers have the plan. With sticky ownership, this claims the addresses that this node holds. */
   applied(plan: Plan, vips: HeldVips): void {
     this.#stickyOwners?.update(plan, vips)
-    this.#applied = { plan, vips, rivals: this.#rivals }
-    // A peer may have recovered, which only this plan shows.
-    const kept = this.#kept
-    if (kept && !sameSet(kept.ids, kept.find(this.#applied))) this.#context.changed()
+    const hasHealthChanged = this.#health.applied({ plan, vips, rivals: this.#rivals })
+    if (!hasHealthChanged || !this.#latest) return
+
+    // The reports of this plan must not call this node the last healthy owner of a VIP that it has just handed over.
+    this.#updateConditions(this.#latest.vips, this.#latest.suppressed)
+    this.#context.changed()
   }
 
   [Symbol.dispose](): void {
@@ -314,7 +323,7 @@ export class Reconciler implements Disposable {
     this.#spreadFlag?.[Symbol.dispose]()
     this.#stickyFlag?.[Symbol.dispose]()
     this.#vrrpFlag?.[Symbol.dispose]()
-    this.#unhealthy[Symbol.dispose]()
+    this.#health[Symbol.dispose]()
     this.#conditions[Symbol.dispose]()
     this.#metadata[Symbol.dispose]()
     this.#peerHealth?.[Symbol.dispose]()

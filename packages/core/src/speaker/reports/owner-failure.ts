@@ -10,8 +10,8 @@ export interface PreviousOwner {
   readonly gapMs: number | undefined
 }
 
-/** The parsed ranges of `NodeConditions.lost`, because a failover looks up every address that moves. */
-const parsed = new WeakMap<ReadonlySet<string>, ReturnType<typeof segmentsOf>>()
+/** The parsed ranges of `lost` and `unserved`, because a failover looks up every address that moves. */
+const parsed = new WeakMap<NodeFacts, ReturnType<typeof segmentsOf>>()
 
 /**
  * Returns how the previous owner of a group of addresses failed; nothing if it did not fail. The election's
@@ -29,9 +29,9 @@ export function ownerFailure(
   // A node with another election config is no candidate here, so its reason says nothing about why it lost.
   const mayBeOutranked =
     facts?.apart || because === 'notOwner' || because === 'otherSubnet' || because === 'syncGroup'
-  if (!lost || !(isIneligible || mayBeOutranked)) return otherwise
-  const ranges = parsed.get(lost) ?? segmentsOf(lost)
-  parsed.set(lost, ranges)
+  if (!facts || !(isIneligible || mayBeOutranked)) return otherwise
+  const ranges = parsed.get(facts) ?? segmentsOf(new Set([...(lost ?? []), ...(unserved?.keys() ?? [])]))
+  parsed.set(facts, ranges)
   const covering = ranges.filter(range => addresses.some(address => rangesHave([range], address)))
   const [detail] = covering.flatMap(({ text }) => unserved?.get(text) ?? [])
   if (detail !== undefined && !isIneligible)

@@ -120,7 +120,7 @@ export class OwnerTracker {
   #groupFailure(plan: Plan, group: string, previous: PreviousOwner): ReturnType<typeof ownerFailure> {
     const key = `${group} ${previous.facts?.name} ${previous.because}`
     const members = (): readonly string[] =>
-      previous.facts?.inability?.lost
+      previous.facts?.inability?.lost || previous.facts?.inability?.unserved
         ? [...plan.services.values()].flatMap(service =>
             service.syncGroup === group ? service.addresses : [],
           )

@@ -1,4 +1,4 @@
-import type { Config, LabelMap, NodeConditions, SpeakerRole } from '@carillon/model'
+import type { Config, L2Ad, LabelMap, NodeConditions, SpeakerRole } from '@carillon/model'
 import { type Announcer, type AnnouncerCapability, matchesAny } from '@carillon/model'
 import { roleOf, withAddressesOf } from '@carillon/model/unstable'
 import type { Family } from '@carillon/runtime'
@@ -42,6 +42,28 @@ function subnetsFor(
   return found
 }
 
+/**
+ * See `NodeConditions.subnetLinks`.
+ *
+ * @param published the result of `subnetsFor`
+ */
+function subnetLinksFor(
+  { pools }: Pick<Config, 'pools'>,
+  labels: LabelMap,
+  subnets: ReadonlyMap<string, ReadonlySet<string>>,
+  published: ReadonlySet<string>,
+): ReadonlyMap<string, ReadonlySet<string>> {
+  const found = new Map<string, ReadonlySet<string>>()
+  for (const prefix of published) {
+    const links = new Set([...subnets.keys()].filter(name => subnets.get(name)?.has(prefix)))
+    const isElsewhere = ({ interfaces, nodeSelectors }: L2Ad): boolean =>
+      interfaces.length > 0 && !interfaces.some(name => links.has(name)) && matchesAny(nodeSelectors, labels)
+    const restricted = pools.filter(({ l2Advertisements }) => l2Advertisements.some(isElsewhere))
+    if (withAddressesOf(restricted, [prefix]).length > 0) found.set(prefix, links)
+  }
+  return found
+}
+
 const isUsable = ({ unable, interfaces }: AnnouncerCapability, name: string): boolean =>
   unable === undefined && interfaces?.has(name) !== false
 
@@ -71,6 +93,7 @@ export function announcerConditions(
 ): NodeConditions {
   const unable: Partial<Record<SpeakerRole, string>> = {}
   const without: Partial<Record<SpeakerRole, ReadonlySet<string>>> = {}
+  const linksUp = new Set<SpeakerRole>()
   const names = interfacesFor(config, labels)
   const [reachableSubnets, downSubnets] = [new Map<string, ReadonlySet<string>>(), new Set<string>()]
   const abilities = (serves: (announcer: Announcer) => boolean): readonly AnnouncerCapability[] => {
@@ -94,6 +117,7 @@ export function announcerConditions(
       ),
     )
     if (why === undefined && missing.size > 0) without[role] = missing
+    if (without[role] && !subnets.some(([name]) => missing.has(name))) linksUp.add(role)
     for (const [name, prefixes] of subnets) {
       if (missing.has(name)) for (const prefix of prefixes) downSubnets.add(prefix)
       else reachableSubnets.set(name, new Set([...(reachableSubnets.get(name) ?? []), ...prefixes]))
@@ -107,9 +131,12 @@ export function announcerConditions(
   const announced = config.pools.filter(({ l2Advertisements }) => l2Advertisements.length > 0)
   const linkDown = new Set(withAddressesOf(announced, downSubnets))
   const subnets = subnetsFor(config, labels, reachableSubnets)
+  const subnetLinks = subnetLinksFor(config, labels, reachableSubnets, subnets)
   return {
     unable,
     without,
+    ...(linksUp.size > 0 && { linksUp }),
+    ...(subnetLinks.size > 0 && { subnetLinks }),
     ...(linkDown.size > 0 && { lost: linkDown }),
     ...(subnets.size > 0 && { subnets }),
   }

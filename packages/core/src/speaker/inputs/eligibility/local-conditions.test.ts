@@ -66,6 +66,7 @@ it('counts layer 2 announcers that run on every node, such as VRRP', () => {
 
 const member: AnnouncePolicy = {
   lowestPriority: false,
+  isDelayed: false,
   isIsolated: false,
   isSoleSurvivor: false,
   isUnconfirmed: false,

@@ -4,8 +4,7 @@ import { familyOf } from '@carillon/runtime'
 import type { LinkStates } from '../links/link-states.ts'
 import type { Rejoin } from '../rejoin/rejoin.ts'
 import { announcerConditions, type CapabilitySource } from './announcer-conditions.ts'
-
-import type { UnhealthyRanges } from './unhealthy-addresses.ts'
+import { type HealthRange, withHealthRanges } from './health-ranges.ts'
 
 export interface LocalConditionsContext {
   readonly runners: readonly CapabilitySource[]
@@ -17,7 +16,7 @@ export interface LocalConditionsContext {
   readonly changed: () => void
 }
 
-const allHealthy: UnhealthyRanges = { reasons: new Map(), strict: new Set(), kept: new Set() }
+const unrestricted: NodeConditions = { unable: {}, without: {} }
 
 const drainedReason = 'it is drained'
 
@@ -25,7 +24,10 @@ const drainedReason = 'it is drained'
 interface Restrictions {
   /** Address ranges for which peers get no ARP or NDP replies from this node. */
   readonly suppressed?: ReadonlySet<string>
-  readonly unhealthy?: UnhealthyRanges
+  /** Compared by identity. */
+  readonly unhealthy?: readonly HealthRange[]
+  /** See `NodeFacts.hasLegacyRank`. */
+  readonly hasLegacyRank?: boolean
   /** This node is out of service, and must hold no address. */
   readonly drained?: boolean | undefined
   readonly cordoned?: boolean | undefined
@@ -45,7 +47,7 @@ interface Restrictions {
  * - unhealthy: the health check for the range fails on this node.
  * - cordoned: the Node is cordoned, which affects every address.
  *
- * The election treats all five alike, so peers receive their union, in the gossip field `lost`.
+ * Peers receive their union, in the gossip field `lost`.
  */
 export class LocalConditions {
   readonly #context: LocalConditionsContext
@@ -56,7 +58,9 @@ export class LocalConditions {
   #fromAnnouncers: NodeConditions | undefined
   /** Subnets whose link is up again, but whose neighbours are not resolved yet. */
   readonly #resolving = new Set<string>()
-  #own: NodeConditions = { unable: {}, without: {} }
+  /** The conditions that result from the health checks alone. */
+  #fromChecks = unrestricted
+  #own = unrestricted
   #published: NodeConditions = this.#own
 
   constructor(context: LocalConditionsContext) {
@@ -75,6 +79,8 @@ export class LocalConditions {
   }
 
   update(config: Pick<Config, 'pools'>, labels: LabelMap, restrictions: Restrictions = {}): void {
+    if (restrictions.unhealthy !== this.#restrictions.unhealthy)
+      this.#fromChecks = withHealthRanges(unrestricted, restrictions.unhealthy ?? [])
     this.#restrictions = restrictions
     if (!this.#fromAnnouncers || config !== this.#config || labels !== this.#labels) {
       this.#config = config
@@ -109,8 +115,8 @@ export class LocalConditions {
     const links = new Map(
       [...this.#context.links.bySubnet].filter(([, state]) => state !== 'lastResort' || !policy.isIsolated),
     )
-    const fromAnnouncers = this.#fromAnnouncers ?? { unable: {}, without: {} }
-    const { suppressed = [], unhealthy = allHealthy, drained, cordoned } = this.#restrictions
+    const fromAnnouncers = this.#fromAnnouncers ?? unrestricted
+    const { suppressed = [], hasLegacyRank, drained, cordoned } = this.#restrictions
     const unable = {
       ...(policy.ineligibleReason !== undefined && {
         ipv4: policy.ineligibleReason,
@@ -126,10 +132,10 @@ export class LocalConditions {
       ...suppressed,
       ...(cordoned ? everyAddress : []),
     ])
-    // In a sync group, keeping one member would hide that this node has lost the link of another.
-    const mayKeep = deprioritized.size === 0
-    for (const range of unhealthy.reasons.keys())
-      if (!mayKeep || !unhealthy.kept.has(range)) deprioritized.add(range)
+    const { unserved, strict, lost: failing } = this.#fromChecks
+    // In the legacy ranking, keeping one member of a sync group would hide that this node has lost the link of another.
+    const forfeitsKept = hasLegacyRank && deprioritized.size > 0
+    for (const range of (forfeitsKept ? unserved?.keys() : failing) ?? []) deprioritized.add(range)
     const subnets = [...(fromAnnouncers.subnets ?? [])].filter(
       prefix => !this.#resolving.has(prefix) && (links.get(prefix) ?? 'holdDown') === 'holdDown',
     )
@@ -138,11 +144,12 @@ export class LocalConditions {
       unable,
       ...(drained && { drained }),
       ...(deprioritized.size > 0 && { lost: deprioritized }),
-      ...(unhealthy.reasons.size > 0 && { unserved: unhealthy.reasons }),
-      ...(unhealthy.strict.size > 0 && { strict: unhealthy.strict }),
+      ...(unserved && { unserved }),
+      ...(strict && { strict }),
       ...(fromAnnouncers.subnets && { subnets: new Set(subnets) }),
       // Not before joining: with `last` set, this node would leave gossip in case there are MetalLB peers.
       ...(policy.lowestPriority && hasJoined && { last: true }),
+      ...(policy.lowestPriority && !policy.isDelayed && { rejoining: true }),
     }
   }
 

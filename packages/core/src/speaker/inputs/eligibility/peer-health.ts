@@ -51,7 +51,10 @@ export class PeerHealth implements Disposable {
         : Math.min(now, this.#recoveredAt.get(member.name) ?? Number.NEGATIVE_INFINITY)
       this.#recoveredAt.set(member.name, recoveredAt)
       const isHealthy =
-        (unable.ipv4 === undefined || unable.ipv6 === undefined) && !lowestPriority && !deprioritized
+        (unable.ipv4 === undefined || unable.ipv6 === undefined) &&
+        !lowestPriority &&
+        !deprioritized &&
+        !unhealthy
       if (!isHealthy) continue
       isAnyHealthy = true
       if (now - recoveredAt >= steadyMs) isSteady = true

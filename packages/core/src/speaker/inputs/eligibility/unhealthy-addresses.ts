@@ -1,26 +1,6 @@
-import { addressToNumber, type Service, type ServiceHealth } from '@carillon/model'
+import type { Service, ServiceHealth } from '@carillon/model'
 import type { VipSpec, VipSpecs } from '@carillon/model/unstable'
-import { type Family, familyOf, parseAddress } from '@carillon/runtime'
-import { changedKeys, sameList } from '@carillon/runtime/unstable'
-
-/** The addresses whose health check fails on this node, as ranges (`a-b`). */
-export interface UnhealthyRanges {
-  /** All of them, each with the reason. */
-  readonly reasons: ReadonlyMap<string, string>
-  /** This node is ineligible for these. */
-  readonly strict: ReadonlySet<string>
-  /** This node keeps its priority for these; see `LastHealthyOwner`. */
-  readonly kept: ReadonlySet<string>
-}
-
-export const onlyStrict = ({ reasons, strict }: UnhealthyRanges): UnhealthyRanges => ({
-  reasons: new Map([...reasons].filter(([range]) => strict.has(range))),
-  strict,
-  kept: new Set(),
-})
-
-/** What a failure means for the election. */
-type Effect = 'lowestPriority' | 'strict' | 'kept'
+import { changedKeys } from '@carillon/runtime/unstable'
 
 export interface Failure {
   readonly address: string
@@ -29,6 +9,9 @@ export interface Failure {
   /** See `ServiceHealth.isBusy`. */
   readonly isBusy: boolean
 }
+
+/** By `VipSpec.id`. */
+export type Failures = ReadonlyMap<string, readonly Failure[]>
 
 /** An address of a list has no Service. Its health checks are found by address. */
 const noService = {
@@ -47,7 +30,6 @@ export class UnhealthyAddresses implements Disposable {
   readonly #stale = new Set<string>()
   /** By `VipSpec.id`. */
   readonly #failures = new Map<string, readonly Failure[]>()
-  #last: { readonly inputs: readonly unknown[]; readonly ranges: UnhealthyRanges } | undefined
 
   /**
    * @param holdersOf the ids of the specifications that had an address in the last `update`, or undefined if they are unknown
@@ -71,47 +53,8 @@ export class UnhealthyAddresses implements Disposable {
     this.#changed()
   }
 
-  /** Reads the results that have changed. Returns the failures by `VipSpec.id`. */
-  update(specs: VipSpecs): ReadonlyMap<string, readonly Failure[]> {
-    this.#readResults(specs)
-    return this.#failures
-  }
-
-  /**
-   * The failures of the last `update`.
-   *
-   * @param isKept whether this node keeps the addresses of a specification, by its id
-   * @param toleratesBusy whether an address counts as healthy although its backend is busy
-   */
-  ranges(
-    specs: VipSpecs,
-    isKept: (id: string) => boolean = () => false,
-    toleratesBusy: (address: string) => boolean = () => false,
-  ): UnhealthyRanges {
-    const failing = new Map<string, FailingAddress>()
-    for (const [id, failures] of this.#failures)
-      for (const { address, why, isStrict, isBusy } of failures) {
-        if (isBusy && toleratesBusy(address)) continue
-        const ordinary = isKept(id) ? 'kept' : 'lowestPriority'
-        // Of the Services that share an address, the strictest decides.
-        if (failing.get(address)?.effect !== 'strict')
-          failing.set(address, { why, effect: isStrict ? 'strict' : ordinary })
-      }
-    const inputs = [
-      specs,
-      ...Array.from(failing, ([address, { why, effect }]) => `${address} ${effect} ${why}`),
-    ]
-    if (this.#last && sameList(inputs, this.#last.inputs)) return this.#last.ranges
-    // Healthy addresses matter only between two failing ones.
-    const all =
-      failing.size < 2
-        ? failing.keys()
-        : [...specs.values()].flatMap(({ assignment }) => assignment.addresses)
-    this.#last = { inputs, ranges: toRanges(failing, new Set(all)) }
-    return this.#last.ranges
-  }
-
-  #readResults(specs: VipSpecs): void {
+  /** Reads the results that have changed. */
+  update(specs: VipSpecs): Failures {
     if (!this.#specs) this.#failures.clear()
     const ids = [...changedKeys(this.#specs, specs), ...this.#stale]
     this.#specs = specs
@@ -122,6 +65,7 @@ export class UnhealthyAddresses implements Disposable {
       if (failures.length > 0) this.#failures.set(id, failures)
       else this.#failures.delete(id)
     }
+    return this.#failures
   }
 
   #failuresOf({ service = noService, assignment }: VipSpec): readonly Failure[] {
@@ -138,43 +82,5 @@ export class UnhealthyAddresses implements Disposable {
 
   [Symbol.dispose](): void {
     this.#health?.events.off('health:changed', this.#healthChanged)
-  }
-}
-
-interface FailingAddress {
-  readonly why: string
-  readonly effect: Effect
-}
-
-interface FailingRange extends FailingAddress {
-  readonly first: string
-  last: string
-}
-
-/** Groups failing addresses with the same effect into ranges. A range spans unassigned addresses and ends before the next healthy address. */
-function toRanges(
-  failures: ReadonlyMap<string, FailingAddress>,
-  addresses: ReadonlySet<string>,
-): UnhealthyRanges {
-  const all = [...addresses]
-    .map(address => ({ address, family: familyOf(address), value: addressToNumber(parseAddress(address)) }))
-    .toSorted((a, b) => a.family - b.family || (a.value < b.value ? -1 : 1))
-  const ranges: FailingRange[] = []
-  let before: Family | undefined
-  for (const { address, family } of all) {
-    const failure = failures.get(address)
-    const range = family === before ? ranges.at(-1) : undefined
-    before = failure && family
-    if (!failure) continue
-    if (range?.effect === failure.effect) range.last = address
-    else ranges.push({ ...failure, first: address, last: address })
-  }
-  const textOf = ({ first, last }: FailingRange): string => `${first}-${last}`
-  const withEffect = (wanted: Effect): ReadonlySet<string> =>
-    new Set(ranges.filter(({ effect }) => effect === wanted).map(textOf))
-  return {
-    reasons: new Map(ranges.map(range => [textOf(range), range.why])),
-    strict: withEffect('strict'),
-    kept: withEffect('kept'),
   }
 }

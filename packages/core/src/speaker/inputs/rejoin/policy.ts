@@ -2,8 +2,10 @@ import { hasPeers, isConnected, keepsServing, type NodeSettings, type NodeState 
 
 /** The restrictions that the node state puts on the election and the announcers of this node. */
 export interface AnnouncePolicy {
-  /** This node is elected only for addresses that have no other eligible node. */
+  /** Peers may have replaced this node, so it does not preempt them yet. */
   readonly lowestPriority: boolean
+  /** This node has caught up, and only waits for its preemption delay. It takes over from an owner that cannot serve. */
+  readonly isDelayed: boolean
   /** This node reaches no peer. */
   readonly isIsolated: boolean
   /** This node has been isolated for so long that it does not wait for gossip to declare each peer dead. */
@@ -32,6 +34,7 @@ export function announcePolicyOf(state: NodeState, settings: NodeSettings): Anno
   const isIsolated = name === 'isolated'
   return {
     lowestPriority: name === 'starting' || (reason !== undefined && !isIsolated && hasPeers(peers)),
+    isDelayed: name === 'holdDown',
     isIsolated,
     isSoleSurvivor,
     isUnconfirmed: isIsolated && !keepsServing(state, settings),

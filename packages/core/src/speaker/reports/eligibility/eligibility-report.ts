@@ -3,6 +3,7 @@ import { isGeneratedPool } from '@carillon/model/unstable'
 import type { Clock, Gauge, Link, Logger, Member, Membership, Metrics } from '@carillon/runtime'
 import { Debounce, listed } from '@carillon/runtime/unstable'
 import { isEmptyConfig } from '../../election/election-config.ts'
+import { spanUnassigned } from '../../inputs/eligibility/health-ranges.ts'
 import type { Peers } from '../../inputs/peers.ts'
 import type { Vips } from '../../inputs/vip-inputs.ts'
 import { rolloutMs } from '../../timeouts.ts'
@@ -61,6 +62,10 @@ export class EligibilityReport {
   #reported: ReadonlyMap<string, IneligibleReason> = new Map()
   readonly #configReport: Debounce
   #differing = false
+  readonly #spans = new WeakMap<
+    NodeConditions,
+    Pick<Plan, 'addresses'> & { readonly spanned: NodeConditions }
+  >()
 
   constructor(options: EligibilityReportOptions) {
     this.#options = options
@@ -91,12 +96,14 @@ export class EligibilityReport {
     const hasNoPools = ownConfig.pools.length === 0
     const lacksConfig = divergentNodes.size > 0 && hasNoPools
     const localLinks = self ? links() : undefined
-    const conditions = self ? own : metadata
+    // The metadata of a peer may have only a summary of its failing addresses.
+    const ofPeer = metadata && (facts?.inability ?? metadata)
+    const conditions = self ? own : ofPeer
     const hasEmptyConfig = self ? hasNoPools : metadata !== undefined && isEmptyConfig(metadata.knows)
     return ineligibleReasonsOf({
       facts: facts && lacksConfig ? { ...facts, apart: false } : facts,
       plan,
-      conditions,
+      conditions: conditions && this.#spanned(conditions, plan),
       roles: labels => (self ? this.#roles : nodeRolesOf(configOn(labels), labels)),
       ...(localLinks && { links: localLinks }),
       duplicateNameAt: self ? membership?.namesake : undefined,
@@ -106,6 +113,17 @@ export class EligibilityReport {
       lacksConfig: self ? lacksConfig : divergentNodes.has(name) && hasEmptyConfig,
       isWitness: hasEmptyConfig && conditions?.drained === true,
     })
+  }
+
+  /** A check that many VIPs share is reported once, also if their addresses are not adjacent. */
+  #spanned(conditions: NodeConditions, { addresses }: PlanContext['plan']): NodeConditions {
+    if (!addresses) return conditions
+    const known = this.#spans.get(conditions)
+    if (known?.addresses === addresses) return known.spanned
+
+    const spanned = spanUnassigned(conditions, () => addresses.keys())
+    if (spanned !== conditions) this.#spans.set(conditions, { addresses, spanned })
+    return spanned
   }
 
   update(context: PlanContext): void {

@@ -1,0 +1,100 @@
+import { decodeNodeMetadata, encodeNodeMetadata, type NodeMetadata } from '@carillon/model'
+import { sameSet } from '@carillon/runtime/unstable'
+import {
+  type HealthRange,
+  healthRangesOf,
+  joinHealthRanges,
+  withHealthRanges,
+} from '../../inputs/eligibility/health-ranges.ts'
+import type { ElectionConfig } from '../election-config.ts'
+import { writeDetails } from './details.ts'
+import { packRanges } from './packed-ranges.ts'
+
+/** Metadata within the gossip limit. */
+export interface FittedMetadata {
+  readonly bytes: Uint8Array
+  /** What peers decode from `bytes`. */
+  readonly metadata: NodeMetadata
+  /** The complete conditions, if `bytes` lack any. */
+  readonly details?: ElectionConfig
+}
+
+interface Encoding extends FittedMetadata {
+  /** Nothing that an election reads was dropped. */
+  readonly isIntact: boolean
+}
+
+/** No more failing ranges fit as text, and packed. */
+const maxTextRanges = 20
+const maxPackedRanges = 512
+
+function encode(wanted: NodeMetadata): Encoding {
+  const bytes = encodeNodeMetadata(wanted)
+  const metadata = decodeNodeMetadata(bytes) as NodeMetadata
+  const isIntact =
+    metadata.packed === wanted.packed &&
+    metadata.unserved?.size === wanted.unserved?.size &&
+    sameSet(metadata.lost, wanted.lost) &&
+    sameSet(metadata.subnets, wanted.subnets ?? new Set()) &&
+    sameSet(metadata.without.ipv4, wanted.without.ipv4) &&
+    sameSet(metadata.without.ipv6, wanted.without.ipv6)
+  return { bytes, metadata, isIntact }
+}
+
+export const lacksReasons = ({ unserved }: NodeMetadata): boolean =>
+  [...(unserved?.values() ?? [])].includes('')
+
+/**
+ * Ever shorter lists that cover all failing addresses, down to one range for each family. They cover healthy addresses too, so none of
+ * their ranges is strict. A summary has a reason only if all failures share it.
+ */
+function summariesOf(exact: readonly HealthRange[]): readonly (readonly HealthRange[])[] {
+  const [firstReason = '', ...otherReasons] = new Set(exact.map(({ why }) => why))
+  const why = otherReasons.length === 0 ? firstReason : ''
+  let ranges: readonly HealthRange[] = exact.map(range => ({ ...range, effect: 'failing', why }))
+  const familyCount = new Set(exact.map(({ family }) => family)).size
+
+  const summaries = [ranges]
+  for (let distance = 1n; ranges.length > familyCount; distance *= 2n) {
+    const joined = joinHealthRanges(ranges, (left, right) => right.first - left.last <= distance)
+    if (joined.length < ranges.length) summaries.push(joined)
+    ranges = joined
+  }
+  return summaries.filter(({ length }) => length <= maxTextRanges)
+}
+
+/**
+ * Encodes this node's metadata in the first of these forms that fits. Speakers of all versions can read each of them.
+ *
+ * 1. Everything as text.
+ * 2. The failing addresses packed, which is as exact. Peers request `details` only for the reasons.
+ * 3. A summary of the failing addresses. Peers elect from `details`.
+ * 4. Truncated subnets and interfaces. Peers take those from `details` too.
+ *
+ * @param hasOlderPeers some peers cannot unpack, and elect from the summary until `details` arrive, so the summary gets all the room
+ */
+export function fitMetadata(complete: NodeMetadata, hasOlderPeers: boolean): FittedMetadata {
+  const ranges = healthRangesOf(complete)
+  const text = ranges.length <= maxTextRanges ? encode(complete) : undefined
+  if (text?.isIntact && !lacksReasons(text.metadata)) return text
+
+  const details = writeDetails(complete)
+  // Only the reasons are missing, and they are not worth the exact ranges.
+  if (text?.isIntact && hasOlderPeers) {
+    const withDetails = encode({ ...complete, details: details.digest })
+    return withDetails.isIntact ? { ...withDetails, details } : text
+  }
+
+  const summaries = summariesOf(ranges).map(summary => ({
+    ...withHealthRanges(complete, summary),
+    details: details.digest,
+  }))
+  const mayPack = !hasOlderPeers && ranges.length <= maxPackedRanges
+  const shortest = { ...(summaries.at(-1) as NodeMetadata), ...(mayPack && { packed: packRanges(ranges) }) }
+
+  for (const form of mayPack ? [shortest, ...summaries] : summaries) {
+    const encoding = encode(form)
+    if (encoding.isIntact) return { ...encoding, details }
+  }
+  return { ...encode({ ...shortest, truncated: true }), details }
+}

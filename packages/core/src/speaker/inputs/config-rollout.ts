@@ -1,0 +1,61 @@
+import { protocolVersions } from '@carillon/model/unstable'
+import type { Peers } from './peers.ts'
+
+/** The number of this node's earlier configs that it recognizes in a peer's metadata. */
+const maxRemembered = 64
+
+/**
+ * Tracks how far the peers are behind this node while an edit reaches them one by one. A node publishes the hash of its election config
+ * together with the health of that config's addresses, so a peer that is behind has not reported on a new address yet.
+ *
+ * A divergent peer holds nothing up, so `ConfigSkew` bounds every wait.
+ */
+export class ConfigRollout {
+  readonly #peers: Pick<Peers, 'others' | 'metadataOf' | 'protocolVersion'>
+  /** The generation of each recent config, by hash. */
+  readonly #generations = new Map<string, number>()
+  #generation = 0
+  #slowest = 0
+
+  constructor(peers: Pick<Peers, 'others' | 'metadataOf' | 'protocolVersion'>) {
+    this.#peers = peers
+  }
+
+  /** Rises with each change of this node's election config. */
+  get generation(): number {
+    return this.#generation
+  }
+
+  /** False while a peer is known to have an earlier config of this node. */
+  hasReachedPeers(generation: number): boolean {
+    return this.#slowest >= generation
+  }
+
+  /** @param digest the hash of this node's election config */
+  update(digest: string, divergentNodes: ReadonlySet<string>): void {
+    if (this.#generations.get(digest) !== this.#generation) this.#begin(digest)
+    // A rollout that has ended stays so, which saves an idle cluster the pass over its members.
+    if (this.#slowest < this.#generation) this.#slowest = this.#slowestPeer(divergentNodes)
+  }
+
+  #begin(digest: string): void {
+    this.#generation++
+    this.#generations.set(digest, this.#generation)
+    for (const [hash, generation] of this.#generations)
+      if (generation <= this.#generation - maxRemembered) this.#generations.delete(hash)
+  }
+
+  #slowestPeer(divergentNodes: ReadonlySet<string>): number {
+    const peers = this.#peers
+    let slowest = this.#generation
+    // Older speakers do not wait for each other, and this node must elect when they do.
+    if (peers.protocolVersion < protocolVersions.exactConditions) return slowest
+
+    for (const member of peers.others()) {
+      const metadata = peers.metadataOf(member)
+      if (!metadata || metadata.drained || divergentNodes.has(member.name)) continue
+      slowest = Math.min(slowest, this.#generations.get(metadata.knows) ?? slowest)
+    }
+    return slowest
+  }
+}
