@@ -1,47 +1,47 @@
 import type { Service, ServiceHealth, ServiceHealthEvents } from '@carillon/model'
 import { type Clock, EventEmitter } from '@carillon/runtime'
-import { changedKeys, Debounce } from '@carillon/runtime/unstable'
+import { changedKeys, Debounce, differingElements } from '@carillon/runtime/unstable'
 import type { Entry } from './addresses/entry-reader.ts'
-import { HealthMonitor } from './health-check.ts'
+import type { HealthMonitor } from './health-check.ts'
+import { SharedChecks } from './shared-checks.ts'
 import type { HealthCheck } from './virtual-address.ts'
 
-interface SharedCheck {
-  readonly monitor: HealthMonitor
-  /** The number of addresses that have the check. */
-  users: number
+interface CheckResult extends Pick<HealthMonitor, 'failure' | 'isBusy'> {
+  readonly isStrict: boolean
 }
 
 /** Why this node should not own its addresses: their health checks, failed announcements, or a drain. */
 export class AddressHealth implements ServiceHealth, Disposable {
   readonly events: EventEmitter<ServiceHealthEvents> = new EventEmitter()
-  readonly #clock: Clock
-  readonly #intervalMs: number
+  /** Called before `health:changed`, with the keys whose check has answered. */
+  onResults: (keys: readonly string[]) => void = () => {}
+  readonly #checks: SharedChecks
   /** Each event causes a plan, so results that arrive together are reported once. */
   readonly #changes: Debounce
-  readonly #byCheck = new Map<HealthCheck, SharedCheck>()
-  readonly #byAddress = new Map<string, SharedCheck>()
-  /** The addresses whose check is strict. */
-  readonly #strict = new Set<string>()
+  readonly #byAddress = new Map<string, CheckResult>()
   /** What the next event is about. */
   readonly #changedAddresses = new Set<string>()
-  readonly #changedChecks = new Set<SharedCheck>()
+  readonly #answeredKeys = new Set<string>()
   #failed: ReadonlyMap<string, string> = new Map()
+  #barred: ReadonlySet<string> = new Set()
   #isDrained = false
 
   constructor(clock: Clock, intervalMs: number) {
-    this.#clock = clock
-    this.#intervalMs = intervalMs
     this.#changes = new Debounce(clock, () => this.#emit())
+    this.#checks = new SharedChecks(clock, intervalMs, keys => {
+      for (const key of keys) this.#answeredKeys.add(key)
+      this.#changes.within(0)
+    })
   }
 
   #emit(): void {
+    const keys = [...this.#answeredKeys]
+    this.#answeredKeys.clear()
+    if (keys.length > 0) this.onResults(keys)
+
     const addresses = [...this.#changedAddresses]
-    if (this.#changedChecks.size > 0)
-      this.#byAddress.forEach((shared, address) => {
-        if (this.#changedChecks.has(shared)) addresses.push(address)
-      })
     this.#changedAddresses.clear()
-    this.#changedChecks.clear()
+    this.#changes.cancel()
     this.events.emit('health:changed', addresses)
   }
 
@@ -50,76 +50,51 @@ export class AddressHealth implements ServiceHealth, Disposable {
     this.#changes.within(0)
   }
 
-  /** Runs the checks of `added` instead of those of `removed`. Entries with the same URL or function share one. */
-  replace(removed: readonly Entry[], added: readonly Entry[]): void {
-    const released: SharedCheck[] = []
-    for (const { addresses } of removed)
-      for (const address of addresses) {
-        const shared = this.#byAddress.get(address)
-        if (!shared) continue
-        shared.users--
-        released.push(shared)
-      }
-    for (const { addresses, healthCheck, isStrict } of added) {
-      const shared =
-        healthCheck === undefined ? undefined : this.#checkFor(healthCheck, addresses[0] as string)
-      for (const address of addresses) this.#assign(address, shared, isStrict)
-      if (shared) shared.users += addresses.length
-    }
-    for (const shared of released) if (shared.users === 0) this.#stop(shared)
+  /** See `SharedChecks.update`. The results count only after `activate`. */
+  setChecks(checks: ReadonlyMap<string, HealthCheck | undefined>): readonly string[] {
+    return this.#checks.update(checks)
   }
 
-  /** Stops checking these addresses, which no entry has any more. */
-  forget(addresses: Iterable<string>): void {
-    for (const address of addresses) this.#assign(address, undefined, false)
+  /** Whether the check of a key has no result yet. */
+  isPending(key: string): boolean {
+    return this.#checks.monitorOf(key)?.hasResult === false
   }
 
-  #checkFor(check: HealthCheck, address: string): SharedCheck {
-    const known = this.#byCheck.get(check)
-    if (known) return known
-    const before = this.#byAddress.get(address)
-    // A replaced check keeps its state, because programs create a new closure for each list.
-    const shared = before?.users === 0 ? before : this.#start(check)
-    this.#byCheck.delete(shared.monitor.check)
-    shared.monitor.check = check
-    this.#byCheck.set(check, shared)
-    return shared
+  /** Makes the result of an entry's check count for its addresses. */
+  activate({ key, addresses, isStrict }: Entry): void {
+    const monitor = this.#checks.monitorOf(key)
+    for (const address of addresses)
+      this.#set(address, monitor && { failure: monitor.failure, isBusy: monitor.isBusy, isStrict })
   }
 
-  #start(check: HealthCheck): SharedCheck {
-    const monitor = new HealthMonitor(check, this.#intervalMs, this.#clock, () => {
-      this.#changedChecks.add(shared)
-      this.#changes.within(0)
-    })
-    const shared = { monitor, users: 0 }
-    return shared
+  /** Drops the result of an address that no entry has any more. */
+  forget(address: string): void {
+    this.#set(address, undefined)
   }
 
-  #stop({ monitor }: SharedCheck): void {
-    monitor[Symbol.dispose]()
-    this.#byCheck.delete(monitor.check)
-  }
+  #set(address: string, result: CheckResult | undefined): void {
+    // Each event causes a plan, and an address that stays healthy needs none.
+    const failure = result?.failure ?? this.#byAddress.get(address)?.failure
+    if (failure !== undefined) this.#changed(address)
 
-  #assign(address: string, shared: SharedCheck | undefined, isStrict: boolean): void {
-    if (isStrict !== this.#strict.has(address)) this.#changed(address)
-    if (isStrict) this.#strict.add(address)
-    else this.#strict.delete(address)
-    const before = this.#byAddress.get(address)
-    if (before === shared) return
-    if (shared) this.#byAddress.set(address, shared)
+    if (result) this.#byAddress.set(address, result)
     else this.#byAddress.delete(address)
-    if (before?.monitor.failure !== shared?.monitor.failure) this.#changed(address)
-  }
-
-  /** Whether the check of an entry has no result yet. */
-  isPending({ healthCheck }: Entry): boolean {
-    return healthCheck !== undefined && this.#byCheck.get(healthCheck)?.monitor.hasResult === false
   }
 
   /** Sets the addresses that this node has failed to announce, each with the cause. */
   setFailed(failed: ReadonlyMap<string, string>): void {
     for (const address of changedKeys(this.#failed, failed)) this.#changed(address)
     this.#failed = failed
+  }
+
+  /** See `SpeakerOptions.barred`. */
+  get barred(): ReadonlySet<string> {
+    return this.#barred
+  }
+
+  set barred(addresses: ReadonlySet<string>) {
+    for (const address of differingElements(this.#barred, addresses)) this.#changed(address)
+    this.#barred = addresses
   }
 
   get isDrained(): boolean {
@@ -133,19 +108,24 @@ export class AddressHealth implements ServiceHealth, Disposable {
   }
 
   failureOf(_: Service, address: string): string | undefined {
-    return this.#failed.get(address) ?? this.#byAddress.get(address)?.monitor.failure
+    return this.#failed.get(address) ?? this.#byAddress.get(address)?.failure
   }
 
   isBusy(_: Service, address: string): boolean {
-    return !this.#failed.has(address) && this.#byAddress.get(address)?.monitor.isBusy === true
+    return !this.#failed.has(address) && this.#byAddress.get(address)?.isBusy === true
   }
 
   isStrict(_: Service, address: string): boolean {
-    return this.#strict.has(address) && this.#byAddress.get(address)?.monitor.failure !== undefined
+    const result = this.#byAddress.get(address)
+    return result?.failure !== undefined && result.isStrict
+  }
+
+  isChecked(address: string): boolean {
+    return this.#byAddress.has(address)
   }
 
   [Symbol.dispose](): void {
-    for (const { monitor } of this.#byCheck.values()) monitor[Symbol.dispose]()
+    this.#checks[Symbol.dispose]()
     this.#changes.cancel()
   }
 }

@@ -156,6 +156,7 @@ export async function createSpeaker<Data = unknown>(
     standalone,
     assignments: standalone ? 'allocate' : 'adopt',
     health,
+    barred: () => health.barred,
   })
   const own = announcersOf(node.speaker, environment)
   const embedded = new EmbeddedSpeaker({

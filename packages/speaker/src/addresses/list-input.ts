@@ -3,10 +3,11 @@ import { isRevision } from '@carillon/model/unstable'
 import { changedKeys, checkKnownOptions } from '@carillon/runtime/unstable'
 import type { AddressHealth } from '../address-health.ts'
 import { expectOption } from '../environment.ts'
-import type { AddressEntry, InvalidAddress, ListOptions } from '../virtual-address.ts'
+import type { AddressEntry, HealthCheck, InvalidAddress, ListOptions } from '../virtual-address.ts'
 import type { AddressList } from './address-list.ts'
 import type { AddressSource } from './address-source.ts'
 import type { Entry } from './entry-reader.ts'
+import { PendingEntries } from './pending-entries.ts'
 
 interface ListInputContext {
   readonly speaker: Speaker
@@ -26,13 +27,12 @@ export class ListInput {
   #revision: string | undefined
   #reported: ReadonlySet<string> = new Set()
   #entries: ReadonlyMap<string, Entry> | undefined
-  #waiting: ReadonlySet<string> = new Set()
+  readonly #pending: PendingEntries
 
   constructor(context: ListInputContext) {
     this.#context = context
-    context.health.events.on('health:changed', () => {
-      if (this.#waiting.size > 0) this.#apply()
-    })
+    this.#pending = new PendingEntries(context.list, context.health)
+    context.health.onResults = keys => this.#activate(keys)
   }
 
   set(entries: Iterable<AddressEntry>, options: ListOptions): void {
@@ -68,34 +68,36 @@ export class ListInput {
    * @param rechecked see `AddressList.set`
    */
   #apply(rechecked: readonly Entry[] = []): boolean {
-    const { list, source, health, changed, complete } = this.#context
-    const { entries, errors, contested } = list
-    const before = this.#entries
-    const keys = [...changedKeys(before, entries)]
-    this.#entries = entries
-    const edited = new Set(keys)
-    const kept = rechecked.filter(({ key }) => !edited.has(key))
-    const entriesIn = (version: typeof before): Entry[] => keys.flatMap(key => version?.get(key) ?? [])
-    const replaced = entriesIn(before)
-    health.replace(replaced.concat(kept), entriesIn(entries).concat(kept))
-    health.forget(
-      replaced.flatMap(({ addresses }) => addresses).filter(address => list.keyOf(address) === undefined),
-    )
-    this.#waiting = new Set([...this.#waiting, ...keys].filter(key => this.#mustWait(entries.get(key))))
-    const pinned = new Set([...errors.keys(), ...contested.values()])
-    const hasChanged = source.setList({ entries, revision: this.#revision, pinned, waiting: this.#waiting })
+    const { list, health } = this.#context
+    const edited = changedKeys(this.#entries, list.entries)
+    const checks = new Map<string, HealthCheck | undefined>()
+    for (const { key, healthCheck } of rechecked) checks.set(key, healthCheck)
+    for (const key of edited) checks.set(key, list.entries.get(key)?.healthCheck)
+
+    const restarted = health.setChecks(checks)
+    const hasChanged = this.#activate([...edited, ...restarted])
     this.#reportInvalid()
-    changed()
-    if (this.#waiting.size === 0) complete()
     return hasChanged
   }
 
-  /** A new address waits for the first result of its health check, or an unhealthy node would acquire it. */
-  #mustWait(entry: Entry | undefined): boolean {
-    const { source, health } = this.#context
-    return (
-      entry !== undefined && health.isPending(entry) && !entry.addresses.some(address => source.idOf(address))
-    )
+  /** Passes on the entries of these keys whose checks have answered. Returns whether the source has changed. */
+  #activate(keys: readonly string[]): boolean {
+    const { speaker, list, source, health, changed, complete } = this.#context
+    const { entries, errors, contested } = list
+    this.#pending.update(keys, this.#entries)
+    this.#entries = entries
+
+    // Without a result, this node keeps the VIPs that it holds, and acquires no others.
+    const holds = (address: string): boolean =>
+      speaker.plan?.addresses.get(address)?.node === speaker.node && !speaker.withholds(address)
+    health.barred = new Set(this.#pending.withoutResult().filter(address => !holds(address)))
+
+    const { standIns } = this.#pending
+    const pinned = new Set([...errors.keys(), ...contested.values()])
+    const hasChanged = source.setList({ entries, revision: this.#revision, pinned, standIns })
+    changed()
+    if (standIns.size === 0) complete()
+    return hasChanged
   }
 
   #reportInvalid(): void {

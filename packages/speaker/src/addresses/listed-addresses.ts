@@ -1,6 +1,7 @@
 import { changedKeys, differingElements } from '@carillon/runtime/unstable'
 import { nameOf, serviceNameOf, shortNameOf } from './address-resources.ts'
 import type { Entry } from './entry-reader.ts'
+import type { StandIns } from './pending-entries.ts'
 
 /** An address of an active entry. */
 export interface ListedAddress {
@@ -21,11 +22,14 @@ export interface ListVersion {
   readonly revision?: string | undefined
   /** The keys whose entry depends on earlier lists, so that a node that has just started cannot outdate it. */
   readonly pinned?: ReadonlySet<string>
-  /** The keys that do not count yet. */
-  readonly waiting?: ReadonlySet<string>
+  /** These replace the entries of their keys. */
+  readonly standIns?: StandIns
 }
 
 const noKeys: ReadonlySet<string> = new Set()
+
+const entryIn = ({ entries, standIns }: ListVersion, key: string): Entry | undefined =>
+  standIns?.has(key) ? standIns.get(key) : entries.get(key)
 
 /** The short name of an IPv6 address such as 1:2::3:4 is that of an IPv4 address. */
 const ipv4Name = /^(\d{1,3}-){3}\d{1,3}$/
@@ -49,14 +53,14 @@ export class ListedAddresses {
 
   /** Returns whether an address has changed. */
   update(version: ListVersion): boolean {
-    const { entries, revision, pinned = noKeys, waiting = noKeys } = version
+    const { revision, pinned = noKeys } = version
     const keys = this.#changedKeys(version)
     const changes = new Map<string, Pick<ListedAddress, 'entry' | 'isHashed'> | undefined>()
     for (const key of keys)
-      for (const address of this.#version.entries.get(key)?.addresses ?? [])
+      for (const address of entryIn(this.#version, key)?.addresses ?? [])
         if (this.#byAddress.get(address)?.entry.key === key) changes.set(address, undefined)
     for (const key of keys) {
-      const entry = waiting.has(key) ? undefined : entries.get(key)
+      const entry = entryIn(version, key)
       const isHashed = revision !== undefined && !pinned.has(key)
       for (const address of entry?.addresses ?? []) changes.set(address, { entry: entry as Entry, isHashed })
     }
@@ -68,13 +72,14 @@ export class ListedAddresses {
     return this.#apply(changes)
   }
 
-  #changedKeys({ entries, revision, pinned = noKeys, waiting = noKeys }: ListVersion): ReadonlySet<string> {
+  #changedKeys({ entries, revision, pinned = noKeys, standIns }: ListVersion): ReadonlySet<string> {
     const before = this.#version
     const areAllRehashed = (before.revision === undefined) !== (revision === undefined)
     return new Set([
       ...changedKeys(before.entries, entries),
       ...differingElements(before.pinned ?? noKeys, pinned),
-      ...differingElements(before.waiting ?? noKeys, waiting),
+      ...(before.standIns?.keys() ?? []),
+      ...(standIns?.keys() ?? []),
       ...(areAllRehashed ? entries.keys() : []),
     ])
   }

@@ -28,6 +28,7 @@ export function nodeHealth(
     isBusy: (service, address) =>
       refused?.failureOf(address) === undefined && health?.isBusy?.(service, address) === true,
     isStrict: (service, address) => health?.isStrict?.(service, address) === true,
+    isChecked: address => health?.isChecked?.(address) === true,
     async start() {
       await Promise.all([drain.start(), health?.start?.()])
     },
