@@ -1,5 +1,5 @@
 import { env, stderr } from 'node:process'
-import { buildRelease, previousRelease } from '../test/support/previous-release.ts'
+import { buildRelease, programOf } from '../test/support/previous-release.ts'
 import { serfDetection } from './support/detection.ts'
 import {
   type Failover,
@@ -20,8 +20,8 @@ const kinds = [
   keepalived(0.1),
   carillon('fastest'),
   keepalived(0.01),
-  released(carillon('fast'), previousRelease.program),
-  released(carillon('fastest'), previousRelease.program),
+  released(carillon('fast'), programOf('65b9505a')),
+  released(carillon('fastest'), programOf('65b9505a')),
   carillon('lan'),
   keepalived(1),
 ]

@@ -13,7 +13,7 @@ const introduction = `# Benchmarks
 
 A cell is the median, with the maximum in parentheses where it was recorded. Hosts are network namespaces of one machine, kube-proxy uses
 iptables, and settings are the defaults unless stated. \`npm run bench -- <topic>\` repeats a measurement; the topic's file has more results.
-With \`--baseline\`, release 0.2.0 is measured in the same run, and the file has its results under \`baseline\`.`
+With \`--baseline\`, the previous release is measured in the same run, and the file has its results under \`baseline\`.`
 
 const readmeTable = /(?<=<!-- benchmarks:start -->\n).*?(?=<!-- benchmarks:end -->)/s
 

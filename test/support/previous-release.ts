@@ -6,12 +6,15 @@ import { execPath } from 'node:process'
 import { fileURLToPath } from 'node:url'
 import { promisify } from 'node:util'
 
-const commit = '65b9505a'
+const commit = 'dbd49fee'
 const repository = fileURLToPath(new URL('../../', import.meta.url))
 /** Outside the repository, where the checkout could resolve the current packages. Later runs reuse the build. */
 const folderOf = (release: string): string => join(tmpdir(), `carillon-release-${release}`)
 const folder = folderOf(commit)
 const archiveOf = (release: string): string => join(folderOf(release), '.git', 'image.tar')
+
+/** The program of a release, once `buildRelease` has built it. */
+export const programOf = (release: string): string => join(folderOf(release), 'packages/cli/bin/carillon.js')
 
 const run = (command: string, args: readonly string[], cwd: string): Promise<unknown> =>
   promisify(execFile)(command, args, { cwd, timeout: 15 * 60_000, maxBuffer: 1 << 26 })
@@ -20,9 +23,8 @@ const run = (command: string, args: readonly string[], cwd: string): Promise<unk
 export const previousRelease = {
   commit,
   folder,
-  program: join(folder, 'packages/cli/bin/carillon.js'),
   kustomization: join(folder, 'deploy/kustomize/base'),
-  image: `carillon:0.2.0-${commit.slice(0, 7)}`,
+  image: `carillon:0.3.0-${commit.slice(0, 7)}`,
   archive: archiveOf(commit),
 } as const
 
@@ -37,7 +39,7 @@ export async function buildRelease(release: string): Promise<string> {
     await run(execPath, ['scripts/build.mjs'], cwd)
     writeFileSync(builtMarker, '')
   }
-  return join(cwd, 'packages/cli/bin/carillon.js')
+  return programOf(release)
 }
 
 /** Builds a release with its image. Returns the image archive and the folder of its chart. */
@@ -60,5 +62,5 @@ export async function setup(): Promise<void> {
   if (process.getuid?.() !== 0) return
   await buildReleaseImage(commit)
   // A build can take longer than the test that needs it may.
-  for (const release of ['420cbd9d', '2bc3f564']) await buildRelease(release)
+  for (const release of ['420cbd9d', '2bc3f564', '65b9505a']) await buildRelease(release)
 }

@@ -5,7 +5,7 @@ import { describeLab } from '../lab/support/needs.ts'
 import { bin } from '../lab/support/speaker-lab.ts'
 import { SteadyClients } from '../lab/support/steady-clients.ts'
 import { broken, type Stream, streamsWhile } from '../lab/support/streams.ts'
-import { buildRelease } from '../support/previous-release.ts'
+import { buildRelease, previousRelease } from '../support/previous-release.ts'
 
 /** As kube-proxy's rules, these would reset a connection of another node. */
 const kubeProxy = `table ip kube-proxy {
@@ -17,7 +17,7 @@ const kubeProxy = `table ip kube-proxy {
 }`
 
 describeLab('an upgrade with DSR', ['kubectl', 'nft', 'iptables', 'conntrack'], () => {
-  it.each(['420cbd9d', '65b9505a'])(
+  it.each(['420cbd9d', '65b9505a', previousRelease.commit])(
     'from %s fails no new connection, and keeps established TCP and UDP flows',
     async release => {
       const program = await buildRelease(release)

@@ -3,10 +3,10 @@ import { hosts, MaintenanceLab, programs, targets } from '../lab/support/mainten
 import { describeLab } from '../lab/support/needs.ts'
 import { bin } from '../lab/support/speaker-lab.ts'
 import { SteadyClients } from '../lab/support/steady-clients.ts'
-import { buildRelease } from '../support/previous-release.ts'
+import { buildRelease, previousRelease } from '../support/previous-release.ts'
 
 describeLab('an upgrade of hosts from a release', programs, () => {
-  it.each(['420cbd9d', '65b9505a'])(
+  it.each(['420cbd9d', '65b9505a', previousRelease.commit])(
     'loses no new connection on layer 2, FRR or BIRD while each host is upgraded from %s, and rolled back',
     async release => {
       const released = await buildRelease(release)
