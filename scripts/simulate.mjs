@@ -8,7 +8,8 @@ import { at } from './lib/project.mjs'
 import { installDependencies } from './lib/setup.mjs'
 
 await installDependencies()
-const outfile = at(`node_modules/.cache/simulator/${process.pid}.mjs`)
+// Two folders deep, like test/support/previous-release.ts, which locates the repository from its own URL.
+const outfile = at(`node_modules/.cache/simulator-${process.pid}.mjs`)
 process.on('exit', () => rmSync(outfile, { force: true }))
 await createRequire(at('test/package.json'))('esbuild').build({
   entryPoints: [at('test/simulator/main.ts')],

@@ -4,12 +4,15 @@ import { availableParallelism } from 'node:os'
 import { resolve } from 'node:path'
 import { parseArgs } from 'node:util'
 import { isMainThread } from 'node:worker_threads'
+import { buildRelease, previousRelease } from '../support/previous-release.ts'
+import * as faults from './commands.ts'
 import { generate, generateLeased } from './generate.ts'
-import { play } from './play.ts'
-import { type Outcome, report } from './report.ts'
-import { type Scenario, toJson } from './scenario.ts'
-import { shrink } from './shrink.ts'
-import { type Range, runRange, serveRange } from './workers.ts'
+import { type FaultJob, playFaultSeed } from './job.ts'
+import * as routine from './routine/commands.ts'
+import { generate as generateRoutine } from './routine/generate/generate.ts'
+import { playRoutineSeed, type RoutineJob } from './routine/job.ts'
+import { clusterKinds } from './routine/versions.ts'
+import { type Range, serveRange } from './workers.ts'
 
 const usage = `npm run simulate -- [FIRST-LAST]               run a range of seeds (default 1-300)
     --scenario SCENARIO    run this scenario with the timing of each seed
@@ -18,13 +21,17 @@ const usage = `npm run simulate -- [FIRST-LAST]               run a range of see
     --json                 print each failure as a line of JSON
 npm run simulate -- replay SCENARIO [--logs]   print a timeline, optionally with the speakers' logs
 npm run simulate -- shrink SCENARIO [INVARIANT]  print the simplest scenario that still fails
+npm run simulate -- compare [FIRST-LAST]       name the routine seeds that are worse than on the previous release
 
 A SCENARIO is a seed, JSON, or a JSON file. With --leased, seeds describe a group with a leased VIP.
-Exits with 1 after a violation.`
+With --routine, they describe routine work without faults:
+    --cluster KIND         the speakers' version: current (default), previous or mixed
+    --vip ADDRESS          replay the events of this VIP (default: the first three harmed VIPs)
+Exits with 1 after a violation, or if compare finds a worse seed.`
 
-function scenarioOf(text: string | undefined, isLeased: boolean): Scenario {
+function scenarioOf<Scenario>(text: string | undefined, generator: (seed: number) => Scenario): Scenario {
   if (text === undefined) throw new TypeError('a scenario is missing')
-  if (/^\d+$/.test(text)) return (isLeased ? generateLeased : generate)(Number(text))
+  if (/^\d+$/.test(text)) return generator(Number(text))
   return {
     seed: 1,
     ...JSON.parse(
@@ -38,64 +45,86 @@ function countOf(flag: string, text: string): number {
   return Number(text)
 }
 
-async function replay(scenario: Scenario, hasLogs: boolean): Promise<boolean> {
-  const { timeline, violations } = await play(scenario, hasLogs)
-  console.log([toJson(scenario), ...timeline].join('\n'))
-  return violations.length === 0
+function rangeOf(text: string | undefined, jobs: string): Range {
+  const seeds = text ?? '1-300'
+  const [first = 0, last = first] = seeds.split('-').map(Number)
+  if (!/^\d+(-\d+)?$/.test(seeds) || first > last)
+    throw new TypeError(`${seeds}: expected seeds such as 1-300, replay, shrink or compare`)
+  return { first, last, threads: countOf('--jobs', jobs), entry: new URL(import.meta.url) }
 }
 
-async function printShrunk(scenario: Scenario, wanted: string | undefined): Promise<boolean> {
-  const { violations } = await play(scenario)
-  const violation = violations.find(({ invariant }) => invariant === (wanted ?? invariant))
-  if (!violation) throw new TypeError(`the scenario does not violate ${wanted ?? 'an invariant'}`)
-  console.log(toJson(await shrink(scenario, violation.invariant)))
-  return true
+const syntax = {
+  allowPositionals: true,
+  options: {
+    scenario: { type: 'string' },
+    jobs: { type: 'string', default: String(availableParallelism()) },
+    'replay-every': { type: 'string', default: '50' },
+    json: { type: 'boolean', default: false },
+    logs: { type: 'boolean', default: false },
+    leased: { type: 'boolean', default: false },
+    routine: { type: 'boolean', default: false },
+    cluster: { type: 'string' },
+    vip: { type: 'string' },
+    help: { type: 'boolean' },
+  },
+} as const
+type CommandLine = ReturnType<typeof parseArgs<typeof syntax>>
+
+function simulateFaults({ values, positionals }: CommandLine): Promise<boolean> {
+  const [command, subject, invariant] = positionals
+  if (values.cluster || values.vip) throw new TypeError('--cluster and --vip need --routine')
+
+  const generator = values.leased ? generateLeased : generate
+  if (command === 'replay') return faults.replay(scenarioOf(subject, generator), values.logs)
+  if (command === 'shrink') return faults.printShrunk(scenarioOf(subject, generator), invariant)
+
+  const job: FaultJob = {
+    kind: 'faults',
+    scenario: values.scenario === undefined ? undefined : scenarioOf(values.scenario, generator),
+    replayEvery: countOf('--replay-every', values['replay-every']),
+    isLeased: values.leased,
+  }
+  return faults.run(rangeOf(command, values.jobs), job, values.json)
 }
 
-async function run(range: Range, jobs: number, isJson: boolean): Promise<boolean> {
-  const outcomes: Outcome[] = []
-  await runRange(new URL(import.meta.url), range, jobs, outcome => {
-    const { scenario, violations } = outcome
-    outcomes.push(outcome)
-    if (violations.length === 0) return
-    const text = `seed ${scenario.seed}: ${violations.map(({ invariant }) => invariant).join(', ')} (${violations[0]?.message})`
-    console.log(isJson ? JSON.stringify({ scenario, violations }) : text)
-  })
-  const { user, system } = process.cpuUsage()
-  console[isJson ? 'error' : 'log'](report(outcomes, (user + system) / 1e6).join('\n'))
-  return outcomes.every(({ violations }) => violations.length === 0)
+async function simulateRoutine({ values, positionals }: CommandLine): Promise<boolean> {
+  const [command, subject, rule] = positionals
+  if (values.leased) throw new TypeError('routine seeds have no leased VIP')
+  const cluster = clusterKinds.find(kind => kind === (values.cluster ?? 'current'))
+  if (!cluster) throw new TypeError(`--cluster ${values.cluster}: expected current, previous or mixed`)
+
+  if (command === 'compare' || cluster !== 'current') {
+    console.error(
+      `The previous release is ${previousRelease.commit}. It is built once, in ${previousRelease.folder}.`,
+    )
+    await buildRelease(previousRelease.commit)
+  }
+
+  if (command === 'replay')
+    return routine.replay(scenarioOf(subject, generateRoutine), cluster, values.logs, values.vip)
+  if (command === 'shrink') return routine.printShrunk(scenarioOf(subject, generateRoutine), cluster, rule)
+
+  const options = {
+    scenario: values.scenario === undefined ? undefined : scenarioOf(values.scenario, generateRoutine),
+    replayEvery: countOf('--replay-every', values['replay-every']),
+  }
+  if (command === 'compare') return routine.compare(rangeOf(subject, values.jobs), options)
+  return routine.run(rangeOf(command, values.jobs), options, cluster, values.json)
 }
 
 async function main(): Promise<boolean> {
-  const { values, positionals } = parseArgs({
-    allowPositionals: true,
-    options: {
-      scenario: { type: 'string' },
-      jobs: { type: 'string', default: String(availableParallelism()) },
-      'replay-every': { type: 'string', default: '50' },
-      json: { type: 'boolean', default: false },
-      logs: { type: 'boolean', default: false },
-      leased: { type: 'boolean', default: false },
-      help: { type: 'boolean' },
-    },
-  })
-  const [command = '1-300', subject, invariant] = positionals
+  const commandLine = parseArgs(syntax)
+  const { values, positionals } = commandLine
   if (values.help) {
     console.log(usage)
     return true
   }
-  if (command === 'replay') return replay(scenarioOf(subject, values.leased), values.logs)
-  if (command === 'shrink') return printShrunk(scenarioOf(subject, values.leased), invariant)
-  const [first = 0, last = first] = command.split('-').map(Number)
-  if (!/^\d+(-\d+)?$/.test(command) || first > last)
-    throw new TypeError(`${command}: expected seeds such as 1-300, replay or shrink`)
-  const scenario = values.scenario === undefined ? undefined : scenarioOf(values.scenario, values.leased)
-  const replayEvery = countOf('--replay-every', values['replay-every'])
-  return run(
-    { first, last, scenario, replayEvery, isLeased: values.leased },
-    countOf('--jobs', values.jobs),
-    values.json,
-  )
+  if (values.routine || positionals[0] === 'compare') return simulateRoutine(commandLine)
+  return simulateFaults(commandLine)
+}
+
+function playSeed(job: FaultJob | RoutineJob, seed: number): Promise<object> {
+  return job.kind === 'routine' ? playRoutineSeed(job, seed) : playFaultSeed(job, seed)
 }
 
 if (isMainThread)
@@ -106,4 +135,4 @@ if (isMainThread)
       return 2
     },
   )
-else await serveRange()
+else await serveRange(playSeed)
