@@ -5,8 +5,8 @@ import type { World } from './world.ts'
 /** The longest time for which a VIP may have no owner, or two. A packet takes 1 ms. */
 export const handoverMs = 100
 
-/** The longest time for which a speaker that stops may keep answering. */
-export const maxCloseMs = 3000
+/** The longest time for which a previous owner may keep accepting traffic or, if it stops, answering. */
+export const lingerMs = 3000
 
 /** The time for gossip to spread a change, and for the nodes to act on it. */
 const reactionMs = 500
@@ -18,7 +18,7 @@ const detectionMs = 2000
 const joinMs = 1500
 
 /** A speaker that stops first drains its BGP routes for 1.5 s, and accepts their traffic for another second. */
-const bgpDrainMs = 2500
+export const bgpDrainMs = 2500
 
 function skewOf(step: Step, at: number, world: World): Period | undefined {
   if (!isListAction(step) && step.kind !== 'label') return undefined

@@ -1,5 +1,5 @@
 // The exceptions and transients of "Routine work" in docs/failover.md. Nothing else excuses a finding.
-import { maxCloseMs } from '../deadlines.ts'
+import { lingerMs } from '../deadlines.ts'
 import type { Period } from '../history.ts'
 import { addressesOf, isListAction } from '../scenario.ts'
 import { fails, fitness, fitnessOf } from '../world.ts'
@@ -68,7 +68,7 @@ export function* transientsIn(vip: VipHistory, { phase, holders }: Span, rule: R
   if (rule !== 'overlap' && rule !== 'wrongOwner') return
   for (const { action, from } of vip.changes)
     if (action.kind === 'stop' && holders.includes(action.node))
-      yield { from, to: from + maxCloseMs, name: 'closing' }
+      yield { from, to: from + lingerMs, name: 'closing' }
 }
 
 /** `acquired` with `again` moves nothing, so it is only counted. */

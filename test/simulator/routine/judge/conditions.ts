@@ -1,4 +1,4 @@
-import { handoverMs } from '../deadlines.ts'
+import { bgpDrainMs, handoverMs, lingerMs } from '../deadlines.ts'
 import type { Period } from '../history.ts'
 import { nodeNames } from '../scenario.ts'
 import { fitness, fitnessOf, type World } from '../world.ts'
@@ -6,7 +6,7 @@ import { transientsIn } from './allowances.ts'
 import type { Allowance, Finding, Rule } from './finding.ts'
 import type { Span, VipHistory } from './vip-history.ts'
 
-/** A state that may last only as long as a handover. */
+/** A state that may last only for a limited time. */
 type Condition = (span: Span, vip: VipHistory) => boolean
 
 function hasEligibleNode({ phase }: Span, { address }: VipHistory): boolean {
@@ -50,17 +50,24 @@ function hasIneligibleHolder({ holders, phase }: Span, { address }: VipHistory):
   )
 }
 
-const anycastConditions: readonly (readonly [Rule, Condition])[] = [
-  ['gap', lacksHealthyNode],
-  ['wrongOwner', hasIneligibleHolder],
+interface Limit {
+  readonly rule: Rule
+  readonly maxMs: number
+  readonly condition: Condition
+}
+
+const anycastLimits: readonly Limit[] = [
+  { rule: 'gap', maxMs: handoverMs, condition: lacksHealthyNode },
+  { rule: 'wrongOwner', maxMs: bgpDrainMs, condition: hasIneligibleHolder },
 ]
 
-const layer2Conditions: readonly (readonly [Rule, Condition])[] = [
-  ['gap', (span, vip) => span.holders.length === 0 && hasEligibleNode(span, vip)],
-  ['overlap', span => span.holders.length > 1],
-  ['wrongOwner', hasWrongOwner],
-  ['staleCache', hasStaleCache],
-  ['blackHole', (span, vip) => !span.isAccepted && hasEligibleNode(span, vip)],
+const layer2Limits: readonly Limit[] = [
+  { rule: 'gap', maxMs: handoverMs, condition: (span, vip) => span.holders.length === 0 && hasEligibleNode(span, vip) },
+  { rule: 'overlap', maxMs: handoverMs, condition: span => span.holders.length > 1 },
+  { rule: 'wrongOwner', maxMs: handoverMs, condition: hasWrongOwner },
+  { rule: 'blackHole', maxMs: handoverMs, condition: (span, vip) => !span.isAccepted && hasEligibleNode(span, vip) },
+  // The client loses nothing while the previous owner still accepts its traffic. Afterwards, `blackHole` applies.
+  { rule: 'staleCache', maxMs: lingerMs, condition: hasStaleCache },
 ]
 
 /** The runs of consecutive spans in which a condition holds. */
@@ -103,11 +110,11 @@ function allowanceFor(vip: VipHistory, episode: readonly Span[], rule: Rule): Al
 
 /** Except during a handover, a VIP has one owner, no other node is fitter, and the client reaches the owner. */
 export function* judgeConditions(vip: VipHistory): Generator<Finding> {
-  for (const [rule, condition] of vip.isAnycast ? anycastConditions : layer2Conditions)
+  for (const { rule, maxMs, condition } of vip.isAnycast ? anycastLimits : layer2Limits)
     for (const episode of episodesOf(vip, condition)) {
       const { from, holders, cached = 'no node' } = episode[0] as Span
       const ms = Math.round((episode.at(-1) as Span).to - from)
-      if (ms <= handoverMs) continue
+      if (ms <= maxMs) continue
 
       const message = `for ${ms} ms; held by ${holders.join(' and ') || 'no node'}, cached with ${cached}`
       yield { rule, address: vip.address, at: from, ms, message, allowance: allowanceFor(vip, episode, rule) }
