@@ -95,7 +95,7 @@ export class HealthReport {
   #publish(plan: Plan): void {
     const own = this.#failures.get(this.#node)
     const strict = plan.nodes.get(this.#node)?.inability?.strict
-    const inputs = own ? [own, strict, plan.addresses] : []
+    const inputs = own ? [own, strict, plan.addresses, plan.services] : []
     if (sameList(inputs, this.#published)) return
     this.#published = inputs
     for (const labels of this.#series) this.#failingGauge.remove(labels)

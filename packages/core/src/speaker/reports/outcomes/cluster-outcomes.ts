@@ -1,13 +1,7 @@
 import type { Plan, SessionStatus } from '@carillon/model'
 import type { Clock, Membership } from '@carillon/runtime'
-import {
-  changedKeys,
-  cooldownFactor,
-  Debounce,
-  sameList,
-  sameMap,
-  VersionedMap,
-} from '@carillon/runtime/unstable'
+import { cooldownFactor, Debounce, sameList, sameMap, VersionedMap } from '@carillon/runtime/unstable'
+import { replannedAddresses } from '../replanned-addresses.ts'
 import { type LocalOutcome, localOutcomeReader, type OutcomeSources } from './local-outcome.ts'
 import { type Outcome, sameOutcome } from './outcome.ts'
 import { OutcomeExchange } from './outcome-exchange.ts'
@@ -109,7 +103,7 @@ export class ClusterOutcomes implements SpeakerOutcomes, Disposable {
     // Which routes count for an address, and under which key, follows from the plan.
     const mayBeAnnounced = (address: string): boolean =>
       this.#own.has(address) || plan.addresses.get(address)?.node === undefined
-    this.invalidate([...changedKeys(before?.addresses, plan.addresses)].filter(mayBeAnnounced))
+    this.invalidate([...replannedAddresses(before, plan)].filter(mayBeAnnounced))
   }
 
   /** Call when the announcers have changed these addresses. */

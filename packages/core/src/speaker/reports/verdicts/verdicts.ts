@@ -1,7 +1,8 @@
 import type { Plan } from '@carillon/model'
 import { type Clock, type Metrics, noMetrics } from '@carillon/runtime'
-import { changedKeys, Debounce, sameList, VersionedMap } from '@carillon/runtime/unstable'
+import { Debounce, sameList, VersionedMap } from '@carillon/runtime/unstable'
 import type { AddressFault } from '../faults/fault-message.ts'
+import { replannedAddresses } from '../replanned-addresses.ts'
 import { type VipVerdict, verdictOf } from './verdict.ts'
 import { VerdictMetrics } from './verdict-metrics.ts'
 import { findingsFor, type Observations } from './vip-findings.ts'
@@ -105,8 +106,9 @@ export class Verdicts implements Disposable {
       const findings = findingsFor(address, observations)
       const before = this.#verdicts.get(address)
       const after = findings && this.#intern(verdictOf(findings))
-      if (before === after) continue
-      changes.set(address, after)
+      if (before !== after) changes.set(address, after)
+
+      // The metrics also follow an unchanged verdict, because the key of its VIP may have changed.
       const nameOf = (): string =>
         plan.services.get(plan.addresses.get(address)?.services[0] ?? '')?.displayName ?? ''
       this.#metrics.replace(address, before, after, nameOf)
@@ -121,14 +123,12 @@ export class Verdicts implements Disposable {
     const faults = this.#options.faults()
     const conditions = [isUnconfirmed(), outcomes.areExchanged, selection(), rivals(), ...conditionsIn(plan)]
     this.#last = { plan, faults, conditions }
-    const stale = new Set([...this.#stale, ...changedKeys(last?.plan.addresses, plan.addresses)])
+    const stale = new Set([...this.#stale, ...replannedAddresses(last?.plan, plan)])
     this.#stale.clear()
     if (!last || !sameList(conditions, last.conditions)) {
       for (const address of plan.addresses.keys()) stale.add(address)
       return stale
     }
-    for (const id of changedKeys(last.plan.services, plan.services))
-      for (const address of plan.services.get(id)?.addresses ?? []) stale.add(address)
     if (faults !== last.faults) for (const { address } of [...last.faults, ...faults]) stale.add(address)
     return stale
   }
