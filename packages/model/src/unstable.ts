@@ -20,7 +20,13 @@ export {
   type StatusLookup,
 } from './announcer.ts'
 export { collectFromFiles, identityOf, keyOf, listOf } from './collect.ts'
-export { canServe, chosenEndpoints, isReadyEndpoint, serviceOf } from './compile/endpoints.ts'
+export {
+  canServe,
+  chosenEndpoints,
+  isReadyEndpoint,
+  type ObservedEndpoint,
+  serviceOf,
+} from './compile/endpoints.ts'
 export { entryLabel, ResourceCompiler } from './compile/resource-compiler.ts'
 export { compareCommunities } from './config/advertisements/community.ts'
 export { localPrefConflict, sessionKey } from './config/conflict.ts'

@@ -2,13 +2,19 @@ import { CompactMultiMap, diffLists, objectKey } from '@carillon/runtime/unstabl
 import { latestProtocolVersion, protocolVersions } from '../ownership/protocol-version.ts'
 import type { Endpoint, EndpointSlice } from '../resources/index.ts'
 
+/** An endpoint, with what a speaker knows about its age. */
+export interface ObservedEndpoint extends Endpoint {
+  /** kube-proxy on the endpoint's node may not have programmed it yet. */
+  readonly isNew?: boolean
+}
+
 /** The nodes with ready endpoints of a Service. */
 export interface ReadyEndpoints {
   /** There is at least one ready endpoint. */
   readonly serving: boolean
   /** Nodes with a ready endpoint. If undefined, every node is assumed to have a ready endpoint. */
   readonly nodes: ReadonlySet<string> | undefined
-  /** Those of `nodes` whose endpoints all terminate. Absent if there are none, or no other node has a ready endpoint. */
+  /** Those of `nodes` that are only a fallback, because their endpoints terminate or are new. Absent if all nodes rank the same. */
   readonly terminating?: ReadonlySet<string>
 }
 
@@ -42,13 +48,28 @@ export function chosenEndpoints<Item extends Pick<Endpoint, 'conditions'>>(
 const nodesOf = (endpoints: readonly Endpoint[]): Set<string> =>
   new Set(endpoints.flatMap(({ nodeName }) => nodeName ?? []))
 
+/** Groups the nodes by their best endpoint, best first, and omits empty groups. */
+function rankNodes(serving: readonly ObservedEndpoint[]): readonly (readonly string[])[] {
+  const programmed = serving.filter(({ isNew }) => !isNew)
+  const forwarding = nodesOf(programmed)
+
+  const ready = nodesOf(programmed.filter(isReadyEndpoint))
+  const terminating = [...forwarding].filter(name => !ready.has(name))
+  const waiting = [...nodesOf(serving)].filter(name => !forwarding.has(name))
+  return [[...ready], terminating, waiting].filter(names => names.length > 0)
+}
+
 /** @param serving endpoints that pass `canServe` */
-function summaryOf(serving: readonly Endpoint[], rules: number): ReadyEndpoints {
+function summaryOf(serving: readonly ObservedEndpoint[], rules: number): ReadyEndpoints {
   const summary = { serving: serving.length > 0, nodes: nodesOf(serving) }
-  if (rules < protocolVersions.terminatingEndpoints || serving.every(isReadyEndpoint)) return summary
-  const ready = nodesOf(serving.filter(isReadyEndpoint))
-  if (ready.size === 0 || ready.size === summary.nodes.size) return summary
-  return { ...summary, terminating: new Set([...summary.nodes].filter(name => !ready.has(name))) }
+  if (rules < protocolVersions.terminatingEndpoints) return summary
+  // Outside a rollout, there is nothing to rank.
+  if (serving.every(endpoint => isReadyEndpoint(endpoint) && !endpoint.isNew)) return summary
+
+  // The election knows two ranks, so behind ready and terminating nodes, a node that waits for kube-proxy is no candidate.
+  const [best = [], fallback] = rankNodes(serving)
+  if (!fallback) return summary
+  return { ...summary, nodes: new Set([...best, ...fallback]), terminating: new Set(fallback) }
 }
 
 /** Summarises the EndpointSlices of one Service. FQDN slices are skipped, because kube-proxy ignores them. */

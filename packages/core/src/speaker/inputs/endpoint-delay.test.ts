@@ -1,4 +1,5 @@
 import type { EndpointSlice } from '@carillon/model'
+import { protocolVersions } from '@carillon/model/unstable'
 import { FakeClock } from '@carillon/runtime/testing'
 import { expect, it } from 'vitest'
 import { EndpointDelay } from './endpoint-delay.ts'
@@ -7,11 +8,12 @@ import { EndpointDelay } from './endpoint-delay.ts'
 const sliceOn = (name: string, ...nodes: readonly string[]): EndpointSlice => ({
   apiVersion: 'discovery.k8s.io/v1',
   kind: 'EndpointSlice',
-  metadata: { namespace: 'default', name, labels: {}, annotations: {} },
+  metadata: { namespace: 'default', name, labels: { 'kubernetes.io/service-name': name }, annotations: {} },
   addressType: 'IPv4',
   endpoints: nodes.map(nodeName => ({ addresses: ['10.0.0.1'], conditions: { ready: true }, nodeName })),
 })
 
+/** The delay in a cluster with older speakers. `test/simulated/local-rollout.test.ts` covers the current rules. */
 function observed() {
   const clock = new FakeClock()
   let changes = 0
@@ -19,7 +21,9 @@ function observed() {
     changes++
   })
   const nodes = (slices: readonly EndpointSlice[]) =>
-    endpoints.update(slices).map(slice => slice.endpoints.map(({ nodeName }) => nodeName).join())
+    endpoints
+      .update(slices, protocolVersions.terminatingEndpoints)
+      .map(slice => slice.endpoints.map(({ nodeName }) => nodeName).join())
   return { clock, nodes, changes: () => changes }
 }
 
@@ -64,4 +68,12 @@ it('does not keep a VIP on a terminating endpoint, unless an older speaker would
     return delay.update([{ ...slice, endpoints }], rules)[0]?.endpoints.map(({ nodeName }) => nodeName)
   }
   expect([rolled(8), rolled(9)]).toEqual([['n1'], ['n1', 'n2']])
+})
+
+it('marks new endpoints only while all speakers do', () => {
+  const delay = new EndpointDelay(new FakeClock(), () => {})
+  const slices = [sliceOn('web', 'n1', 'n2')]
+  delay.update([sliceOn('web', 'n1')], 10)
+  expect(delay.update(slices, 10)[0]?.endpoints.map(endpoint => 'isNew' in endpoint)).toEqual([false, true])
+  expect(delay.update(slices, 9)).toBe(slices)
 })
