@@ -87,8 +87,8 @@ export const reasons = {
   },
   terminatingEndpoints: {
     sentence:
-      'externalTrafficPolicy is Local, the Pods on the node are terminating, and another node has a ready Pod',
-    advice: 'it takes over only if no eligible node has a ready Pod',
+      'externalTrafficPolicy is Local, the Pods on the node are terminating or have only just become ready, and another node can serve',
+    advice: 'it takes over only if no better node is eligible; a new Pod counts after two seconds',
   },
   addressOfNode: {
     sentence: 'the address belongs to a node, which would become unreachable if another node announced it',

@@ -14,7 +14,7 @@ export interface VipEntry {
 interface Backends {
   /** The only eligible nodes. Absent: no such restriction. */
   readonly locals?: ReadonlySet<string> | undefined
-  /** Those of `locals` whose endpoints all terminate. */
+  /** Those of `locals` that are only a fallback, because their endpoints terminate or wait for kube-proxy. */
   readonly terminating?: ReadonlySet<string> | undefined
 }
 
