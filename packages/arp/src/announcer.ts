@@ -410,6 +410,13 @@ export class Layer2Announcer implements ClosableAnnouncer {
     for (const responder of this.#responders.values()) this.#sender.trigger(responder.entries.values())
   }
 
+  recheckConflicts(addresses: readonly string[]): void {
+    for (const address of addresses) {
+      const owned = this.#desired.get(address)?.owned
+      if (owned) this.#conflicts.recheck(owned)
+    }
+  }
+
   resolve(query: AddressQuery): Promise<readonly AddressAnswer[] | undefined> {
     return this.#addresses.resolve(query).catch(() => undefined)
   }

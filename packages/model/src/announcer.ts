@@ -243,6 +243,11 @@ export interface Announcer extends AnnouncerRole, AsyncDisposable {
    */
   reannounce?(): void
   /**
+   * Called when a peer has released these addresses of the last `announce`, or has failed. The announcer ends their
+   * conflicts, and reports a conflict again if another device still uses the address. Never throws.
+   */
+  recheckConflicts?(addresses: readonly string[]): void
+  /**
    * Probes an address as a client would, without changing the kernel's neighbour table. Resolves to every MAC
    * address that replies, or to undefined if there is no interface to probe on. Never rejects.
    */

@@ -35,6 +35,16 @@ describe('ConflictTracker', () => {
     expect(defended).toEqual([DEFEND_AFTER_MS])
   })
 
+  it('does not report a claim that preceded a recheck', () => {
+    const { clock, claim, watch, owned, reported } = setUp()
+    claim()
+    clock.advance(5000)
+    claim()
+    watch.recheck(owned)
+    clock.advance(20_000)
+    expect([reported, clock.pending]).toEqual([[], 0])
+  })
+
   it('forgets a claim after two unanswered probes', () => {
     const { clock, claim, reported, over, asked } = setUp()
     claim()

@@ -60,7 +60,7 @@ export interface ConflictListener {
  * The first claim starts a grace period, after which the address is probed. A reply confirms the conflict, which
  * is then reported. A later claim does so after another grace period. An unconfirmed claim is forgotten after
  * `DEFEND_INTERVAL_MS`: it came from a former owner, such as a node that rejoined the cluster. A confirmed conflict
- * ends after `CONFLICT_OVER_MS` without a claim. Defences run on their own timer and do not wait for confirmation.
+ * ends after `CONFLICT_OVER_MS` without a claim, or by `recheck`. Defences run on their own timer and do not wait for confirmation.
  */
 export class ConflictTracker {
   readonly #clock: Clock
@@ -121,6 +121,22 @@ export class ConflictTracker {
       known.probedAt = probedAt
       this.#report(owned, known)
     })
+  }
+
+  /** Ends a conflict whose cause has probably ended, and starts a new grace period. If the probe then gets a reply, the conflict is reported again. */
+  recheck(owned: OwnedAddress): void {
+    const conflict = this.#ongoing.get(owned)
+    if (!conflict) return
+
+    const wasReported = conflict.reportedAt !== undefined
+    // A probe is already testing this claim, and only another claim can lead to a report.
+    if (!wasReported && conflict.probedAt !== undefined) return
+
+    conflict.cancel()
+    conflict.probedAt = undefined
+    conflict.reportedAt = undefined
+    conflict.cancel = this.#clock.after(this.#graceMs, () => this.#probe(owned, conflict))
+    if (wasReported) this.#listener.ended(owned)
   }
 
   /** Forgets an address that this node no longer owns. */

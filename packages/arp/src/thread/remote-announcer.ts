@@ -235,6 +235,10 @@ export class RemoteAnnouncer implements ForwardedAnnouncer, StatusLookup, Accept
     this.#channel?.tell('reannounce')
   }
 
+  recheckConflicts(addresses: readonly string[]): void {
+    this.#channel?.tell('recheckConflicts', addresses)
+  }
+
   async resolve(query: AddressQuery): Promise<readonly AddressAnswer[] | undefined> {
     return this.#channel?.ask('resolve', query).catch(() => undefined)
   }

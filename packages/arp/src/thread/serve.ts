@@ -144,6 +144,7 @@ export function serve(port: ThreadPort, host: NetworkThreadHost): void {
     prepare: async () => announcer?.prepare(),
     // Pending withdrawals come first, so that those addresses are not announced.
     reannounce: () => queue.whenEmpty(() => announcer?.reannounce()),
+    recheckConflicts: addresses => announcer?.recheckConflicts(addresses),
     resolve: async query => announcer?.resolve(query),
     close: async () => {
       unwatchMembers()

@@ -120,6 +120,10 @@ class LazyAnnouncer implements Delegated {
     this.#announcer?.reannounce?.()
   }
 
+  recheckConflicts(addresses: readonly string[]): void {
+    this.#announcer?.recheckConflicts?.(addresses)
+  }
+
   /** Loads and starts the announcer, with backoff after failures. */
   async #load(): Promise<void> {
     let announcer: Announcer | undefined

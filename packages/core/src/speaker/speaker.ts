@@ -174,7 +174,7 @@ export class Speaker implements AsyncDisposable {
       announcers,
       finderFor: protocol => this.announcementFinder(protocol),
     })
-    const { faults, diagnoser } = this.#reports.faultMonitor
+    const { faults, diagnoser, releases } = this.#reports.faultMonitor
     this.faults = faults
     this.#ownerChecks = new OwnerChecks(options, {
       runners,
@@ -183,6 +183,7 @@ export class Speaker implements AsyncDisposable {
       plan,
       faults,
       diagnoser,
+      releases,
       isRunning: () => this.#isRunning,
       changed: replan,
     })

@@ -172,6 +172,13 @@ export class AnnouncerRunner implements AsyncDisposable {
     this.#attempt('switch address conflict detection', () => this.announcer.askFirst?.(isNeeded))
   }
 
+  /** See `Announcer.recheckConflicts`. */
+  recheckConflicts(addresses: readonly string[]): void {
+    const own = addresses.filter(address => this.indexOf(address) >= 0)
+    if (own.length === 0) return
+    this.#attempt('check its conflicts again', () => this.announcer.recheckConflicts?.(own))
+  }
+
   /** See `Announcer.reannounce`. */
   reannounce(): void {
     this.#attempt('announce its addresses again', () => this.announcer.reannounce?.())

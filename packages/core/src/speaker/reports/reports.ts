@@ -98,6 +98,7 @@ export class Reports implements Disposable {
       isThreaded: name => announcers.isThreaded(name),
       isDelivery: name => announcers.isDelivery(name),
       sessions,
+      released: addresses => this.faultMonitor.releases.report(addresses),
       changed: addresses => {
         this.verdicts.invalidate(addresses)
         events.emit('outcomes:changed', addresses)

@@ -3,6 +3,7 @@ import type { Link } from '@carillon/runtime'
 import type { AnnouncerRunner } from '../../announcers/announcer-runner.ts'
 import type { SpeakerOptions } from '../../options.ts'
 import type { ConflictDiagnoser } from '../../reports/faults/conflict-diagnoser.ts'
+import type { PeerReleases } from '../../reports/faults/peer-releases.ts'
 import type { Peers } from '../peers.ts'
 import { createOwnerMonitor } from './create-owner-monitor.ts'
 import type { FaultList } from './owner-faults.ts'
@@ -16,6 +17,7 @@ interface OwnerChecksContext {
   readonly plan: () => Plan | undefined
   readonly faults: FaultList
   readonly diagnoser: Pick<ConflictDiagnoser, 'diagnose'>
+  readonly releases: Pick<PeerReleases, 'events'>
   /** False while this node is starting or shutting down. */
   readonly isRunning: () => boolean
   /** Called when `suppressed` has changed. */
@@ -46,6 +48,7 @@ export class OwnerChecks implements Disposable {
       isReader: peers.isReader,
       responder: this.#responder,
     })
+    context.releases.events.on('released', addresses => this.#monitor?.peerReleased(addresses))
   }
 
   /** Address ranges that this node has given the lowest priority because peers get no replies from it. */

@@ -120,13 +120,17 @@ export class OwnerFaults {
   async setConflict({ address, owner }: OwnedAddress, via: string, mac: string | undefined): Promise<void> {
     const { faults, diagnoser } = this.#context
     if (mac === undefined) {
-      if (this.#conflicts.delete(address)) faults.resolve(address, 'conflict', this)
+      this.resolveConflict(address)
       return
     }
     this.#conflicts.set(address, owner)
     const report = await diagnoser.diagnose({ address, mac, interface: via }, owner)
     if (this.#conflicts.has(address))
       faults.report({ address, code: 'conflict', node: owner, ...report }, this)
+  }
+
+  resolveConflict(address: string): void {
+    if (this.#conflicts.delete(address)) this.#context.faults.resolve(address, 'conflict', this)
   }
 
   /** Drops the faults and probe results of addresses that are no longer monitored or have a new owner. */
@@ -136,7 +140,6 @@ export class OwnerFaults {
     for (const [address, { owner }] of this.#unanswered)
       if (!isMonitored({ address, owner })) this.recovered({ address })
     for (const [address, owner] of this.#conflicts)
-      if (!isMonitored({ address, owner }) && this.#conflicts.delete(address))
-        this.#context.faults.resolve(address, 'conflict', this)
+      if (!isMonitored({ address, owner })) this.resolveConflict(address)
   }
 }

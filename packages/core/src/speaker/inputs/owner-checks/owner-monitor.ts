@@ -87,6 +87,8 @@ export class OwnerMonitor implements Disposable {
   readonly #owners = new Map<string, MonitoredOwner>()
   /** When probes began to fail, for targets whose owner has not confirmed that it announces the address. */
   readonly #unconfirmedSince = new WeakMap<ProbeTarget, number>()
+  /** The address of the latest probe for a conflict, unless a peer has released it since. */
+  #probedForConflict: string | undefined
   #nextBroadcastAt = 0
   #isProbing = false
   #isClosed = false
@@ -126,6 +128,14 @@ export class OwnerMonitor implements Disposable {
     for (const name of down.slice(0, -maxDownOwners)) this.#owners.delete(name)
     this.#indirectProbers.retain(isAlive)
     this.#schedule()
+  }
+
+  /** Resolves the conflicts of VIPs that a peer has released. */
+  peerReleased(addresses: readonly string[]): void {
+    for (const address of addresses) {
+      this.#faults.resolveConflict(address)
+      if (address === this.#probedForConflict) this.#probedForConflict = undefined
+    }
   }
 
   #schedule(): void {
@@ -194,11 +204,17 @@ export class OwnerMonitor implements Disposable {
     const result = { target, state: this.#conclude(target, path, probed) }
     if (result.state !== 'heard')
       this.#reportToOwner(target, owner, path, [result, ...(await Promise.all(others))])
-    else if (isBroadcastTurn) {
-      const conflict = await this.#prober.findConflict(owner, address, path)
-      if (conflict && this.#targets.has(target))
-        await this.#faults.setConflict(target, path.interface, conflict.mac)
-    }
+    else if (isBroadcastTurn) await this.#checkConflict(target, owner, path)
+  }
+
+  async #checkConflict(target: ProbeTarget, owner: MonitoredOwner, path: Path): Promise<void> {
+    this.#probedForConflict = target.address
+    const conflict = await this.#prober.findConflict(owner, target.address, path)
+    // The reply may come from a peer that has released the VIP during the probe.
+    if (this.#probedForConflict !== target.address) return
+
+    if (conflict && this.#targets.has(target))
+      await this.#faults.setConflict(target, path.interface, conflict.mac)
   }
 
   /** Handles a first failure: probes more addresses of the owner, and requests indirect probes from third nodes. */

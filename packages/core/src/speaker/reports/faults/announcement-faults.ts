@@ -49,8 +49,6 @@ export class AnnouncementFaults {
   readonly #failures = new Map<RunningAnnouncer, Map<string, Failure>>()
   /** By address, the conflict's expiry timer. */
   readonly #conflicts: Timers
-  /** By address, the conflicting host, if it belongs to the cluster. */
-  readonly #conflictingHosts = new Map<string, string>()
   readonly #checks: Debounce
   #reported: ReadonlySet<string> = new Set()
   #membersChangedAt: number
@@ -84,19 +82,19 @@ export class AnnouncementFaults {
     const report = await diagnoser.diagnose(conflict, node)
     const isDown = report.on !== undefined && membership?.alive()?.has(report.on) === false
     if (!this.#conflicts.pending.has(address) || (isConverging && !isDown)) return
-    if (report.on !== undefined) this.#conflictingHosts.set(address, report.on)
     faults.report({ address, code: 'conflict', node, ...report }, this)
   }
 
-  /** Resolves conflicts with members that are alive again: a rejoining member releases the addresses that it does not own. */
+  /** Resolves the conflicts of VIPs that a peer has released. */
+  peerReleased(addresses: readonly string[]): void {
+    for (const address of addresses) if (this.#conflicts.pending.has(address)) this.#resolveConflict(address)
+  }
+
   readonly #membersChanged = (): void => {
     this.#membersChangedAt = this.#options.clock.now()
-    const alive = this.#options.membership?.alive()
-    for (const [address, name] of this.#conflictingHosts) if (alive?.has(name)) this.#resolveConflict(address)
   }
 
   #resolveConflict(address: string): void {
-    this.#conflictingHosts.delete(address)
     this.#conflicts.cancel(address)
     this.#options.faults.resolve(address, 'conflict', this)
   }

@@ -10,6 +10,7 @@ import { BgpSessionFaults } from './bgp-session-faults.ts'
 import { ConflictDiagnoser } from './conflict-diagnoser.ts'
 import { Faults } from './faults.ts'
 import { MisplacedAddresses } from './misplaced-addresses.ts'
+import { PeerReleases } from './peer-releases.ts'
 import { UnannouncedAddresses } from './unannounced-addresses.ts'
 
 /** Dependencies of `FaultMonitor` besides the speaker's options. */
@@ -31,6 +32,7 @@ export class FaultMonitor implements Disposable {
   /** The faults detected by any speaker of the cluster. */
   readonly faults: Faults
   readonly diagnoser: ConflictDiagnoser
+  readonly releases: PeerReleases
   readonly #runners: readonly AnnouncerRunner[]
   readonly #announcements: AnnouncementFaults
   readonly #unannounced: UnannouncedAddresses
@@ -82,6 +84,8 @@ export class FaultMonitor implements Disposable {
     this.#unannounced = new UnannouncedAddresses(shared)
     this.#bgpSessions = new BgpSessionFaults(shared)
     this.#misplaced = new MisplacedAddresses({ ...shared, isExclusive })
+    this.releases = new PeerReleases(membership, faults)
+    this.releases.events.on('released', addresses => this.#peerReleased(addresses))
     for (const runner of runners) {
       const { events } = runner.announcer
       events.on('announcement:changed', status => {
@@ -91,6 +95,12 @@ export class FaultMonitor implements Disposable {
       })
       events.on('address:conflict', conflict => this.#isDetecting && this.#announcements.conflict(conflict))
     }
+  }
+
+  #peerReleased(addresses: readonly string[]): void {
+    if (!this.#isDetecting) return
+    this.#announcements.peerReleased(addresses)
+    for (const runner of this.#runners) runner.recheckConflicts(addresses)
   }
 
   /** Call with every plan, after it has been applied to the announcers. */
@@ -117,6 +127,7 @@ export class FaultMonitor implements Disposable {
 
   [Symbol.dispose](): void {
     this.prepareShutdown()
+    this.releases[Symbol.dispose]()
     this.diagnoser[Symbol.dispose]()
     this.faults[Symbol.dispose]()
   }

@@ -16,6 +16,8 @@ export interface ClusterOutcomesOptions
   readonly sessions: () => readonly SessionStatus[]
   /** Called with the addresses whose outcome may have changed, on any node. */
   readonly changed: (addresses: readonly string[]) => void
+  /** Called with the addresses that a peer no longer reports, also because the peer is down. */
+  readonly released: (addresses: readonly string[]) => void
 }
 
 /** The part of `ClusterOutcomes` from which an embedded speaker derives its events and states. */
@@ -53,7 +55,7 @@ export class ClusterOutcomes implements SpeakerOutcomes, Disposable {
   #isClosed = false
 
   constructor(options: ClusterOutcomesOptions) {
-    const { node, clock, membership, changed } = options
+    const { node, clock, membership, changed, released } = options
     this.#options = options
     this.#publishing = new Debounce(clock, () => this.#publish())
     this.#sessionPolls = new Debounce(clock, () => this.#pollSessions())
@@ -67,6 +69,7 @@ export class ClusterOutcomes implements SpeakerOutcomes, Disposable {
         clock,
         recipients,
         changed: addresses => changed([...addresses]),
+        released,
       })
   }
 

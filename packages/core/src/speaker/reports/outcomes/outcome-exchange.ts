@@ -25,6 +25,8 @@ interface OutcomeExchangeOptions {
   readonly recipients: () => ReadonlySet<string>
   /** Called with the addresses for which a peer's outcome has changed. */
   readonly changed: (addresses: Iterable<string>) => void
+  /** Called with the addresses that a peer no longer reports, also because the peer is down. */
+  readonly released: (addresses: readonly string[]) => void
 }
 
 /** Sends the outcomes of this node to all peers, first complete and then their changes, and keeps theirs. No election depends on outcomes. */
@@ -32,6 +34,7 @@ export class OutcomeExchange implements Disposable {
   readonly #membership: Membership
   readonly #recipients: OutcomeExchangeOptions['recipients']
   readonly #changed: (addresses: Iterable<string>) => void
+  readonly #released: OutcomeExchangeOptions['released']
   readonly #delivery: PeerDelivery<Report>
   readonly #sending: Debounce
   readonly #received = new Map<string, PeerReport>()
@@ -40,7 +43,7 @@ export class OutcomeExchange implements Disposable {
   #own: Report
   #isClosed = false
 
-  constructor({ from, membership, clock, recipients, changed }: OutcomeExchangeOptions) {
+  constructor({ from, membership, clock, recipients, changed, released }: OutcomeExchangeOptions) {
     this.#recipients = recipients
     this.#own = {
       from,
@@ -51,6 +54,7 @@ export class OutcomeExchange implements Disposable {
     }
     this.#membership = membership
     this.#changed = changed
+    this.#released = released
     this.#delivery = new PeerDelivery({
       clock,
       send: (name, message) => membership.send?.(name, message),
@@ -94,6 +98,7 @@ export class OutcomeExchange implements Disposable {
       if (peers.has(name)) continue
       this.#received.delete(name)
       this.#changed(outcomes.keys())
+      this.#released([...outcomes.keys()])
     }
   }
 
@@ -144,6 +149,7 @@ export class OutcomeExchange implements Disposable {
     this.#changed(
       [...addresses].filter(address => !sameOutcome(known?.outcomes.get(address), outcomes.get(address))),
     )
+    this.#released([...addresses].filter(address => !outcomes.has(address)))
   }
 
   #patch({ outcomes }: PeerReport, message: OutcomeMessage): void {
@@ -152,6 +158,7 @@ export class OutcomeExchange implements Disposable {
     for (const [address, outcome] of message.outcomes) outcomes.set(address, outcome)
     this.#received.set(message.from, { ...message, outcomes, hasGap: false })
     this.#changed([...removed, ...message.outcomes.keys()])
+    this.#released(removed)
   }
 
   [Symbol.dispose](): void {
