@@ -7,6 +7,7 @@
 export { leaseStatus } from './leases/lease-status.ts'
 export { isMemberMac, mayBeNodeMac } from './leases/peer-macs.ts'
 export { type Outgoing, PeerDelivery } from './peer-delivery.ts'
+export { informersOf } from './source/informer-revisions.ts'
 export { ManifestReader } from './source/manifest.ts'
 export type { CompiledList, ListContext, SourceList } from './source/source.ts'
 export { documentsIn } from './source/text/documents.ts'

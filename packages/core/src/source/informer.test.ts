@@ -2,6 +2,8 @@ import { EventEmitter } from 'node:events'
 import { FakeClock } from '@carillon/runtime/testing'
 import { expect, expectTypeOf, it } from 'vitest'
 import { followInformer } from './informer.ts'
+import { informersOf } from './informer-revisions.ts'
+import { decodeRevision } from './list-revision.ts'
 
 /** Its list request ends with the first `set`. The tests of the examples use the informers of client-node. */
 class Informer<T> extends EventEmitter {
@@ -58,3 +60,41 @@ it('joins several informers once all have synced, with the highest revision', as
   await subscription.close()
   expect([names.isRunning, counts.isRunning]).toEqual([false, false])
 })
+
+async function follow(...versions: string[]) {
+  const clock = new FakeClock()
+  const informers = versions.map(() => new Informer<bigint>())
+  const subscription = followInformer(informers, () => {}, { clock })
+  for (const [i, version] of versions.entries()) informers[i]?.set(version, 1n)
+  await subscription.synced
+  return subscription
+}
+
+const versionsOf = (revision: string) =>
+  decodeRevision({ revision, informers: informersOf(revision) })?.informers?.map(({ version }) =>
+    String(version),
+  )
+
+it('keeps the revision of each informer for a deferred call, unless it is ambiguous', async () => {
+  const highest = '18446744073709551615'
+  await using first = await follow('7', highest)
+  expect(versionsOf(highest)).toEqual(['7', highest])
+
+  await using _second = await follow('8', highest)
+  expect(versionsOf(highest)).toBeUndefined()
+
+  await first.close()
+  expect(versionsOf(highest)).toEqual(['8', highest])
+})
+
+it('encodes the revisions of 100 informers in less than 70 bytes', async () => {
+  await using _ = await follow(...Array.from({ length: 100 }, () => '1000000000'))
+  expect(informersOf('1000000000')?.length).toBeLessThan(70)
+})
+
+it.each(['', 'abcd,abcd', 'abcd1,abc-1', 'abcd1'])(
+  'ignores the malformed revisions %j of a peer',
+  informers => {
+    expect(decodeRevision({ revision: '1', informers })).toEqual({ revision: '1' })
+  },
+)

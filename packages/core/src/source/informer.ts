@@ -1,11 +1,7 @@
 import { type Clock, consoleLogger, type Logger, type LoggerLike, systemClock } from '@carillon/runtime'
 import { checkKnownOptions, toLogger } from '@carillon/runtime/unstable'
-import {
-  InformerFollower,
-  type InformerLike,
-  type InformerSubscription,
-  revisionOf,
-} from './informer-follower.ts'
+import { InformerFollower, type InformerLike, type InformerSubscription } from './informer-follower.ts'
+import { InformerRevisions } from './informer-revisions.ts'
 
 export type { InformerLike, InformerSubscription }
 
@@ -30,7 +26,8 @@ export function followInformer<T>(
 ): InformerSubscription
 /**
  * Follows several informers of one cluster. `onList` gets the objects of each, and is not called until all have synced. The
- * revision is the highest of their resource versions, so it grows with a change of any of them.
+ * revision is the highest of their resource versions. Pass its value on unchanged: `setAddresses` finds the revision of each
+ * informer by it, so that a node is outdated if any of its informers lags.
  *
  * @example
  * ```text
@@ -63,6 +60,7 @@ function followAll(
   informers: readonly InformerLike<unknown>[],
   { onList, ...settings }: { readonly log: Logger; readonly clock: Clock; readonly onList: OnList },
 ): InformerSubscription {
+  const revisions = new InformerRevisions(informers)
   const unsynced = new Set(informers)
   const followers = informers.map(
     informer =>
@@ -71,25 +69,18 @@ function followAll(
         onList() {
           unsynced.delete(informer)
           if (unsynced.size > 0) return undefined
-          // The revision must belong to the objects, so both are read now, also from the informers whose own call is pending.
-          const lists = informers.map(each => each.list())
-          return onList(lists, { revision: highestOf(informers.map(revisionOf)) })
+          return revisions.deliver(onList)
         },
       }),
   )
   const synced = Promise.all(followers.map(follower => follower.synced)).then(() => {})
   // Awaiting `synced` is optional.
   synced.catch(() => {})
-  const close = async (): Promise<void> =>
-    void (await Promise.all(followers.map(follower => follower.close())))
+  const close = async (): Promise<void> => {
+    revisions[Symbol.dispose]()
+    await Promise.all(followers.map(follower => follower.close()))
+  }
   return { synced, close, [Symbol.asyncDispose]: close }
-}
-
-/** Undefined if any revision is unknown, because the result would not grow with each change. */
-function highestOf(revisions: readonly (string | undefined)[]): string | undefined {
-  const known = revisions.filter(revision => revision !== undefined)
-  if (known.length < revisions.length) return undefined
-  return known.reduce((a, b) => (BigInt(b) > BigInt(a) ? b : a))
 }
 
 /** Checks the options, and applies their defaults. */

@@ -43,6 +43,8 @@ export interface CompiledList {
 export interface SourceList {
   /** A decimal number that grows with each version of the list. */
   readonly revision: string | undefined
+  /** The revision of each informer, if the list comes from several. See `NodeMetadata.informers`. */
+  readonly informers?: string | undefined
   /** Returns the same object while nothing has changed. */
   compile(context: ListContext): CompiledList
 }

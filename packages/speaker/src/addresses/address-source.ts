@@ -1,5 +1,5 @@
 import type { Source, SourceEvents } from '@carillon/core'
-import type { SourceList } from '@carillon/core/unstable'
+import { informersOf, type SourceList } from '@carillon/core/unstable'
 import { collect, emptySnapshot, type ParsedResource, parseResource, type Snapshot } from '@carillon/model'
 import { EventEmitter } from '@carillon/runtime'
 import { sameMap } from '@carillon/runtime/unstable'
@@ -21,7 +21,7 @@ function parseAll(objects: readonly object[], before?: ParsedObjects): ParsedObj
 /** The source behind `setAddresses`. Its snapshot has the nodes and the BGP peers, and `addressList` has the VIPs. */
 export class AddressSource implements Source {
   readonly events: EventEmitter<SourceEvents> = new EventEmitter()
-  readonly addressList: { revision: string | undefined } & SourceList
+  readonly addressList: { revision: string | undefined; informers?: string | undefined } & SourceList
   readonly #addresses = new ListedAddresses()
   #peers: ParsedObjects
   #nodes: ParsedObjects = new Map()
@@ -44,6 +44,13 @@ export class AddressSource implements Source {
   /** The `VipSpec.id` of an address. */
   idOf(address: string): string | undefined {
     return this.#addresses.get(address)?.id
+  }
+
+  /** Looks up the revisions of the informers behind the revision of a new list. Returns whether they have changed. */
+  updateInformers(revision: string | undefined): boolean {
+    const before = this.addressList.informers
+    this.addressList.informers = informersOf(revision)
+    return this.addressList.informers !== before
   }
 
   /** Returns whether an address has changed. */
