@@ -56,6 +56,8 @@ export interface NodeMetadata extends NodeConditions {
   readonly knows: string
   /** The revision of the address list behind `knows`, as a decimal number. Only an embedded speaker has one. */
   readonly revision?: string | undefined
+  /** The encoded revision of each informer, if the address list comes from several. `revision` is then the highest. */
+  readonly informers?: string | undefined
   /**
    * Identifies the speaker's memory of the VIPs that it has claimed, and changes when a restart has lost that memory. Older versions
    * have none, and do not report their claims.
@@ -151,6 +153,7 @@ export function encodeNodeMetadata(metadata: NodeMetadata): Uint8Array {
   const {
     knows,
     revision,
+    informers,
     run,
     spread,
     sticky,
@@ -188,6 +191,7 @@ export function encodeNodeMetadata(metadata: NodeMetadata): Uint8Array {
       carillon: latestProtocolVersion,
       knows,
       revision,
+      informers,
       run,
       ...(spread && { spread: spreadVersion }),
       ...(sticky && { sticky }),
@@ -257,6 +261,7 @@ export function decodeNodeMetadata(meta: Uint8Array | undefined): NodeMetadata |
     carillon,
     knows,
     revision,
+    informers,
     run,
     spread,
     sticky,
@@ -281,6 +286,7 @@ export function decodeNodeMetadata(meta: Uint8Array | undefined): NodeMetadata |
   return {
     knows,
     ...(isRevision(revision) && { revision }),
+    ...(typeof informers === 'string' && { informers }),
     ...(typeof run === 'string' && { run }),
     rules: carillon,
     ...(spread === spreadVersion && { spread: true as const }),

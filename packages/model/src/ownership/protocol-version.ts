@@ -41,6 +41,8 @@ export const protocolVersions = {
   rankingTable: 10,
   /** A range of failing addresses contains no other address, and conditions that exceed the metadata limit count in full. */
   exactConditions: 10,
+  /** Address lists are compared for each informer, and a lasting difference between configs counts even while both keep changing. */
+  informerRevisions: 10,
 } as const
 
 /** The highest election protocol version that this release supports. */

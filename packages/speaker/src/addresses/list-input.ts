@@ -45,8 +45,9 @@ export class ListInput {
       'an integer of up to 20 digits',
       options.revision,
     )
-    const hasNewRevision = revision !== this.#revision
     const rechecked = list.set(entries)
+    const hasNewInformers = source.updateInformers(revision)
+    const hasNewRevision = hasNewInformers || revision !== this.#revision
     this.#revision = revision
     const hasChanged = this.#apply(rechecked)
     const { plan } = speaker

@@ -3,14 +3,15 @@ import { expect, it } from 'vitest'
 import { ConfigSkew } from './config-skew.ts'
 
 /** Takes the config of this node and of a peer in each second, and returns `=` for the seconds in which they count as equal. */
-function verdicts(own: string, peer: string): string {
+function verdicts(own: ArrayLike<string>, peer: ArrayLike<string>, rules = 10): string {
   const clock = new FakeClock()
   const skew = new ConfigSkew(
     clock,
     () => {},
-    () => true,
+    // Each character is an item.
+    (_, digest) => ({ digest, items: [...digest] }),
   )
-  const metadata = (knows = '') => ({ knows, unable: {}, without: {} })
+  const metadata = (knows = '') => ({ knows, rules, unable: {}, without: {} })
   return Array.from(own, (knows, i) => {
     clock.advance(1000)
     return skew.hide(metadata(knows), new Map([['peer', metadata(peer[i])]])).get('peer')?.knows === knows
@@ -26,4 +27,18 @@ it.each([
   ['nodes that have never agreed are divergent, also after a change', 'aabb', 'cccd', 'xxxx'],
 ])('%s', (_, own, peer, expected) => {
   expect([verdicts(own, peer), verdicts(peer, own)]).toEqual([expected, expected])
+})
+
+it.each([
+  [
+    'an item that differs for two periods makes changing configs divergent',
+    'a c! e! g! i! k! m! o! q! s! u!',
+    10,
+    '=========xx',
+  ],
+  ['an item that differs for less than a period does not', 'a c e g i! k! m! o q s u', 10, '==========='],
+  ['items are not compared alongside an older speaker', 'a c! e! g! i! k! m! o! q! s! u!', 9, '==========='],
+])('%s', (_, configs, rules, expected) => {
+  const [own, peer] = ['abdfhjlnprt', configs.split(' ')]
+  expect([verdicts(own, peer, rules), verdicts(peer, own, rules)]).toEqual([expected, expected])
 })

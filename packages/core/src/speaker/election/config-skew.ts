@@ -1,7 +1,32 @@
 import type { NodeMetadata } from '@carillon/model'
+import { protocolVersions } from '@carillon/model/unstable'
 import type { Clock } from '@carillon/runtime'
 import { Debounce } from '@carillon/runtime/unstable'
+import { decodeRevision } from '../../source/list-revision.ts'
 import { skewMs } from '../timeouts.ts'
+import type { ElectionConfig } from './election-config.ts'
+import type { PublishedRevision } from './informer-lag.ts'
+import { LastingDifference } from './lasting-difference.ts'
+
+/** The metadata of a member, as `ConfigSkew.hide` returns it. */
+interface MetadataWithoutSkew extends NodeMetadata {
+  /** What the member has really published, if a difference is hidden. */
+  readonly published?: NodeMetadata
+}
+
+/** The revisions that `ConfigSkew.hide` has hidden, by peer of `node`. */
+export function toleratedRevisions(
+  node: string,
+  members: ReadonlyMap<string, MetadataWithoutSkew>,
+): ReadonlyMap<string, PublishedRevision> {
+  const revisions = new Map<string, PublishedRevision>()
+  for (const [name, { published }] of members) {
+    if (name === node || !published) continue
+    const revision = decodeRevision(published)
+    if (revision) revisions.set(name, { ...revision, knows: published.knows })
+  }
+  return revisions
+}
 
 /** The last agreement of this node with a peer. */
 interface Agreement {
@@ -11,6 +36,7 @@ interface Agreement {
   endedAt?: number
   changedAt?: number
   knows: string
+  difference?: LastingDifference
 }
 
 /**
@@ -18,11 +44,11 @@ interface Agreement {
  * of an address, and the last to learn of its deletion, would each be its only candidate, and acquire it.
  *
  * A peer that has agreed with this node counts as up to date while both keep receiving changes. It is divergent once the configs
- * differ and either has not changed for `toleratedMs`.
+ * differ and either has not changed for `toleratedMs`, or once a single item has differed for that long.
  */
 export class ConfigSkew implements Disposable {
   readonly #clock: Clock
-  readonly #fetch: (peer: string, digest: string) => boolean
+  readonly #fetch: (peer: string, digest: string) => ElectionConfig | undefined
   readonly #toleratedMs: () => number
   readonly #expiry: Debounce
   readonly #agreements = new Map<string, Agreement>()
@@ -30,12 +56,14 @@ export class ConfigSkew implements Disposable {
   readonly #replaced = new Map<string, { readonly own: NodeMetadata; readonly endedAt: number }>()
   #own: NodeMetadata | undefined
   #changedAt = 0
+  /** Older speakers do not compare items, and all members must find the same peers divergent. */
+  #comparesItems = false
 
-  /** @param fetch returns whether a peer's config has arrived, and requests it otherwise */
+  /** @param fetch returns a config if it is known, and requests it otherwise */
   constructor(
     clock: Clock,
     changed: () => void,
-    fetch: (peer: string, digest: string) => boolean,
+    fetch: (peer: string, digest: string) => ElectionConfig | undefined,
     toleratedMs: () => number = () => skewMs,
   ) {
     this.#toleratedMs = toleratedMs
@@ -55,11 +83,14 @@ export class ConfigSkew implements Disposable {
     for (const [knows, { endedAt }] of this.#replaced)
       if (now >= endedAt + skewMs) this.#replaced.delete(knows)
     for (const name of this.#agreements.keys()) if (!members.has(name)) this.#agreements.delete(name)
+    this.#comparesItems = [...members.values()].every(
+      ({ rules = 0 }) => rules >= protocolVersions.informerRevisions,
+    )
     this.#expiry.cancel()
     return new Map(Array.from(members, ([name, peer]) => [name, this.#withoutSkew(name, peer, own, now)]))
   }
 
-  #withoutSkew(name: string, peer: NodeMetadata, own: NodeMetadata, now: number): NodeMetadata {
+  #withoutSkew(name: string, peer: NodeMetadata, own: NodeMetadata, now: number): MetadataWithoutSkew {
     const { knows } = peer
     const shared = knows === own.knows ? { own } : this.#replaced.get(knows)
     if (shared) this.#agreements.set(name, { ...shared, peer, knows })
@@ -71,7 +102,8 @@ export class ConfigSkew implements Disposable {
     const toleratedMs = this.#toleratedMs()
     const until =
       Math.max(agreement.endedAt, Math.min(this.#changedAt, agreement.changedAt ?? 0)) + toleratedMs
-    if (now >= until && this.#fetch(name, knows)) {
+    const isDivergent = now >= until || this.#hasLastingDifference(name, agreement, own, now)
+    if (isDivergent && this.#fetch(name, knows)) {
       this.#agreements.delete(name)
       return peer
     }
@@ -83,8 +115,20 @@ export class ConfigSkew implements Disposable {
       ...peer,
       knows: own.knows,
       revision: undefined,
+      published: peer,
       ...(peer.subnets && { subnets: new Set([...peer.subnets, ...kept, ...added]) }),
     }
+  }
+
+  #hasLastingDifference(name: string, agreement: Agreement, own: NodeMetadata, now: number): boolean {
+    if (!this.#comparesItems) return false
+
+    agreement.difference ??= new LastingDifference(agreement.endedAt ?? now, digest =>
+      this.#fetch(name, digest),
+    )
+    const sampleAt = agreement.difference.update(own.knows, agreement.knows, now, this.#toleratedMs())
+    if (now < sampleAt) this.#expiry.within(Math.ceil(sampleAt - now))
+    return agreement.difference.isFound
   }
 
   [Symbol.dispose](): void {

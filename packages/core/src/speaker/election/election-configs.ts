@@ -1,11 +1,14 @@
 import type { ClassOptions, NodeMetadata } from '@carillon/model'
-import type { VipSpecs } from '@carillon/model/unstable'
+import { protocolVersions, type VipSpecs } from '@carillon/model/unstable'
 import { better, type Clock, type Logger, type Winner } from '@carillon/runtime'
 import { Debounce, sameList, sameSet, type UnknownRecord } from '@carillon/runtime/unstable'
+import { decodeRevision, type EncodedRevision } from '../../source/list-revision.ts'
 import { isUnconfirmedPeer } from '../inputs/rejoin/rejoin.ts'
+import { toleratedRevisions } from './config-skew.ts'
 import type { ElectionConfig } from './election-config.ts'
 import { type ElectionConfigMessage, readElectionConfigMessage } from './election-config-message.ts'
 import { type ElectionContext, GroupElection } from './group-election.ts'
+import type { PublishedRevision } from './informer-lag.ts'
 import { digestOfItems } from './item-sum.ts'
 import { NewestList, type RevisedList } from './newest-list.ts'
 
@@ -64,6 +67,7 @@ export class ElectionConfigs {
   #own = ''
   #offered = ''
   readonly #newest = new NewestList()
+  #lists: ReadonlyMap<string, RevisedList> = new Map()
   /** The members that have the config of this node. */
   #ownGroup: readonly string[] = []
   #divergence: Divergence = noDivergence
@@ -98,7 +102,7 @@ export class ElectionConfigs {
   update(
     metadataByNode: ReadonlyMap<string, NodeMetadata>,
     context: ElectionContext,
-    revision?: string,
+    revision?: EncodedRevision,
   ): Divergence {
     const { node } = this.#options
     const members = new Map<string, Set<string>>()
@@ -119,7 +123,13 @@ export class ElectionConfigs {
     const candidates = [node, ...metadataByNode.keys()]
     this.#ownGroup = candidates.filter(name => !divergentNodes.has(name))
     const now = this.#options.clock.now()
-    const expiresAt = this.#newest.update(this.#listsOf(metadataByNode, context, revision), now)
+    this.#lists = this.#listsOf(metadataByNode, context, revision)
+    const expiresAt = this.#newest.update(
+      this.#lists,
+      toleratedRevisions(node, metadataByNode),
+      this.#own,
+      now,
+    )
     if (expiresAt !== undefined) this.#updates.within(Math.ceil(expiresAt - now))
     const winners = [...members].flatMap(([digest, names]) => {
       const outsiders = new Set(candidates.filter(name => !names.has(name)))
@@ -147,24 +157,36 @@ export class ElectionConfigs {
   #listsOf(
     metadataByNode: ReadonlyMap<string, NodeMetadata>,
     context: ElectionContext,
-    ownRevision: string | undefined,
+    ownRevision: EncodedRevision | undefined,
   ): ReadonlyMap<string, RevisedList> {
     const { node } = this.#options
+    const hasOlderSpeakers = (context.rules ?? 0) < protocolVersions.informerRevisions
     const lists = new Map<string, RevisedList>()
     for (const [name, metadata] of metadataByNode) {
-      const { knows, revision, drained } = metadata
-      if (name === node || revision === undefined || drained) continue
+      const { knows, drained } = metadata
+      const revision = decodeRevision(metadata)
+      if (name === node || !revision || drained) continue
       // An isolated peer may be unable to serve the addresses that its list would take from their owners.
       if (isUnconfirmedPeer(metadata)) continue
+
       const specs = knows === this.#own ? context.specs : this.#electionOf(knows)?.specsFor(context)
-      if (specs) lists.set(name, { revision, specs })
+      const previous = this.#lists.get(name)
+      if (specs) lists.set(name, { ...revision, knows, specs })
+      // Until its new config arrives, the peer is elected with its previous list, which must stay outdated if it was.
+      else if (!hasOlderSpeakers && previous && previous.knows === this.#last.get(name))
+        lists.set(name, previous)
     }
-    return ownRevision === undefined
-      ? lists
-      : lists.set(node, { revision: ownRevision, specs: context.specs })
+
+    const own = decodeRevision(ownRevision)
+    if (own) lists.set(node, { ...own, knows: this.#own, specs: context.specs })
+
+    // All nodes must compare in the same way: by informer if all of them can, and otherwise by the highest resource version.
+    const informerCounts = new Set(Array.from(lists.values(), ({ informers }) => informers?.length))
+    if (!hasOlderSpeakers && informerCounts.size === 1) return lists
+    return new Map(Array.from(lists, ([name, list]) => [name, { ...list, informers: undefined }]))
   }
 
-  get newestRevision(): string | undefined {
+  get newestRevision(): PublishedRevision | undefined {
     return this.#newest.revision
   }
 

@@ -3,6 +3,7 @@ import { matchesAny, type NodeConditions, type NodeMetadata, type PlanInputs } f
 import { dutyOf, protocolVersions, sameInability, type VipSpecs } from '@carillon/model/unstable'
 import type { Clock, Logger, Membership } from '@carillon/runtime'
 import { sameList, sleep } from '@carillon/runtime/unstable'
+import type { ListRevision } from '../../source/list-revision.ts'
 import type { SourceList } from '../../source/source.ts'
 import { encodeMessage, SpeakerMessages } from '../../speaker-messages.ts'
 import { spanUnassigned } from '../inputs/eligibility/health-ranges.ts'
@@ -15,7 +16,7 @@ import { ElectionConfigs } from './election-configs.ts'
 import type { ElectionContext } from './group-election.ts'
 import { ExactMetadata } from './metadata/exact-metadata.ts'
 import { type FittedMetadata, fitMetadata } from './metadata/fit-metadata.ts'
-import { isNewer } from './newest-list.ts'
+import { isRevisionDue } from './revision-due.ts'
 
 export interface MetadataExchangeOptions {
   readonly node: string
@@ -78,8 +79,8 @@ export class MetadataExchange {
     const send = (member: string, message: ElectionConfigMessage): void =>
       void membership?.send?.(member, encodeMessage(message))
     this.#configs = new ElectionConfigs({ node, clock, log, standalone, classes, send, changed })
-    this.#exact = new ExactMetadata(clock, (peer, digest) => this.#configs.find(peer, digest), changed)
-    const fetch = (peer: string, digest: string): boolean => this.#configs.find(peer, digest) !== undefined
+    const fetch = (peer: string, digest: string) => this.#configs.find(peer, digest)
+    this.#exact = new ExactMetadata(clock, fetch, changed)
     this.#skew = new ConfigSkew(clock, changed, fetch, () => this.#toleratedSkewMs)
     if (membership) SpeakerMessages.of(membership).on('view', message => this.#configs.receive(message))
   }
@@ -117,7 +118,8 @@ export class MetadataExchange {
     const spansRanges = hasOlderPeers && conditions.unserved !== undefined
     const inputs = [conditions, config.digest, inHoldDown, hasOlderPeers, spansRanges && specs]
     const before = this.#published?.metadata
-    if (!before || !sameList(inputs, this.#publishedFor) || this.#isRevisionDue(before)) {
+    const hasChanged = !before || !sameList(inputs, this.#publishedFor)
+    if (hasChanged || isRevisionDue(this.#options.list, before, peers, this.#configs.newestRevision)) {
       const vips = (): readonly string[] =>
         [...specs.values()].flatMap(({ assignment }) => assignment.addresses)
       const complete: NodeMetadata = {
@@ -125,6 +127,7 @@ export class MetadataExchange {
         ...(spansRanges ? spanUnassigned(conditions, vips) : conditions),
         knows: config.digest,
         revision: this.#options.list?.revision,
+        informers: this.#options.list?.informers,
         run: this.#options.run,
         ...(spread && { spread }),
         ...(sticky && { sticky }),
@@ -142,25 +145,13 @@ export class MetadataExchange {
     membership?.takePart?.(!(mayHaveMetalLbPeers && risksWrongElection(ownConfig, labels, conditions)))
   }
 
-  /** Each status write raises the revision, so it is published without a new config only if it decides which list is newer. */
-  #isRevisionDue({ knows, revision }: NodeMetadata): boolean {
-    const { list, peers } = this.#options
-    if (list?.revision === revision) return false
-    return (
-      isNewer(revision, list?.revision) ||
-      [...peers.metadataByNode().values()].some(
-        peer => peer.knows !== knows && isNewer(peer.revision, revision),
-      )
-    )
-  }
-
   /** Removes the addresses that a newer address list has deleted or changed. Call it after `update`. */
   withoutOutdated(specs: VipSpecs): VipSpecs {
     return this.#configs.current(specs)
   }
 
   /** The revision that outdates addresses of this node, if any does. */
-  get newestRevision(): string | undefined {
+  get newestRevision(): ListRevision | undefined {
     return this.#configs.newestRevision
   }
 
@@ -199,7 +190,8 @@ export class MetadataExchange {
         inabilities: this.#conditions,
         rules: protocolVersion,
       },
-      this.#options.list?.revision,
+      // The peers compare the published revisions of the informers, so this node does too.
+      { revision: this.#options.list?.revision, informers: this.#published?.metadata.informers },
     )
     this.#waiting = divergence.waiting || this.#exact.isWaiting
     const { divergentNodes, rivals } = divergence

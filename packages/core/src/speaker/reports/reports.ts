@@ -160,7 +160,7 @@ export class Reports implements Disposable {
     journal.failoverMetrics.endPlan()
     this.#preferredHosts?.update(vips, alive ?? [this.#options.node])
     this.faultMonitor.update(plan)
-    this.#outdated.update(reconciler.outdated, this.#options.source.addressList?.revision)
+    this.#outdated.update(reconciler.outdated, this.#options.source.addressList)
     journal.failoverLog.end()
     this.metrics.update(plan.pools, announcers)
   }
