@@ -79,7 +79,7 @@ export type AddressEntry<Data = unknown> = VirtualAddress<Data> | VirtualAddress
 export interface ListOptions {
   /**
    * An integer that grows with each version of the list, such as a Kubernetes `resourceVersion`. A node with an older list
-   * releases the entries that a newer list has deleted or changed.
+   * releases the entries that a newer list has deleted or changed. A revision from `followInformer` is compared for each informer.
    * @default none: an address is announced for as long as any node lists it
    */
   readonly revision?: number | bigint | string | undefined
