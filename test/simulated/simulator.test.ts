@@ -16,6 +16,14 @@ it('300 seeds violate no invariant, replay identically, need only the pinned exc
   expect(Number(/^Excused +([\d.]+) %/m.exec(stderr)?.[1])).toBeLessThanOrEqual(22.7)
 })
 
+it.each([931_809, 1_151_052, 1_420_248, 1_430_275])(
+  'a standby whose only announcement was lost needs the exception for a quiet segment (seed %i)',
+  async seed => {
+    const { violations, exceptions } = await play(generate(seed))
+    expect([...violations, ...exceptions]).toEqual(['quietSegment'])
+  },
+)
+
 it('a replay prints the same timeline in another process', async () => {
   const { timeline } = await play(generate(7), true)
   expect(simulate('replay', '7', '--logs').stdout.trimEnd().split('\n').slice(1)).toEqual(timeline)

@@ -101,6 +101,30 @@ function losesLinkChecks(situation: Situation, fault: Fault): boolean {
 const knowsGateway = ({ gateway, defaultRoute }: Scenario): boolean =>
   gateway === true || defaultRoute === true
 
+/** The faults during which a node's frames are lost although it has a carrier. */
+const mutingFaults: readonly Fault['kind'][] = ['dropOutbound', 'isolate', 'blockedPort']
+
+/**
+ * The owner in a pair has failed while the standby could not send, so the standby's single announcement was lost.
+ * The standby can send again, but receives no frame that would show it.
+ */
+function hasLostItsAnnouncement(situation: Situation, scenario: Scenario): boolean {
+  const hasRequests = scenario.busy || scenario.resolveMs
+  if (scenario.nodes !== 2 || knowsGateway(scenario) || hasRequests) return false
+
+  const { eligible, isolated } = situation.from('lan')
+  const [standby, other] = eligible
+  if (!standby || other || !isolated.includes(standby)) return false
+
+  const ownerFaults = situation.faults.filter(({ node }) => nameOf(node) !== standby.name)
+  const mutePeriods = scenario.faults.filter(
+    ({ kind, node }) => nameOf(node) === standby.name && mutingFaults.includes(kind),
+  )
+  return ownerFaults.some(failure =>
+    mutePeriods.some(({ at, ms }) => at < failure.at + verifyMs && failure.at < at + ms),
+  )
+}
+
 /** The faults that the nodes must react to. */
 const failuresOf = ({ recent }: Situation): readonly Fault[] =>
   recent.filter(({ kind }) => kind !== 'edit' && kind !== 'overload')
@@ -161,6 +185,12 @@ export const cases: readonly Case[] = [
     during: outages,
     after: moves,
     applies: situation => situation.faults.some(fault => losesLinkChecks(situation, fault)),
+  },
+  {
+    name: 'quietSegment',
+    // Clients wait until they send a request. The standby must still hold the VIP.
+    during: ['staleCache'],
+    applies: (situation, { scenario }) => hasLostItsAnnouncement(situation, scenario),
   },
   {
     name: 'unnoticedOutage',
