@@ -20,17 +20,17 @@ export function concerns({ before, after }: Effect, address: string): boolean {
 
 /** Whether a change is a reason for this move: it makes the source worse, or the target better. */
 export function isCause(
-  { before, after }: Effect,
+  { change, before, after }: Effect,
   { source, target }: Move,
   { address, scenario }: VipHistory,
 ): boolean {
   const targetFitness = fitnessOf(after, address, target)
   if (targetFitness === fitness.ineligible) return false
 
-  // A new key inherits nothing, so its election is a new one.
+  // A new entry has a new election. Another name for the same entry is no reason to move its VIP.
   const oldEntry = before.entries.get(address)
   const newEntry = after.entries.get(address)
-  if (oldEntry?.key !== newEntry?.key) return true
+  if (oldEntry?.key !== newEntry?.key && change.action.kind !== 'rename') return true
 
   const hasTargetImproved = targetFitness > fitnessOf(before, address, target)
   if (source === undefined || source === target) return hasTargetImproved

@@ -10,8 +10,8 @@ import type { Span, VipHistory } from './vip-history.ts'
 type Condition = (span: Span, vip: VipHistory) => boolean
 
 function hasEligibleNode({ phase }: Span, { address }: VipHistory): boolean {
-  return nodeNames.some(node =>
-    phase.worlds.every(world => fitnessOf(world, address, node) > fitness.ineligible),
+  return phase.worlds.every(world =>
+    nodeNames.some(node => fitnessOf(world, address, node) > fitness.ineligible),
   )
 }
 
@@ -62,10 +62,18 @@ const anycastLimits: readonly Limit[] = [
 ]
 
 const layer2Limits: readonly Limit[] = [
-  { rule: 'gap', maxMs: handoverMs, condition: (span, vip) => span.holders.length === 0 && hasEligibleNode(span, vip) },
+  {
+    rule: 'gap',
+    maxMs: handoverMs,
+    condition: (span, vip) => span.holders.length === 0 && hasEligibleNode(span, vip),
+  },
   { rule: 'overlap', maxMs: handoverMs, condition: span => span.holders.length > 1 },
   { rule: 'wrongOwner', maxMs: handoverMs, condition: hasWrongOwner },
-  { rule: 'blackHole', maxMs: handoverMs, condition: (span, vip) => !span.isAccepted && hasEligibleNode(span, vip) },
+  {
+    rule: 'blackHole',
+    maxMs: handoverMs,
+    condition: (span, vip) => !span.isAccepted && hasEligibleNode(span, vip),
+  },
   // The client loses nothing while the previous owner still accepts its traffic. Afterwards, `blackHole` applies.
   { rule: 'staleCache', maxMs: lingerMs, condition: hasStaleCache },
 ]
