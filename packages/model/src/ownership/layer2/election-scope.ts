@@ -7,7 +7,7 @@ export interface ElectionScope {
   readonly ads: readonly Layer2Ad[]
   /** The only eligible nodes; undefined: no such restriction. */
   readonly locals: ReadonlySet<string> | undefined
-  /** Those of `locals` whose endpoints all terminate. They rank below all other nodes. */
+  /** Those of `locals` that are only a fallback, because their endpoints terminate or wait for kube-proxy. */
   readonly terminating?: ReadonlySet<string> | undefined
   /** Nodes with local endpoints for every Service on a shared address. They outrank the other nodes. */
   readonly servingAll: ReadonlySet<string> | undefined

@@ -23,7 +23,7 @@ export interface NodeTraits {
   readonly address: Readonly<AddressTraits>
   /** For the other address of a dual-stack pair. */
   readonly twin: Readonly<AddressTraits>
-  /** All endpoints on the node are terminating. */
+  /** All endpoints on the node are terminating, or wait for kube-proxy. */
   readonly isTerminating: boolean
   /** The node is starting or rejoining, and has not caught up yet. */
   readonly isRejoining: boolean

@@ -11,12 +11,12 @@ type Row<Subject> = readonly [name: string, isMet: (subject: Subject) => boolean
 /** How well a node can serve an address. */
 // biome-ignore format: a table
 const fitnessRows: readonly Row<NodeTraits>[] = [
-  ['has a ready endpoint',      node => !node.isTerminating],
   ['has caught up',             node => !node.isRejoining],
   ['has a working link',        node => !node.address.isLinkDown],
   ['passes the health check',   node => !node.address.isUnhealthy],
   ['replies to its peers',      node => !node.address.isSuppressed],
   ['is in the subnet',          node => node.address.isInSubnet],
+  ['has a ready endpoint',      node => !node.isTerminating],
   // These two keep the addresses of a dual-stack pair on one node.
   ['can serve the twin',        ({ twin }) => !twin.isLinkDown && !twin.isUnhealthy && !twin.isSuppressed],
   ['is in the subnet of twin',  ({ twin }) => twin.isInSubnet],
@@ -53,7 +53,7 @@ export const preferenceLevels: number = 2 ** 24
  * Ranks a node for an address or a sync group. Returns its score, or undefined if the node is ineligible. From most to least significant:
  *
  * 1. Eligibility: `isCandidate`.
- * 2. Fitness: endpoints, links, health and subnets.
+ * 2. Fitness: links, health, subnets and endpoints.
  * 3. Precedence: the last healthy owner, and the hold-down.
  * 4. Preference, which does not displace a sticky owner.
  *
