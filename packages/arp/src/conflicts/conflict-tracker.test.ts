@@ -35,6 +35,17 @@ describe('ConflictTracker', () => {
     expect(defended).toEqual([DEFEND_AFTER_MS])
   })
 
+  it('defends once, without delay, when the claimant has released the address', () => {
+    const { clock, claim, watch, owned, defended } = setUp()
+    claim()
+    clock.advance(50)
+    watch.recheck(owned)
+    clock.advance(50)
+    watch.recheck(owned)
+    clock.advance(60_000)
+    expect(defended).toEqual([50])
+  })
+
   it('does not report a claim that preceded a recheck', () => {
     const { clock, claim, watch, owned, reported } = setUp()
     claim()

@@ -128,6 +128,10 @@ export class ConflictTracker {
     const conflict = this.#ongoing.get(owned)
     if (!conflict) return
 
+    // The peer's last announcement may have crossed that of this node, and the peer is about to stop accepting the traffic.
+    const isUndefended = conflict.defendedAt === undefined || conflict.defendedAt < conflict.lastSeen
+    if (isUndefended) this.#defend(owned, conflict)
+
     const wasReported = conflict.reportedAt !== undefined
     // A probe is already testing this claim, and only another claim can lead to a report.
     if (!wasReported && conflict.probedAt !== undefined) return
