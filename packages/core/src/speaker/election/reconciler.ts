@@ -18,6 +18,7 @@ import type { SpeakerOptions } from '../options.ts'
 import type { SpeakerEvent } from '../reports/history.ts'
 import type { Messages } from '../reports/messages.ts'
 import { subnetProblems } from '../reports/subnet-problems.ts'
+import { EarlyOwners } from './early-owners.ts'
 import { MetadataExchange } from './metadata-exchange.ts'
 import type { OutdatedList } from './newest-list.ts'
 import { SharedFlag, spreadFlag, stickyFlag, vrrpFlag } from './shared-flag.ts'
@@ -69,6 +70,7 @@ export class Reconciler implements Disposable {
   readonly #conditions: LocalConditions
   readonly #metadata: MetadataExchange
   readonly #stickyOwners: StickyOwners | undefined
+  readonly #earlyOwners = new EarlyOwners()
   readonly #spreadFlag: SharedFlag | undefined
   readonly #stickyFlag: SharedFlag | undefined
   readonly #vrrpFlag: SharedFlag | undefined
@@ -77,8 +79,9 @@ export class Reconciler implements Disposable {
   readonly #unreported: UnreportedChecks
   /** Present only with both sticky ownership and health checks. */
   readonly #peerHealth: PeerHealth | undefined
-  /** Undefined while the latest plan lacks outdated or unreported addresses, whose health checks still count. */
-  #completePlan: Plan | undefined
+  #plan: Plan | undefined
+  /** False while the plan lacks outdated or unreported addresses. */
+  #isPlanComplete = true
   /** The arguments of the latest `update`. */
   #latest: { readonly vips: Vips; readonly suppressed: ReadonlySet<string> } | undefined
   #outdated: OutdatedList | undefined
@@ -100,7 +103,7 @@ export class Reconciler implements Disposable {
       isSticky: Boolean(sticky),
       peers,
       rollout: this.#rollout,
-      holdersOf: address => this.#completePlan && (this.#completePlan.addresses.get(address)?.services ?? []),
+      holdersOf: address => this.#holdersOf(address),
       changed: replan,
     })
     this.#peerHealth = sticky && options.health ? new PeerHealth(clock, peers, changed) : undefined
@@ -252,12 +255,14 @@ export class Reconciler implements Disposable {
       nodeAddresses,
       ...common,
       ...fromPeers,
+      ...this.#rivalsWithEarlyOwners(),
       standalone,
       ignoreExcludeLb,
       isIsolated: this.#context.rejoin.policy.isIsolated,
     }
     const plan = this.#engine.apply(inputs)
-    this.#completePlan = inputs.specs === specs ? plan : undefined
+    this.#plan = plan
+    this.#isPlanComplete = inputs.specs === specs
     const { newestRevision } = this.#metadata
     this.#outdated = current === specs ? undefined : { specs, current, newestRevision }
     if (plans.hasSubscribers)
@@ -277,6 +282,18 @@ export class Reconciler implements Disposable {
       // MetalLB's election has no priorities.
       ...(!isCompatibilityMode && { suppressed, cordoned }),
     })
+  }
+
+  /** Undefined while the plan lacks addresses, whose health checks still count. */
+  #holdersOf(address: string): readonly string[] | undefined {
+    return this.#isPlanComplete ? (this.#plan?.addresses.get(address)?.services ?? []) : undefined
+  }
+
+  #rivalsWithEarlyOwners(): Pick<PlanInputs, 'rivals'> {
+    if (!this.#stickyOwners) return {}
+    const peersAhead = this.#rollout.peersAhead(this.#divergentNodes)
+    const rivals = this.#earlyOwners.addTo(this.#rivals, this.#stickyOwners.byAddress, this.#plan, peersAhead)
+    return rivals ? { rivals } : {}
   }
 
   /**

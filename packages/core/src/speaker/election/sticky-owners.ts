@@ -137,6 +137,8 @@ export class StickyOwners {
   /** After an outage, both sides decide before a rejoining node announces. */
   get #challengeDelayMs(): number {
     if (this.#claims.isDefending) return 0
+    // This node has no clients to keep yet, and both nodes announce for as long as it waits.
+    if (this.#claims.areChallengesFresh) return settleMs / 3
     return this.#wasIsolated || this.#context.clock.now() - this.#outageAt < settleMs
       ? settleMs / 3
       : settleMs

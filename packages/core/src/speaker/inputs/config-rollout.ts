@@ -1,9 +1,6 @@
 import { protocolVersions } from '@carillon/model/unstable'
 import type { Peers } from './peers.ts'
 
-/** The number of this node's earlier configs that it recognizes in a peer's metadata. */
-const maxRemembered = 64
-
 /**
  * Tracks how far the peers are behind this node while an edit reaches them one by one. A node publishes the hash of its election config
  * together with the health of that config's addresses, so a peer that is behind has not reported on a new address yet.
@@ -31,18 +28,30 @@ export class ConfigRollout {
     return this.#slowest >= generation
   }
 
-  /** @param digest the hash of this node's election config */
-  update(digest: string, divergentNodes: ReadonlySet<string>): void {
-    if (this.#generations.get(digest) !== this.#generation) this.#begin(digest)
-    // A rollout that has ended stays so, which saves an idle cluster the pass over its members.
-    if (this.#slowest < this.#generation) this.#slowest = this.#slowestPeer(divergentNodes)
+  /** The peers with a config that this node is probably about to get. */
+  peersAhead(divergentNodes: ReadonlySet<string>): ReadonlySet<string> {
+    const ahead = new Set<string>()
+    for (const member of this.#peers.others()) {
+      const metadata = this.#peers.metadataOf(member)
+      if (!metadata || metadata.drained || divergentNodes.has(member.name)) continue
+      if (!this.#generations.has(metadata.knows)) ahead.add(member.name)
+    }
+    return ahead
   }
 
-  #begin(digest: string): void {
-    this.#generation++
-    this.#generations.set(digest, this.#generation)
+  /** @param digest the hash of this node's election config */
+  update(digest: string, divergentNodes: ReadonlySet<string>): void {
+    if (this.#generations.get(digest) !== this.#generation) {
+      this.#generation++
+      this.#generations.set(digest, this.#generation)
+    }
+    // A rollout that has ended stays so, which saves an idle cluster the pass over its members.
+    if (this.#slowest === this.#generation) return
+    this.#slowest = this.#slowestPeer(divergentNodes)
+
+    // A peer that publishes one of these configs again is ahead: an edit has been undone.
     for (const [hash, generation] of this.#generations)
-      if (generation <= this.#generation - maxRemembered) this.#generations.delete(hash)
+      if (generation < this.#slowest) this.#generations.delete(hash)
   }
 
   #slowestPeer(divergentNodes: ReadonlySet<string>): number {
