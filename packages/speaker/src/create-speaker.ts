@@ -57,7 +57,7 @@ export interface CreateSpeakerOptions<Data = unknown>
       sticky: boolean
       /** Spreads addresses evenly over the nodes. Every node needs this option. */
       spread: boolean
-      /** Preemption delay: milliseconds for which this node has the lowest priority after it joins. @default 0 */
+      /** Preemption delay: milliseconds for which this node takes no address from a healthy owner after it joins. @default 0 */
       holdDownMs: number
       /** Whether a node that reaches no peer announces all addresses, or none. @default 'announce' */
       whenIsolated: 'announce' | 'silent'

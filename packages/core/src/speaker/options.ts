@@ -61,7 +61,7 @@ export interface SpeakerOptions {
    */
   readonly avoidCordoned?: boolean
   /**
-   * Preemption delay: milliseconds for which this node has the lowest priority after joining or rejoining the
+   * Preemption delay: milliseconds for which this node takes no address from a healthy owner after joining or rejoining the
    * cluster. The node publishes its hold-down, so peers need not have the same setting.
    * @default 0
    */

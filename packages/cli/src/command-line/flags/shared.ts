@@ -135,7 +135,7 @@ export const announcingFlags = {
   },
   holdDown: {
     value: '<ms>',
-    description: 'time before a node that rejoins can be elected again (default: 0)',
+    description: 'time before a node that rejoins takes VIPs from a healthy owner (default: 0)',
     type: 'count',
   },
   sticky: {
