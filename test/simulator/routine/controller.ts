@@ -42,12 +42,14 @@ export class Controller implements Instance {
     this.speaker.setNodes(nodeNames.map(name => ({ name, labels: { zone: zones[name] ?? '' } })))
   }
 
-  #toAddressEntry({ zone, check, ...fields }: Entry): AddressEntry {
-    return {
+  #toAddressEntry({ addresses, zone, check, ...fields }: Entry): AddressEntry {
+    const options = {
       ...fields,
       nodeSelector: zone === undefined ? undefined : { zone },
       healthCheck: check === undefined ? undefined : this.#healthCheck(check),
     }
+    if (addresses.length > 1) return { ...options, addresses }
+    return { ...options, address: addresses[0] as string }
   }
 
   #healthCheck(name: string): HealthCheck {

@@ -27,10 +27,11 @@ export function isCause(
   const targetFitness = fitnessOf(after, address, target)
   if (targetFitness === fitness.ineligible) return false
 
-  // A new entry has a new election. Another name for the same entry is no reason to move its VIP.
+  // A new entry has a new election. So has a renamed group, because a group is elected by the hash of its key.
   const oldEntry = before.entries.get(address)
   const newEntry = after.entries.get(address)
-  if (oldEntry?.key !== newEntry?.key && change.action.kind !== 'rename') return true
+  const keepsElection = change.action.kind === 'rename' && newEntry?.addresses.length === 1
+  if (oldEntry?.key !== newEntry?.key && !keepsElection) return true
 
   const hasTargetImproved = targetFitness > fitnessOf(before, address, target)
   if (source === undefined || source === target) return hasTargetImproved
