@@ -70,6 +70,13 @@ describe('a move', () => {
     ])
   })
 
+  it('to an unhealthy node that joins is needless, unless the owner has never been healthy either', () => {
+    const join: Step = { kind: 'start', node: 'b' }
+    const moves = [move(2500, 'a', 'b')]
+    expect(verdict([fail('a'), join], moves, { nodes: ['a'], failing: ['http@b'] })).toEqual(['needlessMove'])
+    expect(verdict([join], moves, { nodes: ['a'], failing: ['http@a', 'http@b'] })).toEqual([])
+  })
+
   it('may follow a join, except with sticky', () => {
     const join: Step = { kind: 'start', node: 'd' }
     expect(verdict([join], [move(1200, 'a', 'd')])).toEqual([])

@@ -48,12 +48,17 @@ export function exceptionAt({ address, scenario }: VipHistory, { effects }: Phas
   return undefined
 }
 
-/** With `spread`, each change may move any VIP once, to a healthy node. */
-export function mayRebalance({ address, scenario }: VipHistory, { phase, source, target }: Move): boolean {
+/** With `spread`, each change may move any VIP once. A healthy owner, or the last one, yields only to a healthy node. */
+export function mayRebalance(
+  { address, scenario }: VipHistory,
+  { phase, source, target, wasSourceHealthy }: Move,
+): boolean {
   if (!scenario.spread) return false
   // One change must have taken the VIP from this node, and another must have returned it.
   if (source === target && phase.pending.length < 2) return false
-  return phase.worlds.some(world => fitnessOf(world, address, target) === fitness.healthy)
+
+  const required = wasSourceHealthy ? fitness.healthy : fitness.unhealthy
+  return phase.worlds.some(world => fitnessOf(world, address, target) >= required)
 }
 
 /** The transients that may explain a condition in this span. */

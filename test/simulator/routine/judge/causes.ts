@@ -10,6 +10,8 @@ export interface Move {
   /** The previous owner. Equals `target` if that node has released the VIP and acquired it again. */
   readonly source: string | undefined
   readonly target: string
+  /** Whether the source has been healthy since it acquired the VIP, which makes it the last healthy owner. */
+  readonly wasSourceHealthy: boolean
 }
 
 /** Whether a change edits the VIP's entry, or changes the fitness of a node for the VIP. */
@@ -21,7 +23,7 @@ export function concerns({ before, after }: Effect, address: string): boolean {
 /** Whether a change is a reason for this move: it makes the source worse, or the target better. */
 export function isCause(
   { change, before, after }: Effect,
-  { source, target }: Move,
+  { source, target, wasSourceHealthy }: Move,
   { address, scenario }: VipHistory,
 ): boolean {
   const targetFitness = fitnessOf(after, address, target)
@@ -46,8 +48,8 @@ export function isCause(
   const isSourceHeldDown = Boolean(scenario.holdDownMs) && after.heldDown.has(source)
   if (scenario.sticky && !isSourceHeldDown) return false
   if (String(oldEntry?.preferredNodes) !== String(newEntry?.preferredNodes)) return true
-  // If the check fails everywhere, the owner stays.
-  if (targetFitness === fitness.unhealthy) return false
+  // If the check fails everywhere, the last healthy owner stays.
+  if (targetFitness === fitness.unhealthy && wasSourceHealthy) return false
 
   const hasHoldDownEnded = before.heldDown.has(target) && !after.heldDown.has(target)
   return hasTargetImproved || hasHoldDownEnded

@@ -1,20 +1,26 @@
 import type { Change } from '../history.ts'
+import { fitness, fitnessOf } from '../world.ts'
 import { exceptionAt, mayRebalance } from './allowances.ts'
 import { concerns, isCause, type Move } from './causes.ts'
 import type { Finding, Rule } from './finding.ts'
 import type { VipHistory } from './vip-history.ts'
 
 /** If a second holder appears and then releases the VIP, that is two moves. */
-function* movesOf({ spans }: VipHistory): Generator<Move> {
+function* movesOf({ address, spans }: VipHistory): Generator<Move> {
   let owner = spans[0]?.holders.at(-1)
   let source = owner
+  let wasSourceHealthy = false
   for (const { from, phase, holders } of spans) {
     const target = holders.at(-1)
     if (target !== undefined && target !== owner) {
-      yield { at: from, phase, source, target }
+      yield { at: from, phase, source, target, wasSourceHealthy }
       source = target
+      wasSourceHealthy = false
     }
     owner = target
+    if (target === undefined) continue
+
+    wasSourceHealthy ||= phase.worlds.every(world => fitnessOf(world, address, target) === fitness.healthy)
   }
 }
 
