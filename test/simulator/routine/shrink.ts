@@ -26,7 +26,7 @@ function* fewerEntries(scenario: Scenario): Generator<Scenario> {
 }
 
 function* fewerNodes(scenario: Scenario): Generator<Scenario> {
-  for (const nodes of sublists(scenario.nodes)) if (nodes.length >= 2) yield { ...scenario, nodes }
+  for (const nodes of sublists(scenario.nodes)) yield { ...scenario, nodes }
 }
 
 function* fewerFailures(scenario: Scenario): Generator<Scenario> {
@@ -69,6 +69,9 @@ const reductions: readonly Reduction[] = [
 ]
 
 function isValid(scenario: Scenario): boolean {
+  // The initial nodes are the gossip seeds, and a node that restarts needs one other than itself.
+  if (scenario.nodes.length < 2) return false
+
   let world = initialWorld(scenario)
   for (const step of scenario.steps) {
     if (!isPossible(world, step)) return false
