@@ -468,6 +468,7 @@ export class Speaker implements AsyncDisposable {
    */
   prepareShutdown(shutdown?: Shutdown): void {
     this.#isShuttingDown = true
+    this.#reconciler.prepareShutdown()
     this.#ownerChecks.prepareShutdown()
     this.#reports.faultMonitor.prepareShutdown()
     this.#reports.outcomes[Symbol.dispose]()

@@ -335,6 +335,11 @@ export class Reconciler implements Disposable {
     this.#context.changed()
   }
 
+  /** A node that leaves must not defend its sticky claims against its successors, because the defence would take effect on its return. */
+  prepareShutdown(): void {
+    this.#stickyOwners?.setEnabled(false)
+  }
+
   [Symbol.dispose](): void {
     this.#stickyOwners?.[Symbol.dispose]()
     this.#spreadFlag?.[Symbol.dispose]()
