@@ -66,7 +66,10 @@ export function localOutcomeReader({
       // A route counts only once a router has it.
       const acquires =
         outcome.state === 'announced' || (outcome.state === 'pending' && !found.advertisement.options.peers)
-      const acquired = acquires && !isArriving ? ownKeys : ownKeys.filter(key => before?.keys.includes(key))
+      const acquired =
+        acquires && !isArriving && !isDraining(found)
+          ? ownKeys
+          : ownKeys.filter(key => before?.keys.includes(key))
       if (isOwn && acquired.length > 0)
         keys = keys === noKeys ? acquired : [...new Set([...keys, ...acquired])]
       const known = worst[protocol]
@@ -93,6 +96,12 @@ export function localOutcomeReader({
     // A leading spread would give each outcome its own hidden class in V8.
     return outcome && { keys, ...outcome }
   }
+}
+
+/** A route that is being drained keeps its keys, but gets no new one, because its node is ineligible. */
+function isDraining({ advertisement }: Announcement): boolean {
+  const peers = (advertisement.options.peers ?? []) as readonly PeerRoute[]
+  return peers.some(({ gracefulShutdown }) => gracefulShutdown)
 }
 
 /** The worse outcome of the two protocols. */
