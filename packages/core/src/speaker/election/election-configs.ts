@@ -10,6 +10,7 @@ import { type ElectionConfigMessage, readElectionConfigMessage } from './electio
 import { type ElectionContext, GroupElection } from './group-election.ts'
 import type { PublishedRevision } from './informer-lag.ts'
 import { digestOfItems } from './item-sum.ts'
+import { JoiningNodes } from './joining-nodes.ts'
 import { NewestList, type RevisedList } from './newest-list.ts'
 
 export interface ElectionConfigsOptions {
@@ -67,6 +68,7 @@ export class ElectionConfigs {
   #own = ''
   #offered = ''
   readonly #newest = new NewestList()
+  readonly #joining = new JoiningNodes()
   #lists: ReadonlyMap<string, RevisedList> = new Map()
   /** The members that have the config of this node. */
   #ownGroup: readonly string[] = []
@@ -179,6 +181,13 @@ export class ElectionConfigs {
 
     const own = decodeRevision(ownRevision)
     if (own) lists.set(node, { ...own, knows: this.#own, specs: context.specs })
+
+    const joining = this.#joining.update(metadataByNode, this.#options.clock.now())
+    // Older speakers let a joining node outdate its peers at once.
+    for (const [name, countsFrom] of hasOlderSpeakers ? [] : joining) {
+      const list = lists.get(name)
+      if (list) lists.set(name, { ...list, countsFrom })
+    }
 
     // All nodes must compare in the same way: by informer if all of them can, and otherwise by the highest resource version.
     const informerCounts = new Set(Array.from(lists.values(), ({ informers }) => informers?.length))

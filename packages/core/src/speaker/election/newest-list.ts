@@ -5,6 +5,8 @@ import { InformerLag, type PublishedRevision } from './informer-lag.ts'
 /** The address list of a node. */
 export interface RevisedList extends PublishedRevision {
   readonly specs: VipSpecs
+  /** Before this time, the list outdates no other list; see `JoiningNodes`. */
+  readonly countsFrom?: number
 }
 
 /** The list of this node, while a newer list has deleted or changed some of its addresses. */
@@ -81,6 +83,9 @@ export class NewestList {
       this.#revisions.set(node, { revision, informers })
     }
 
+    const waiting = [...candidates].filter(([, { countsFrom = now }]) => countsFrom > now)
+    for (const [node] of waiting) candidates.delete(node)
+
     this.#newest = this.#select(candidates, tolerated, now)
     if (this.#newest?.specs !== before?.specs) this.#filtered = new WeakMap()
     this.#lists = lists
@@ -88,7 +93,8 @@ export class NewestList {
 
     const isOrphaned = this.#newest !== undefined && ![...lists.values()].includes(this.#newest)
     this.#expiresAt = isOrphaned ? (this.#expiresAt ?? now + orphanedListMs) : undefined
-    const next = Math.min(this.#expiresAt ?? Infinity, ...this.#lag.deadlines(now))
+    const starts = waiting.flatMap(([, { countsFrom }]) => countsFrom ?? [])
+    const next = Math.min(this.#expiresAt ?? Infinity, ...starts, ...this.#lag.deadlines(now))
     return next === Infinity ? undefined : next
   }
 
