@@ -22,6 +22,9 @@ export const refutationMs = 1000
 /** Time after a partition or a suspicion in which a sticky owner defends its addresses against a takeover. */
 export const defenceMs = 3000
 
+/** How long a sticky owner waits before it decides a challenge. Both nodes announce meanwhile, and an overlap may last 100 ms. */
+export const challengeMs = 80
+
 /** Time for a peer that was declared dead to withdraw this node's addresses, before this node re-announces. */
 export const reannounceMs = 300
 

@@ -1,5 +1,5 @@
 import { type Clock, canonicalAddress } from '@carillon/runtime'
-import { defenceMs, handoverMs, reannounceMs } from '../timeouts.ts'
+import { defenceMs, reannounceMs } from '../timeouts.ts'
 
 /** A node's published statement that it owns an address. */
 export interface OwnershipClaim {
@@ -126,14 +126,6 @@ export class OwnershipClaims {
   /** Whether this node has just outbid a challenger. */
   get isDefending(): boolean {
     return this.#clock.now() - this.#defendedAt <= defenceMs
-  }
-
-  /** Whether all challenged claims have only just been made, as when two nodes with different views are elected at the same moment. */
-  get areChallengesFresh(): boolean {
-    const now = this.#clock.date().getTime()
-    return [...this.#challenges.values()].every(
-      ({ address }) => now - (this.#claims.get(address)?.since ?? 0) <= handoverMs,
-    )
   }
 
   /** The nodes whose claims wait for `settle`. */

@@ -7,7 +7,7 @@ import { type Outgoing, PeerDelivery } from '../../peer-delivery.ts'
 import type { HeldVips } from '../announcers/held-vips.ts'
 import type { UplinkMonitor } from '../inputs/links/uplink-monitor.ts'
 import type { Rejoin } from '../inputs/rejoin/rejoin.ts'
-import { defenceMs, settleMs } from '../timeouts.ts'
+import { challengeMs, defenceMs, settleMs } from '../timeouts.ts'
 import {
   decodeClaims,
   type Evidence,
@@ -137,11 +137,9 @@ export class StickyOwners {
   /** After an outage, both sides decide before a rejoining node announces. */
   get #challengeDelayMs(): number {
     if (this.#claims.isDefending) return 0
-    // This node has no clients to keep yet, and both nodes announce for as long as it waits.
-    if (this.#claims.areChallengesFresh) return settleMs / 3
     return this.#wasIsolated || this.#context.clock.now() - this.#outageAt < settleMs
       ? settleMs / 3
-      : settleMs
+      : challengeMs
   }
 
   #settle(): void {
