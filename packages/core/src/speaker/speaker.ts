@@ -453,11 +453,15 @@ export class Speaker implements AsyncDisposable {
   /**
    * Moves BGP traffic to other nodes before a shutdown: announces the routes with GRACEFUL_SHUTDOWN (RFC 8326) for
    * `bgpDrainTimeMs`, and withdraws them. With a `delivery`, it then waits a second for the routers to converge.
+   * Peers take over the layer 2 addresses meanwhile.
    *
    * Peers with graceful restart keep their routes, unless the host stops or the speaker has a `delivery`. Resolves at once if no
    * peer has routes to lose. Call it before `prepareShutdown`.
    */
   drainRoutes(shutdown: Shutdown = {}): Promise<void> {
+    this.#reconciler.isStopping = true
+    // The drain may have begun earlier, and then causes no plan itself.
+    this.#schedule()
     return this.#announcers.drainRoutes(shutdown)
   }
 

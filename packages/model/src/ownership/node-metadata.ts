@@ -48,6 +48,8 @@ export interface NodeConditions {
   readonly last?: true
   /** The node is `held` because it is starting or rejoining, and not only for the preemption delay that follows. */
   readonly rejoining?: true
+  /** The speaker drains its BGP routes before it stops, and may get no further edits. It hands its layer 2 addresses over meanwhile. */
+  readonly stopping?: true
 }
 
 /** The election data that a speaker publishes in its gossip member metadata. */
@@ -169,6 +171,7 @@ export function encodeNodeMetadata(metadata: NodeMetadata): Uint8Array {
     drained,
     last,
     rejoining,
+    stopping,
     linksUp,
     truncated,
   } = metadata
@@ -202,6 +205,7 @@ export function encodeNodeMetadata(metadata: NodeMetadata): Uint8Array {
       truncated,
       ...(held && { held }),
       rejoining,
+      stopping,
       ...(hasEntries(why) && { unable: why }),
       ...(hasEntries(names) && { without: names }),
       ...(linksUp && { linksUp: [...linksUp] }),
@@ -278,6 +282,7 @@ export function decodeNodeMetadata(meta: Uint8Array | undefined): NodeMetadata |
     packed,
     truncated,
     rejoining,
+    stopping,
     linksUp,
     subnetLinks,
   } = document
@@ -298,6 +303,7 @@ export function decodeNodeMetadata(meta: Uint8Array | undefined): NodeMetadata |
     ...(truncated === true && { truncated }),
     ...(held === true && { held }),
     ...(rejoining === true && { rejoining }),
+    ...(stopping === true && { stopping }),
     ...(Array.isArray(linksUp) && { linksUp: new Set(roles.filter(role => linksUp.includes(role))) }),
     ...(isRecord(subnetLinks) && { subnetLinks: decodeSubnetLinks(subnetLinks) }),
     unable: mapByRole(unable, text => (typeof text === 'string' ? text : undefined)),
@@ -332,6 +338,7 @@ export function sameInability(a: NodeConditions | undefined, b: NodeConditions |
     a.rejoining !== b.rejoining ||
     !sameSet(a.linksUp, b.linksUp) ||
     !sameSubnetLinks(a, b) ||
+    a.stopping !== b.stopping ||
     a.drained !== b.drained ||
     !sameSet(a.lost, b.lost) ||
     !sameMap(a.unserved, b.unserved) ||

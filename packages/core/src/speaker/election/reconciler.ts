@@ -64,6 +64,8 @@ const noNames: ReadonlySet<string> = new Set()
  * The `Speaker` applies the resulting plan.
  */
 export class Reconciler implements Disposable {
+  /** See `NodeConditions.stopping`. */
+  isStopping = false
   readonly #options: SpeakerOptions
   readonly #context: ReconcilerContext
   readonly #engine = new Engine()
@@ -276,6 +278,7 @@ export class Reconciler implements Disposable {
     const cordoned =
       avoidCordoned && snapshot.nodes.find(({ metadata }) => metadata.name === node)?.spec.unschedulable
     this.#conditions.update(ownConfig, labels, {
+      stopping: this.isStopping,
       drained: health?.isDrained,
       unhealthy: this.#health.update(specs, this.#toleratesBusy()),
       hasLegacyRank: protocolVersion < protocolVersions.rankingTable,

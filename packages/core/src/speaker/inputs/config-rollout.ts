@@ -31,11 +31,8 @@ export class ConfigRollout {
   /** The peers with a config that this node is probably about to get. */
   peersAhead(divergentNodes: ReadonlySet<string>): ReadonlySet<string> {
     const ahead = new Set<string>()
-    for (const member of this.#peers.others()) {
-      const metadata = this.#peers.metadataOf(member)
-      if (!metadata || metadata.drained || divergentNodes.has(member.name)) continue
-      if (!this.#generations.has(metadata.knows)) ahead.add(member.name)
-    }
+    for (const [name, knows] of this.#peerConfigs(divergentNodes))
+      if (!this.#generations.has(knows)) ahead.add(name)
     return ahead
   }
 
@@ -55,16 +52,21 @@ export class ConfigRollout {
   }
 
   #slowestPeer(divergentNodes: ReadonlySet<string>): number {
-    const peers = this.#peers
     let slowest = this.#generation
     // Older speakers do not wait for each other, and this node must elect when they do.
-    if (peers.protocolVersion < protocolVersions.exactConditions) return slowest
+    if (this.#peers.protocolVersion < protocolVersions.exactConditions) return slowest
 
-    for (const member of peers.others()) {
-      const metadata = peers.metadataOf(member)
-      if (!metadata || metadata.drained || divergentNodes.has(member.name)) continue
-      slowest = Math.min(slowest, this.#generations.get(metadata.knows) ?? slowest)
-    }
+    for (const [, knows] of this.#peerConfigs(divergentNodes))
+      slowest = Math.min(slowest, this.#generations.get(knows) ?? slowest)
     return slowest
+  }
+
+  /** The config hash of each peer that follows the same edits, and may be elected. */
+  *#peerConfigs(divergentNodes: ReadonlySet<string>): Iterable<readonly [name: string, knows: string]> {
+    for (const member of this.#peers.others()) {
+      const metadata = this.#peers.metadataOf(member)
+      if (!metadata || metadata.drained || metadata.stopping) continue
+      if (!divergentNodes.has(member.name)) yield [member.name, metadata.knows]
+    }
   }
 }

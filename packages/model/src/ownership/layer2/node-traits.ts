@@ -27,6 +27,7 @@ export interface NodeTraits {
   readonly isTerminating: boolean
   /** The node is starting or rejoining, and has not caught up yet. */
   readonly isRejoining: boolean
+  readonly isStopping: boolean
   readonly isInHoldDown: boolean
   /** The node was isolated, and may have stale state. */
   readonly isUnconfirmed: boolean
@@ -38,13 +39,14 @@ const noConditions: NodeConditions = { unable: {}, without: {} }
 
 export function traitsOf(scope: ElectionScope, facts: NodeFacts): NodeTraits {
   const { surroundings, family, terminating } = scope
-  const { last = false, rejoining = false } = facts.inability ?? noConditions
+  const { last = false, rejoining = false, stopping = false } = facts.inability ?? noConditions
   return {
     address: addressTraits(surroundings[family], scope, facts),
     twin: addressTraits(surroundings[family === 4 ? 6 : 4], scope, facts),
     isTerminating: terminating?.has(facts.name) === true,
     // When a whole cluster starts, its nodes are not `held`, although they still publish that they are rejoining.
     isRejoining: facts.held && rejoining,
+    isStopping: stopping,
     isInHoldDown: facts.held,
     isUnconfirmed: last,
     usesAllInterfaces: usesAllInterfaces(scope, facts),

@@ -11,7 +11,7 @@ type Row<Subject> = readonly [name: string, isMet: (subject: Subject) => boolean
 /** How well a node can serve an address. */
 // biome-ignore format: a table
 const fitnessRows: readonly Row<NodeTraits>[] = [
-  ['has caught up',             node => !node.isRejoining],
+  ['is in service',             node => !node.isRejoining && !node.isStopping],
   ['has a working link',        node => !node.address.isLinkDown],
   ['passes the health check',   node => !node.address.isUnhealthy],
   ['replies to its peers',      node => !node.address.isSuppressed],

@@ -30,6 +30,7 @@ interface Restrictions {
   readonly hasLegacyRank?: boolean
   /** This node is out of service, and must hold no address. */
   readonly drained?: boolean | undefined
+  readonly stopping?: boolean
   readonly cordoned?: boolean | undefined
 }
 
@@ -116,7 +117,7 @@ export class LocalConditions {
       [...this.#context.links.bySubnet].filter(([, state]) => state !== 'lastResort' || !policy.isIsolated),
     )
     const fromAnnouncers = this.#fromAnnouncers ?? unrestricted
-    const { suppressed = [], hasLegacyRank, drained, cordoned } = this.#restrictions
+    const { suppressed = [], hasLegacyRank, drained, stopping, cordoned } = this.#restrictions
     const unable = {
       ...(policy.ineligibleReason !== undefined && {
         ipv4: policy.ineligibleReason,
@@ -143,6 +144,7 @@ export class LocalConditions {
       ...fromAnnouncers,
       unable,
       ...(drained && { drained }),
+      ...(stopping && { stopping }),
       ...(deprioritized.size > 0 && { lost: deprioritized }),
       ...(unserved && { unserved }),
       ...(strict && { strict }),
