@@ -108,6 +108,15 @@ describe('a move', () => {
     expect(verdict([edit], twoMoves)).toEqual(['needlessMove', 'needlessMove'])
   })
 
+  it('includes the return to a settled owner, but not the end of an overlap of two moves', () => {
+    const add: Step = { kind: 'add', entry: otherEntry }
+    expect(verdict([add], [acquire(1100, 'b'), release(1110, 'b')], { spread: true })).toContain('movesTwice')
+
+    const overlapping = [move(1100, 'a', 'b'), acquire(1101, 'c'), release(1110, 'c')]
+    expect(verdict([add], overlapping, { spread: true })).toContain('movesTwice')
+    expect(verdict([add, fail('a')], overlapping, { spread: true })).not.toContain('movesTwice')
+  })
+
   it('includes a release for a millisecond', () => {
     expect(verdict([], [release(500, 'a'), acquire(501, 'a')])).toEqual(['bystander'])
   })

@@ -44,8 +44,11 @@ function delayOf(step: Step, world: World, { checkMs = 0, bgp }: Options): numbe
 /** The changes that a step at this time causes in `world`, each with its deadline. */
 export function changesOf(step: Step, at: number, world: World, options: Options): readonly Change[] {
   const skew = skewOf(step, at, world)
-  const to = (skew?.to ?? at) + delayOf(step, world, options) + reactionMs
-  const change: Change = { action: step, from: at, to, skew }
+  const delayMs = delayOf(step, world, options)
+  const to = (skew?.to ?? at) + delayMs + reactionMs
+  // An entry with a new check takes effect on each node when that check has answered.
+  const answerMs = Math.min(delayMs, options.checkMs ?? 0)
+  const change: Change = { action: step, from: at, to, skew: skew && { ...skew, to: skew.to + answerMs } }
   if (step.kind !== 'start' || !options.holdDownMs) return [change]
 
   const { holdDownMs } = options

@@ -1,5 +1,5 @@
 // The exceptions and transients of "Routine work" in docs/failover.md. Nothing else excuses a finding.
-import { lingerMs } from '../deadlines.ts'
+import { bgpDrainMs, lingerMs } from '../deadlines.ts'
 import type { Period } from '../history.ts'
 import { addressesOf, isListAction } from '../scenario.ts'
 import { fails, fitness, fitnessOf } from '../world.ts'
@@ -13,14 +13,18 @@ export interface Transient extends Period {
   readonly name: Allowance
 }
 
-/** The entry gets another check, with another result on some node. Until all nodes run it, they compare results of two checks. */
+/** The entry gets another check, with another result or strictness on some node. Until all nodes run it, they compare results of two checks. */
 function replacesCheck({ before, after }: Effect, address: string): boolean {
   const oldEntry = before.entries.get(address)
   const newEntry = after.entries.get(address)
-  if (!oldEntry || !newEntry || oldEntry.check === newEntry.check) return false
-  return [...after.running].some(
-    node => fails(before, oldEntry.check, node) !== fails(after, newEntry.check, node),
-  )
+  if (!oldEntry || !newEntry) return false
+
+  const isEquallyStrict = oldEntry.strictHealthCheck === newEntry.strictHealthCheck
+  if (oldEntry.check === newEntry.check && isEquallyStrict) return false
+  return [...after.running].some(node => {
+    const hasFailed = fails(before, oldEntry.check, node)
+    return hasFailed !== fails(after, newEntry.check, node) || (hasFailed && !isEquallyStrict)
+  })
 }
 
 /** A key appears or disappears whose check fails on some node, so the nodes disagree on the load that `spread` balances. */
@@ -67,13 +71,20 @@ export function* transientsIn(vip: VipHistory, { phase, holders }: Span, rule: R
     const { action, skew } = effect.change
     const mayMove = vip.scenario.spread || concerns(effect, vip.address)
     if (skew && mayMove) yield { ...skew, name: action.kind === 'label' ? 'labelsDiffer' : 'listsDiffer' }
+
+    // Between two of its additional moves, the VIP is on a node that will not keep it.
+    const areEligible = holders.every(node => fitnessOf(effect.after, vip.address, node) > fitness.ineligible)
+    if (rule === 'wrongOwner' && areEligible && replacesCheck(effect, vip.address))
+      yield { from: phase.from, to: phase.to, name: 'replacedCheck' }
   }
 
   // A speaker that stops answers until the new owner has announced each VIP.
   if (rule !== 'overlap' && rule !== 'wrongOwner') return
+  // It keeps a VIP without another eligible node until it has drained its routes too.
+  const closeMs = rule === 'wrongOwner' && vip.scenario.bgp ? bgpDrainMs + lingerMs : lingerMs
   for (const { action, from } of vip.changes)
     if (action.kind === 'stop' && holders.includes(action.node))
-      yield { from, to: from + lingerMs, name: 'closing' }
+      yield { from, to: from + closeMs, name: 'closing' }
 }
 
 /** `acquired` with `again` moves nothing, so it is only counted. */

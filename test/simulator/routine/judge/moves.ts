@@ -3,17 +3,33 @@ import { fitness, fitnessOf } from '../world.ts'
 import { exceptionAt, mayRebalance } from './allowances.ts'
 import { concerns, isCause, type Move } from './causes.ts'
 import type { Finding, Rule } from './finding.ts'
-import type { VipHistory } from './vip-history.ts'
+import type { Span, VipHistory } from './vip-history.ts'
+
+/**
+ * Whether a VIP has returned to a holder that has never released it. It has not if that holder is only closing, or has acquired the VIP
+ * during the pending steps: then two moves have overlapped, and each was counted at its acquisition.
+ */
+function isReturn({ observations }: VipHistory, { from, phase }: Span, holder: string): boolean {
+  if (!phase.worlds.at(-1)?.running.has(holder)) return false
+  const acquisition = observations.findLast(
+    ({ kind, node, at }) => kind === 'acquired' && node === holder && at < from,
+  )
+  return !phase.pending.some(change => acquisition && change.from <= acquisition.at)
+}
 
 /** If a second holder appears and then releases the VIP, that is two moves. */
-function* movesOf({ address, spans }: VipHistory): Generator<Move> {
+function* movesOf(vip: VipHistory): Generator<Move> {
+  const { address, spans } = vip
   let owner = spans[0]?.holders.at(-1)
   let source = owner
   let wasSourceHealthy = false
-  for (const { from, phase, holders } of spans) {
+  for (const [i, span] of spans.entries()) {
+    const { from, phase, holders } = span
     const target = holders.at(-1)
     if (target !== undefined && target !== owner) {
-      yield { at: from, phase, source, target, wasSourceHealthy }
+      const hasAcquired = !spans[i - 1]?.holders.includes(target)
+      if (hasAcquired || isReturn(vip, span, target))
+        yield { at: from, phase, source, target, wasSourceHealthy }
       source = target
       wasSourceHealthy = false
     }
