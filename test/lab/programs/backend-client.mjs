@@ -8,6 +8,7 @@ const intervalMs = 5
 const timeoutMs = 3000
 const backends = JSON.parse(readFileSync(process.argv[2], 'utf8'))
 
+/** @param {{ address: string, port: number, node: string }} backend */
 async function request({ address, port, node }) {
   const socket = connect({ host: address, port, timeout: timeoutMs })
   socket.on('timeout', () => socket.destroy(new Error('timed out')))

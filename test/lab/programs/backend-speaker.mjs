@@ -4,6 +4,7 @@ import { appendFileSync, readFileSync } from 'node:fs'
 import { createSpeaker } from '@carillon/speaker'
 
 const [name, file, log, ...peers] = process.argv.slice(2)
+/** @type {{ address: string, port: number }[]} */
 const backends = JSON.parse(readFileSync(file, 'utf8'))
 
 const speaker = await createSpeaker({ name, peers, profile: 'lan' })
