@@ -88,7 +88,8 @@ describe('the health of a peer', () => {
     const { read, deliver } = reader(9)
     const fitted = fitMetadata(failing(count), true)
     const summary = segmentsOf(fitted.metadata.unserved?.keys() ?? [])
-    expect(alternating(count).filter(address => !rangesHave(summary, address))).toEqual([])
+    const lost = alternating(count).filter((_, i) => effects[i % 3] !== 'kept')
+    expect(lost.filter(address => !rangesHave(summary, address))).toEqual([])
     expect(fitted.metadata.subnets).toEqual(subnets)
 
     deliver(fitted)

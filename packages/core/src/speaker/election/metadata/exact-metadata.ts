@@ -88,7 +88,7 @@ export class ExactMetadata implements Disposable {
     return {
       inputs,
       request,
-      exact: withHealthRanges(withPreviousLinks(metadata, previous, version), ranges),
+      exact: withHealthRanges(withPreviousLinks(metadata, before?.exact, version), ranges),
     }
   }
 

@@ -78,14 +78,17 @@ export function fitMetadata(complete: NodeMetadata, hasOlderPeers: boolean): Fit
   const text = ranges.length <= maxTextRanges ? encode(complete) : undefined
   if (text?.isIntact && !lacksReasons(text.metadata)) return text
 
-  const details = writeDetails(complete)
+  // With only the ranges, nodes with the same failures have the same details, which a peer then requests once.
+  const details = writeDetails({ ...complete, subnets: new Set(), without: {} })
   // Only the reasons are missing, and they are not worth the exact ranges.
   if (text?.isIntact && hasOlderPeers) {
     const withDetails = encode({ ...complete, details: details.digest })
     return withDetails.isIntact ? { ...withDetails, details } : text
   }
 
-  const summaries = summariesOf(ranges).map(summary => ({
+  // In the legacy ranking, a last healthy owner ranks like a healthy node, and a summary would take that away.
+  const summarized = hasOlderPeers ? ranges.filter(({ effect }) => effect !== 'kept') : ranges
+  const summaries = summariesOf(summarized).map(summary => ({
     ...withHealthRanges(complete, summary),
     details: details.digest,
   }))
@@ -96,5 +99,7 @@ export function fitMetadata(complete: NodeMetadata, hasOlderPeers: boolean): Fit
     const encoding = encode(form)
     if (encoding.isIntact) return { ...encoding, details }
   }
-  return { ...encode({ ...shortest, truncated: true }), details }
+
+  const everything = writeDetails(complete)
+  return { ...encode({ ...shortest, details: everything.digest, truncated: true }), details: everything }
 }
