@@ -79,6 +79,24 @@ it('keys that are added one by one with new closures end up with one probe per i
   expect(probe).toHaveBeenCalledTimes(4 * names.length)
 })
 
+it('a node reports a shared check once, although it held only some of the scattered VIPs', async () => {
+  const { site, speaker, apply } = await cluster()
+  const failing = new Set<string>()
+  await apply(name => {
+    const healthCheck = () => !failing.has(name)
+    return Array.from({ length: 20 }, (_, i) => ({ address: `10.9.1.${1 + 2 * i}`, healthCheck }))
+  })
+
+  failing.add('a')
+  await site.run(3000)
+  const reports = speaker('a')
+    .status()
+    .events.filter(({ type }) => type === 'stoodDown' || type === 'standsAgain')
+  expect(reports.map(({ message }) => message)).toEqual([
+    'a has the lowest priority for the VIPs from 10.9.1.1 to 10.9.1.39: the health check returned false',
+  ])
+})
+
 describe('one of many backends that moves', () => {
   async function moveFirst(count: number, isTcpBlocked: boolean) {
     const { site, events, apply } = await cluster()

@@ -84,8 +84,8 @@ export class Reconciler implements Disposable {
   #plan: Plan | undefined
   /** False while the plan lacks outdated or unreported addresses. */
   #isPlanComplete = true
-  /** The arguments of the latest `update`. */
-  #latest: { readonly vips: Vips; readonly suppressed: ReadonlySet<string> } | undefined
+  /** Undefined until a plan has been applied. */
+  #heldVips: HeldVips | undefined
   #outdated: OutdatedList | undefined
   #rivals: AppliedPlan['rivals']
   #divergentNodes = noNames
@@ -228,7 +228,6 @@ export class Reconciler implements Disposable {
   ): Plan {
     const { standalone = false, ignoreExcludeLb = false } = this.#options
     const { snapshot, specs, pools, nodeAddresses, electionConfig } = vips
-    this.#latest = { vips, suppressed }
 
     // 1. Publish what this node can announce.
     this.#rollout.update(electionConfig.digest, this.#divergentNodes)
@@ -269,6 +268,14 @@ export class Reconciler implements Disposable {
     this.#outdated = current === specs ? undefined : { specs, current, newestRevision }
     if (plans.hasSubscribers)
       plans.publish({ options: this.#options, vips, inputs, plan, engine: this.#engine } satisfies PlanRecord)
+
+    // 4. The reports of this plan must not call this node the last healthy owner of a VIP that it has just lost.
+    const hasHealthChanged =
+      this.#heldVips && this.#health.elected({ plan, vips: this.#heldVips, rivals: this.#rivals })
+    if (hasHealthChanged) {
+      this.#updateConditions(vips, suppressed)
+      this.#context.changed()
+    }
     return plan
   }
 
@@ -330,12 +337,9 @@ export class Reconciler implements Disposable {
   /** Call once the announcers have the plan. With sticky ownership, this claims the addresses that this node holds. */
   applied(plan: Plan, vips: HeldVips): void {
     this.#stickyOwners?.update(plan, vips)
-    const hasHealthChanged = this.#health.applied({ plan, vips, rivals: this.#rivals })
-    if (!hasHealthChanged || !this.#latest) return
-
-    // The reports of this plan must not call this node the last healthy owner of a VIP that it has just handed over.
-    this.#updateConditions(this.#latest.vips, this.#latest.suppressed)
-    this.#context.changed()
+    // The first plan has had no such call, because the warm-up plans before it are never applied.
+    if (!this.#heldVips) this.#health.elected({ plan, vips, rivals: this.#rivals })
+    this.#heldVips = vips
   }
 
   /** A node that leaves must not defend its sticky claims against its successors, because the defence would take effect on its return. */

@@ -1,5 +1,5 @@
-import { type NodeFacts, type Plan, rangesHave } from '@carillon/model'
-import { segmentsOf } from '@carillon/model/unstable'
+import type { NodeFacts, Plan } from '@carillon/model'
+import { SegmentIndex, segmentsOf } from '@carillon/model/unstable'
 import type { Counter, Gauge, Labels, Metrics } from '@carillon/runtime'
 import { listed, sameList } from '@carillon/runtime/unstable'
 import { formatRange } from './eligibility/format-range.ts'
@@ -22,9 +22,9 @@ const failuresOf = (facts: NodeFacts | undefined): Failures =>
  * also change when a Service is added or removed, so ranges are not compared as text.
  */
 function notCovered(failures: Failures, others: Failures): Failures {
-  const ranges = segmentsOf(others.keys())
+  const ranges = new SegmentIndex(others.keys())
   const isCovered = (range: string): boolean =>
-    others.has(range) || range.split('-').every(address => rangesHave(ranges, address))
+    others.has(range) || range.split('-').every(address => ranges.has(address))
   return new Map([...failures].filter(([range]) => !isCovered(range)))
 }
 
@@ -38,7 +38,8 @@ const rangesText = (failures: Failures, plan: Plan): string =>
 function addressesIn(ranges: ReturnType<typeof segmentsOf>, { addresses }: Plan): readonly string[] {
   if (ranges.every(({ first, last }) => first === last))
     return ranges.map(({ text }) => text.split('-')[0] as string)
-  return [...addresses.keys()].filter(address => rangesHave(ranges, address))
+  const index = new SegmentIndex(ranges.map(({ text }) => text))
+  return [...addresses.keys()].filter(address => index.has(address))
 }
 
 /** Reports the health checks of all nodes as events, and those of this node as metrics. */
@@ -100,13 +101,13 @@ export class HealthReport {
     this.#published = inputs
     for (const labels of this.#series) this.#failingGauge.remove(labels)
     const ranges = segmentsOf(own?.keys() ?? [])
-    const strictRanges = segmentsOf(strict ?? [])
+    const strictRanges = new SegmentIndex(strict)
     this.#series = addressesIn(ranges, plan).flatMap(ip =>
       (plan.addresses.get(ip)?.services ?? []).map(key => ({
         service: plan.services.get(key)?.entryKey ?? key,
         ip,
         // The check of a database primary fails on each healthy replica, so the alert leaves strict checks out.
-        ...(rangesHave(strictRanges, ip) && { strict: 'true' }),
+        ...(strictRanges.has(ip) && { strict: 'true' }),
       })),
     )
     for (const labels of this.#series) this.#failingGauge.set(1, labels)

@@ -1,6 +1,7 @@
-import { type NodeFacts, rangesHave, type SilenceReason } from '@carillon/model'
-import { everyAddress, segmentsOf } from '@carillon/model/unstable'
+import type { NodeFacts, SilenceReason } from '@carillon/model'
+import { SegmentIndex } from '@carillon/model/unstable'
 import type { SpeakerEvent } from './history.ts'
+import { linkProblemOf } from './link-problems.ts'
 
 /** What is known about the previous owner of an address. */
 export interface PreviousOwner {
@@ -10,8 +11,8 @@ export interface PreviousOwner {
   readonly gapMs: number | undefined
 }
 
-/** The parsed ranges of `lost` and `unserved`, because a failover looks up every address that moves. */
-const parsed = new WeakMap<NodeFacts, ReturnType<typeof segmentsOf>>()
+/** The parsed ranges of `unserved`, because a failover looks up every address that moves. */
+const parsed = new WeakMap<NodeFacts, SegmentIndex>()
 
 /**
  * Returns how the previous owner of a group of addresses failed; nothing if it did not fail. The election's
@@ -22,7 +23,7 @@ export function ownerFailure(
   addresses: readonly string[],
 ): Pick<SpeakerEvent, 'failure' | 'detail'> {
   if (because === 'notAlive') return gapMs === 0 ? {} : { failure: 'nodeDown' }
-  const { lost, unserved, drained, subnets } = facts?.inability ?? {}
+  const { unserved, drained } = facts?.inability ?? {}
   if (drained) return {}
   const isIneligible = because === 'cannotAnnounce' || because === 'nodeNetworkUnavailable'
   const otherwise = isIneligible ? ({ failure: 'network' } as const) : {}
@@ -30,16 +31,13 @@ export function ownerFailure(
   const mayBeOutranked =
     facts?.apart || because === 'notOwner' || because === 'otherSubnet' || because === 'syncGroup'
   if (!facts || !(isIneligible || mayBeOutranked)) return otherwise
-  const ranges = parsed.get(facts) ?? segmentsOf(new Set([...(lost ?? []), ...(unserved?.keys() ?? [])]))
+  const ranges = parsed.get(facts) ?? new SegmentIndex(unserved?.keys())
   parsed.set(facts, ranges)
-  const covering = ranges.filter(range => addresses.some(address => rangesHave([range], address)))
-  const [detail] = covering.flatMap(({ text }) => unserved?.get(text) ?? [])
+  const [failing = ''] = addresses.flatMap(address => ranges.containing(address))
+  const detail = unserved?.get(failing)
   if (detail !== undefined && !isIneligible)
     return { failure: 'healthCheck', ...(detail !== '' && { detail }) }
-  // A cordon and a hold-down are no failures.
-  const failed = covering.find(
-    ({ text }) => !everyAddress.includes(text) && !subnets?.has(text) && !unserved?.has(text),
-  )?.text
+  const [failed] = addresses.flatMap(address => linkProblemOf(facts.inability, address) ?? [])
   if (failed === undefined) return otherwise
   return {
     failure: 'network',

@@ -1,15 +1,7 @@
-import { familyOf, parseAddress } from '@carillon/runtime'
-import type { AddressRange } from '../../config/config.ts'
-import { addressToNumber } from '../../resources/ranges.ts'
 import type { Cluster, NodeFacts } from '../cluster.ts'
 import type { NodeConditions } from '../node-metadata.ts'
-import { compareRanges, type Segment, segmentsOf } from '../segments.ts'
+import { SegmentIndex } from '../segment-index.ts'
 import { type BgpIntent, bgpIneligibleReason, prefixesWith } from './intent.ts'
-
-interface FailingRange extends Segment {
-  readonly why: string
-  readonly isStrict: boolean
-}
 
 /** A health check that fails on a node. */
 export interface CheckFailure {
@@ -21,31 +13,8 @@ export interface CheckFailure {
 
 interface NodeFailures {
   readonly node: string
-  /** Sorted. The ranges of one node do not overlap. */
-  readonly ranges: readonly FailingRange[]
-}
-
-const failingRanges = ({ unserved, strict }: NodeConditions): readonly FailingRange[] =>
-  segmentsOf(unserved?.keys() ?? [])
-    .map(segment => ({
-      ...segment,
-      why: unserved?.get(segment.text) ?? '',
-      isStrict: strict?.has(segment.text) === true,
-    }))
-    .sort(compareRanges)
-
-/** A binary search, because a shared check can fail for thousands of addresses that are not adjacent. */
-function rangeWith(ranges: readonly FailingRange[], address: AddressRange): FailingRange | undefined {
-  let low = 0
-  let high = ranges.length
-  while (low < high) {
-    const middle = (low + high) >> 1
-    if (compareRanges(ranges[middle] as FailingRange, address) <= 0) low = middle + 1
-    else high = middle
-  }
-
-  const range = ranges[low - 1]
-  return range?.family === address.family && address.last <= range.last ? range : undefined
+  readonly conditions: NodeConditions
+  readonly ranges: SegmentIndex
 }
 
 const byCluster = new WeakMap<Cluster, HealthCheckFailures>()
@@ -58,7 +27,9 @@ export class HealthCheckFailures {
   constructor(cluster: Cluster = new Map()) {
     this.#nodes = [...cluster.values()]
     this.#failing = this.#nodes.flatMap(({ name, inability }) =>
-      inability?.unserved ? [{ node: name, ranges: failingRanges(inability) }] : [],
+      inability?.unserved
+        ? [{ node: name, conditions: inability, ranges: new SegmentIndex(inability.unserved.keys()) }]
+        : [],
     )
   }
 
@@ -71,13 +42,12 @@ export class HealthCheckFailures {
 
   /** The nodes on which the health check of an address fails. */
   of(address: string): readonly CheckFailure[] {
-    if (this.isEmpty) return []
-    const family = familyOf(address)
-    const value = addressToNumber(parseAddress(address))
     const failures: CheckFailure[] = []
-    for (const { node, ranges } of this.#failing) {
-      const range = rangeWith(ranges, { family, first: value, last: value })
-      if (range) failures.push({ node, why: range.why, isStrict: range.isStrict })
+    for (const { node, conditions, ranges } of this.#failing) {
+      const { unserved, strict } = conditions
+      const [range] = ranges.containing(address)
+      if (range !== undefined)
+        failures.push({ node, why: unserved?.get(range) ?? '', isStrict: strict?.has(range) === true })
     }
     return failures
   }

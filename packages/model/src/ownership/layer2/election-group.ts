@@ -18,7 +18,7 @@ export function electionGroupKey(scope: ElectionScope): string {
   if (known !== undefined) return known
   const names = [locals, terminating, servingAll].map(set => set && [...set].sort())
   const key = JSON.stringify([place, ads.map(({ text }) => text).sort(), names])
-  if (isOpen) openKeys.set(ads, new Map(openKeys.get(ads)).set(place, key))
+  if (isOpen) openKeys.set(ads, (openKeys.get(ads) ?? new Map<string, string>()).set(place, key))
   return key
 }
 

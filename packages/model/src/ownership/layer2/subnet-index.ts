@@ -1,9 +1,10 @@
-import { type Family, familyOf, formatAddress, parseAddress } from '@carillon/runtime'
+import { type Family, familyOf, formatAddress } from '@carillon/runtime'
 import { differingElements, sameSet } from '@carillon/runtime/unstable'
-import { addressToNumber, numberToAddress } from '../../resources/ranges.ts'
+import { numberToAddress } from '../../resources/ranges.ts'
 import type { Cluster } from '../cluster.ts'
 import type { NodeConditions } from '../node-metadata.ts'
-import { type Segment, segmentsOf } from '../segments.ts'
+import { SegmentIndex } from '../segment-index.ts'
+import { segmentsOf } from '../segments.ts'
 
 /** The subnets and ranges published by speakers that contain the addresses of a Service, by family. */
 export interface AddressSubnets {
@@ -19,18 +20,12 @@ export const noSubnets: AddressSubnets = { 4: [], 6: [], key: '' }
 /** Index of all subnets and ranges that speakers publish, both usable (`subnets`) and degraded (`lost`, `unserved`). */
 export class SubnetIndex {
   readonly #texts: ReadonlySet<string>
-  /** Single-address ranges, by address. Indexed because a node may publish hundreds of failing addresses. */
-  readonly #single = new Map<bigint, readonly Segment[]>()
-  readonly #wide: readonly Segment[]
+  readonly #segments: SegmentIndex
   readonly #known = new Map<string, AddressSubnets>()
 
   constructor(texts: ReadonlySet<string> = new Set()) {
     this.#texts = texts
-    const all = segmentsOf(texts)
-    this.#wide = all.filter(({ first, last }) => first !== last)
-    for (const segment of all)
-      if (segment.first === segment.last)
-        this.#single.set(segment.first, [...(this.#single.get(segment.first) ?? []), segment])
+    this.#segments = new SegmentIndex(texts)
   }
 
   /** Builds the index for a cluster. Returns `previous` if the content is the same. */
@@ -57,10 +52,7 @@ export class SubnetIndex {
     const found: Record<Family, readonly string[]> = { 4: [], 6: [] }
     for (const address of addresses) {
       const family = familyOf(address)
-      const value = addressToNumber(parseAddress(address))
-      const texts = [...this.#wide, ...(this.#single.get(value) ?? [])]
-        .filter(segment => segment.family === family && segment.first <= value && value <= segment.last)
-        .map(({ text }) => text)
+      const texts = this.#segments.containing(address)
       found[family] = found[family].length === 0 ? texts : [...new Set([...found[family], ...texts])]
     }
     const key = [...found[4], ...found[6]].sort().join(' ')

@@ -65,8 +65,8 @@ export class LocalHealth implements Disposable {
     return this.#ranges
   }
 
-  /** Call once the announcers have a plan. Returns whether that changes the result of `update`. */
-  applied(plan: AppliedPlan): boolean {
+  /** Call with each plan for the announcers. Returns whether that changes the result of `update`. */
+  elected(plan: AppliedPlan): boolean {
     this.#applied = plan
     const { rollout } = this.#context
     for (const { deletedIn } of this.#byAddress.values())

@@ -1,7 +1,8 @@
-import { type Plan, rangesHave, type ServicePlan } from '@carillon/model'
-import { describeUnannounced, everyAddress, HealthCheckFailures, segmentsOf } from '@carillon/model/unstable'
+import type { Plan, ServicePlan } from '@carillon/model'
+import { describeUnannounced, HealthCheckFailures } from '@carillon/model/unstable'
 import { describeVip, type VipStatus } from '@carillon/runtime/unstable'
 import type { AddressFault } from '../faults/fault-message.ts'
+import { linkProblemOf } from '../link-problems.ts'
 import type { Messages } from '../messages.ts'
 import type { ClusterOutcomes } from '../outcomes/cluster-outcomes.ts'
 import type { NodeFindings, VipFindings } from './verdict.ts'
@@ -37,7 +38,8 @@ export function findingsFor(address: string, observations: Observations): VipFin
   const findingsOf = (node: string): NodeFindings => ({
     node,
     failingCheck: checks.find(check => check.node === node)?.why,
-    hasLinkProblem: owner !== undefined && hasLinkProblem(plan, node, address),
+    hasLinkProblem:
+      owner !== undefined && linkProblemOf(plan.nodes.get(node)?.inability, address) !== undefined,
     outcome: outcomes.of(node, address),
   })
   const names = owner === undefined ? routersOf(address, services, observations) : [owner]
@@ -87,17 +89,6 @@ function routersOf(
   }
   // All nodes should name the same failure first.
   return [...found].sort()
-}
-
-/** Whether a node has the lowest priority for an address because of its link, or because peers get no replies from it. */
-function hasLinkProblem(plan: Plan, node: string, address: string): boolean {
-  const { lost, unserved, subnets } = plan.nodes.get(node)?.inability ?? {}
-  if (!lost) return false
-  // A subnet that is in both sets is only in its hold-down.
-  const ranges = [...lost].filter(
-    text => !unserved?.has(text) && !subnets?.has(text) && !everyAddress.includes(text),
-  )
-  return rangesHave(segmentsOf(ranges), address)
 }
 
 /** An isolated node knows only what it serves itself, and only if a neighbour or a router confirms that it is connected. */
