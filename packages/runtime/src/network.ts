@@ -89,6 +89,8 @@ export interface Stream extends Duplex {
   readonly remote: Endpoint
   /** Overrides the TTL and minimum TTL that an accepted stream inherited from its listener. */
   limitTtl?(options: Pick<SocketOptions, 'ttl' | 'minimumTtl'>): void
+  /** How often the oldest unacknowledged segment has been retransmitted; 0 if there is none. Never throws. */
+  retransmissions?(): number
 }
 
 /** One instruction of a classic BPF program (`struct sock_filter`). */

@@ -19,6 +19,8 @@ export interface FsmSettings {
   readonly holdTimeMs: number
   /** @default a third of the negotiated hold time */
   readonly keepaliveTimeMs?: number
+  /** Limits the interval between sent KEEPALIVEs, and leaves the negotiated timers unchanged. @default no limit */
+  readonly maxKeepaliveMs?: number
   /** Timeout of a connection attempt. */
   readonly connectTimeoutMs: number
   /** After a connection that failed or was lost. */

@@ -217,10 +217,11 @@ export function openReceived(
 }
 
 export function armKeepalive(
-  { random }: Context,
+  { settings, random }: Context,
   { keepaliveTimeMs }: { readonly keepaliveTimeMs: number },
 ): FsmEffect {
-  return arm('keepalive', jittered(keepaliveTimeMs, random))
+  const { maxKeepaliveMs = keepaliveTimeMs } = settings
+  return arm('keepalive', jittered(Math.min(keepaliveTimeMs, maxKeepaliveMs), random))
 }
 
 /**

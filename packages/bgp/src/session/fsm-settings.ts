@@ -13,9 +13,17 @@ const firstRetryMs = 250
 /** First retry interval after an error of the protocol. */
 const firstErrorRetryMs = 1000
 
+/** A router that has lost its connections answers the next KEEPALIVE with a reset, and has no routes until then. */
+const maxKeepaliveMs = 3000
+
+/** The configuration of a BGPPeer fills in a third of the hold time, so that value counts as unset. */
+function hasOwnKeepalive({ keepaliveTimeMs, holdTimeMs }: PeerSettings): boolean {
+  return Boolean(keepaliveTimeMs) && keepaliveTimeMs !== holdTimeMs / 3
+}
+
 /** Settings of a peer's state machine. `node` is sent as the host name. */
-export function fsmSettings(peer: PeerSettings, node: string): FsmSettings {
-  const { connectTimeMs, errorTimeMs, keepaliveTimeMs, restartTime, passive } = peer
+export function fsmSettings(peer: PeerSettings, node: string, hasBeenUp: () => boolean): FsmSettings {
+  const { connectTimeMs, reconnectTimeMs, errorTimeMs, keepaliveTimeMs, restartTime, passive } = peer
   return {
     localAs: peer.localAs,
     remoteAs: peer.remoteAs,
@@ -23,8 +31,11 @@ export function fsmSettings(peer: PeerSettings, node: string): FsmSettings {
     extendedNextHop: peer.interface !== undefined,
     holdTimeMs: peer.holdTimeMs,
     ...(keepaliveTimeMs !== undefined && { keepaliveTimeMs }),
+    ...(!hasOwnKeepalive(peer) && { maxKeepaliveMs }),
     connectTimeoutMs: Math.min(maxConnectMs, connectTimeMs),
-    retry: { firstMs: firstRetryMs, maxMs: connectTimeMs },
+    get retry() {
+      return { firstMs: firstRetryMs, maxMs: hasBeenUp() ? reconnectTimeMs : connectTimeMs }
+    },
     errorRetry: { firstMs: firstErrorRetryMs, maxMs: errorTimeMs },
     passive,
     delayOpenMs: passive ? passiveDelayMs : 0,

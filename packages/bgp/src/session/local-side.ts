@@ -34,6 +34,10 @@ export class LocalSide {
     return this.#routerId
   }
 
+  get hasBeenUp(): boolean {
+    return this.#hasBeenUp
+  }
+
   /** A connection is open. */
   openParameters(stream: Stream): OpenParameters {
     const { node, links, defaultLink, hostUptimeMs } = this.#context

@@ -26,6 +26,9 @@ type Failed = Extract<ChannelOutput, { readonly type: 'failed' }>
 /** Milliseconds for a peer to read the withdrawals before the session ends. */
 const drainMs = 400
 
+/** After this many retransmissions, the kernel waits for more than a second before the next, and twice as long each time. */
+const stuckRetransmissions = 3
+
 /** Listener of a session; called after the session has updated its own state. */
 export interface SessionListener {
   up(session: Session): void
@@ -55,7 +58,7 @@ export class Session {
   readonly #channelContext: ChannelContext
   readonly routes: Routes
   #main: Channel
-  /** The second connection of a collision (RFC 4271 section 6.8). */
+  /** The second connection of a collision (RFC 4271 section 6.8), or that of `#redialIfStuck`. */
   #second: Channel | undefined
   #address: string | undefined
   #discoveryError: string | undefined
@@ -92,7 +95,7 @@ export class Session {
         changed: () => listener.changed(this),
       },
     )
-    this.#channelContext = this.#makeChannelContext(fsmSettings(peer, context.node))
+    this.#channelContext = this.#makeChannelContext(fsmSettings(peer, context.node, () => this.#local.hasBeenUp))
     this.#main = new Channel(this.#channelContext)
   }
 
@@ -120,6 +123,31 @@ export class Session {
 
   get established(): boolean {
     return this.#main.state.name === 'Established'
+  }
+
+  /** Whether the session is established, but the peer has acknowledged nothing for a while. */
+  get #isStuck(): boolean {
+    const retransmissions = this.#main.connection?.stream.retransmissions?.() ?? 0
+    return this.established && retransmissions >= stuckRetransmissions
+  }
+
+  /**
+   * A router that returns without its connections resets ours only at the next retransmission, which can be a minute away. A second
+   * connection finds that out sooner. A router that still has the session refuses it, so the first connection stays meanwhile.
+   */
+  #redialIfStuck(): void {
+    if (!this.#isStuck) this.#cancelRedial()
+    else if (!this.#second && !this.#ended && !this.peer.passive) {
+      this.#second = new Channel(this.#channelContext)
+      this.#second.start()
+    }
+  }
+
+  #cancelRedial(): void {
+    // A channel that has a connection is left to the collision rules.
+    if (this.#second?.connection) return
+    this.#second?.discard()
+    this.#second = undefined
   }
 
   /** Connects, or waits for a passive peer. */
@@ -309,6 +337,7 @@ export class Session {
     switch (output.type) {
       case 'send':
         this.#counters.sent(output.message.type)
+        if (isMain && output.message.type === 'keepalive') this.#redialIfStuck()
         return
       case 'established':
         this.#up(channel, output.negotiated)
@@ -345,10 +374,17 @@ export class Session {
     const rival = channel === this.#main ? this.#second : this.#main
     const { state } = channel
     if (!rival || state.name !== 'OpenConfirm') return
+    // Only the peer knows whether it still has the established connection, and shows that by completing the new one.
+    if (rival === this.#main && this.#isStuck) return
     const us = { routerId: this.#local.routerId as string, as: this.peer.localAs }
     const newer = { state, by: channel.connection?.by }
     const closing = connectionToClose(newer, { state: rival.state, by: rival.connection?.by }, us)
-    const [stays, lost] = closing === 'newer' ? [rival, channel] : [channel, rival]
+    if (closing === 'newer') this.#keep(rival, channel)
+    else this.#keep(channel, rival)
+  }
+
+  /** Continues with one of two connections. */
+  #keep(stays: Channel, lost: Channel): void {
     if (lost.state.name === 'Established')
       lost.handle({ type: 'closed', reason: new CarillonError('PEER_RESTARTED', 'the peer has restarted') })
     this.#second = undefined
@@ -360,6 +396,7 @@ export class Session {
 
   #up(channel: Channel, negotiated: Negotiated): void {
     const { connection } = channel
+    if (channel === this.#second) this.#keep(channel, this.#main)
     if (channel !== this.#main || !connection) return
     const { holdTimeMs, families } = negotiated
     this.routes.open(this.#local.established(negotiated, connection))
@@ -379,8 +416,10 @@ export class Session {
 
   #failed(channel: Channel, { reason, established, restart }: Failed): void {
     if (channel !== this.#main && channel !== this.#second) return
+    // A redial retries by itself, and its failure says nothing new about the session.
+    if (channel === this.#second && this.#isStuck) return
     if (channel === this.#second) {
-      // Only the main channel retries.
+      // Otherwise only the main channel retries.
       this.#second = undefined
       channel.discard()
     }
@@ -389,6 +428,7 @@ export class Session {
     const why = established ? reason : this.#local.explain(reason)
     this.#tracker.failed(why, established, this.#address, failureHint(this.peer, reason))
     if (established) {
+      this.#cancelRedial()
       this.#otherSpeaker.unwatch()
       this.routes.close()
       if (restart && this.#ended) this.#imports?.left(this.name)

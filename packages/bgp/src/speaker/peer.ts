@@ -27,12 +27,12 @@ export interface BgpPeer {
   readonly vrf?: string
   /** Whole seconds; 0 for none. @default 90_000 */
   readonly holdTimeMs?: number
-  /** @default a third of the negotiated hold time */
+  /** @default a third of the negotiated hold time, but a KEEPALIVE is sent at least every 3 s */
   readonly keepaliveTimeMs?: number
   /**
    * Maximum back-off between connection attempts. The back-off starts at 0.25 s, or at 1 s after a protocol
    * error, and doubles.
-   * @default 5000, and 30_000 after a protocol error
+   * @default 5000; 2000 once the session has been established, and 30_000 after a protocol error
    */
   readonly connectTimeMs?: number
   /**
@@ -78,6 +78,8 @@ export interface PeerSettings {
   readonly holdTimeMs: number
   readonly keepaliveTimeMs?: number
   readonly connectTimeMs: number
+  /** Maximum back-off once the session has been established. */
+  readonly reconnectTimeMs: number
   /** Maximum back-off after a protocol error. */
   readonly errorTimeMs: number
   readonly routerId?: string
@@ -109,6 +111,9 @@ export const peerDefaults: Required<
 
 /** Longer than the normal back-off, because a protocol error is likely to recur and the router logs each occurrence. */
 const maxErrorBackOffMs = 30_000
+
+/** Shorter than the normal back-off, because the router is probably restarting, and lacks our routes until we connect. */
+const maxReconnectBackOffMs = 2000
 
 const both: readonly RouteFamily[] = ['ipv4', 'ipv6']
 const isIntegerIn = (value: number, from: number, to: number): boolean =>
@@ -198,6 +203,7 @@ export function peerSettings(peer: BgpPeer): PeerSettings {
     holdTimeMs: peer.holdTimeMs ?? peerDefaults.holdTimeMs,
     ...(keepaliveTimeMs !== undefined && { keepaliveTimeMs }),
     connectTimeMs: peer.connectTimeMs ?? peerDefaults.connectTimeMs,
+    reconnectTimeMs: peer.connectTimeMs ?? maxReconnectBackOffMs,
     errorTimeMs: peer.connectTimeMs ?? maxErrorBackOffMs,
     ...(peer.routerId !== undefined && { routerId: peer.routerId }),
     ...(peer.password !== undefined && { password: peer.password }),

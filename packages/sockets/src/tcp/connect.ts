@@ -6,6 +6,7 @@ import type { Native, NativeSocket } from '../native.ts'
 import { applyOptions, requireTtl, socketError } from '../options.ts'
 import { isLinkLocal } from '../sockaddr.ts'
 import { md5Signature } from './md5.ts'
+import { retransmissionsOf } from './retransmissions.ts'
 import { type SystemStream, streamOf } from './stream.ts'
 
 /** Options of `Network.connect`. */
@@ -38,7 +39,8 @@ export async function connectStream(
     check(socket.localName(name), 'getsockname', context)
     const local = endpoints.endpointOf(name)
     check(socket.remoteName(name), 'getpeername', context)
-    return streamOf(check(socket.detach(), 'detach', context), local, endpoints.endpointOf(name))
+    const stream = streamOf(check(socket.detach(), 'detach', context), local, endpoints.endpointOf(name))
+    return Object.assign(stream, { retransmissions: () => retransmissionsOf(native, stream) })
   } finally {
     socket.close()
   }

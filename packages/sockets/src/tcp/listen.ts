@@ -7,7 +7,9 @@ import { linux } from '../linux.ts'
 import type { Native, NativeSocket } from '../native.ts'
 import { applyOptions, requireTtl } from '../options.ts'
 import { openSocket } from '../wildcard.ts'
+import { descriptorOf } from './descriptor.ts'
 import { md5Changes, md5Signature } from './md5.ts'
+import { retransmissionsOf } from './retransmissions.ts'
 import { withEndpoints } from './stream.ts'
 
 const BACKLOG = 511
@@ -80,18 +82,17 @@ class TcpStreams implements Streams {
       })
       const local = end(socket.localAddress, socket.localPort)
       const stream = withEndpoints(socket, local, end(socket.remoteAddress, socket.remotePort))
-      handle(Object.assign(stream, { limitTtl: this.#limiter(socket) }))
+      const retransmissions = (): number => retransmissionsOf(this.#native, socket)
+      handle(Object.assign(stream, { limitTtl: this.#limiter(socket), retransmissions }))
     })
   }
 
   #limiter(socket: Socket): NonNullable<Stream['limitTtl']> {
     return options => {
-      // Node has no public access to the descriptor.
-      const { _handle: handle } = socket as unknown as { readonly _handle: { readonly fd: number } | null }
       const own = new this.#native.Socket()
       const context: ErrorContext = { operation: `connection accepted by the ${this.#context.operation}` }
       try {
-        check(own.adopt(handle?.fd ?? -1), 'dup', context)
+        check(own.adopt(descriptorOf(socket)), 'dup', context)
         applyOptions(own, this.#family, options, context)
         if (options.minimumTtl !== undefined) requireTtl(own, this.#family, options.minimumTtl, context)
       } finally {
