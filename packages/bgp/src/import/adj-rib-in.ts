@@ -28,7 +28,7 @@ const isStale = ({ stale }: ReceivedPath): boolean => stale !== undefined
 const maxStaleMs = 360_000
 
 const textOf = ({ address, length }: Prefix): string => `${formatAddress(address)}/${length}`
-const familyOf = (prefix: string): RouteFamily => (prefix.includes(':') ? 'ipv6' : 'ipv4')
+export const familyOf = (prefix: string): RouteFamily => (prefix.includes(':') ? 'ipv6' : 'ipv4')
 
 /**
  * The Adj-RIB-In (RFC 4271 section 3.2): the received routes that pass the import filter. The routes of a
@@ -42,6 +42,8 @@ export class AdjRibIn {
   readonly #paths = new Map<string, Map<string, ReceivedPath>>()
   /** For each established peer, the families whose End-of-RIB has not arrived yet. */
   readonly #awaitingEndOfRib = new Map<string, Set<RouteFamily>>()
+  /** As `#awaitingEndOfRib`, but also for peers without graceful restart, which need not send it. */
+  readonly #unfinished = new Map<string, Set<RouteFamily>>()
   /** By peer: the timer that removes its stale paths. */
   readonly #expiries: Timers
 
@@ -65,7 +67,14 @@ export class AdjRibIn {
     return this.#awaitingEndOfRib.get(peer)?.size === 0
   }
 
+  /** The established peers that have sent End-of-RIB for all families. */
+  get finishedPeers(): ReadonlySet<string> {
+    const finished = [...this.#unfinished].filter(([, families]) => families.size === 0)
+    return new Set(finished.map(([peer]) => peer))
+  }
+
   established(peer: string, { families, gracefulRestart: restart }: Negotiated): void {
+    this.#unfinished.set(peer, new Set(families))
     this.#awaitingEndOfRib.set(peer, new Set(restart ? families : []))
     this.#expireIn(maxStaleMs, peer)
     // After a lost session the peer may have restarted, so retain only the families whose forwarding state it
@@ -97,6 +106,7 @@ export class AdjRibIn {
 
   #onEndOfRib(peer: string, family: RouteFamily): void {
     this.#awaitingEndOfRib.get(peer)?.delete(family)
+    this.#unfinished.get(peer)?.delete(family)
     this.#remove(peer, (path, of) => isStale(path) && of === family)
     this.#changed()
   }
@@ -141,6 +151,7 @@ export class AdjRibIn {
 
   #keepFor(ms: number, peer: string, stale: 'lost' | 'left'): void {
     this.#awaitingEndOfRib.delete(peer)
+    this.#unfinished.delete(peer)
     for (const paths of this.#paths.values()) {
       const path = paths.get(peer)
       if (path) paths.set(peer, { ...path, stale })

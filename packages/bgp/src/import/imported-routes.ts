@@ -1,12 +1,13 @@
 import type { Clock, HostRoute, HostRouteHop, Link, Logger, Network, RouteTable } from '@carillon/runtime'
-import { AdjRibIn } from './adj-rib-in.ts'
+import { AdjRibIn, familyOf } from './adj-rib-in.ts'
+import { ImportWait } from './import-wait.ts'
 import { bestPaths, hopOf } from './path.ts'
 import { prefixFilter } from './prefix-filter.ts'
 
 /**
  * Selects the received routes that are installed in the kernel. Routes from a peer with graceful restart are
  * retained while the peer or this process restarts. Routes left by an earlier process are removed once all
- * such peers have sent End-of-RIB, or after 10 s.
+ * such peers have sent End-of-RIB, or after 10 s. A new session announces nothing until a route is installed, for at most 4 s.
  */
 export interface ImportOptions {
   /** `0.0.0.0/0` matches exactly that prefix; `10.0.0.0/8+` also matches more specific prefixes. */
@@ -40,6 +41,7 @@ export class ImportedRoutes {
   readonly #context: ImportContext
   readonly #tableId: number
   readonly received: AdjRibIn
+  readonly wait: ImportWait
   /** Until this time, the table of an earlier process is left untouched while End-of-RIB is outstanding. */
   #deferUntil = 0
   #table: RouteTable | undefined
@@ -53,6 +55,7 @@ export class ImportedRoutes {
     this.#context = context
     this.#tableId = table
     this.received = new AdjRibIn(prefixFilter(prefixes), context.clock, () => this.#scheduleSync(debounceMs))
+    this.wait = new ImportWait(context.clock, new Set(prefixes.map(familyOf)))
   }
 
   start(): void {
@@ -80,7 +83,8 @@ export class ImportedRoutes {
     }
     this.#cancel?.()
     const routes = this.#routes()
-    this.#syncing = this.#syncing.then(() => this.#install(routes))
+    const { finishedPeers } = this.received
+    this.#syncing = this.#syncing.then(() => this.#install(routes, finishedPeers))
   }
 
   /** After a restart, route selection is deferred until the peers have sent End-of-RIB (RFC 4724 section 4.1). */
@@ -88,7 +92,7 @@ export class ImportedRoutes {
     return !this.#table && !this.#context.restartable().every(peer => this.received.isComplete(peer))
   }
 
-  async #install(routes: readonly HostRoute[]): Promise<void> {
+  async #install(routes: readonly HostRoute[], finishedPeers: ReadonlySet<string>): Promise<void> {
     const { network, log } = this.#context
     if (this.#closed) return
     try {
@@ -97,6 +101,7 @@ export class ImportedRoutes {
       await this.#table.set(routes)
       if (this.#failure !== undefined) log.info({ table: this.#tableId }, 'imported routes are in use again')
       this.#failure = undefined
+      this.wait.installed(new Set(routes.map(({ prefix }) => familyOf(prefix))), finishedPeers)
     } catch (error) {
       const message = (error as Error).message
       if (message !== this.#failure) log.error({ err: error }, 'routes of BGP peers cannot be imported')

@@ -1,5 +1,6 @@
 import { type AddressBytes, formatAddress, type HostRouteHop, type Link } from '@carillon/runtime'
 import { isOnLink } from '../local/on-link.ts'
+import { GRACEFUL_SHUTDOWN } from '../rib/path-attributes.ts'
 import type { AsSegment, Attributes } from '../wire/message.ts'
 
 /** A received path to a prefix. */
@@ -34,16 +35,23 @@ function neighbourAsOf(path: readonly AsSegment[]): number | undefined {
   return first?.type === 'sequence' ? first.as[0] : undefined
 }
 
+function localPrefOf({ communities, localPref = defaultLocalPref }: Attributes, internal: boolean): number {
+  // The router is about to stop forwarding, so any other path is better (RFC 8326 section 4).
+  if (communities?.includes(GRACEFUL_SHUTDOWN)) return 0
+  return internal ? localPref : defaultLocalPref
+}
+
 /** The path of an UPDATE; undefined if the AS_PATH contains our own AS, which is a loop (RFC 4271 section 9.1.2). */
 export function pathOf(
-  { asPath = [], origin = 'incomplete', med = 0, localPref }: Attributes,
+  attributes: Attributes,
   nextHops: readonly AddressBytes[],
   { internal, localAs }: PathSource,
 ): Path | undefined {
+  const { asPath = [], origin = 'incomplete', med = 0 } = attributes
   if (asPath.some(({ as }) => as.includes(localAs))) return undefined
   return {
     nextHops: nextHops.map(formatAddress),
-    localPref: internal ? (localPref ?? defaultLocalPref) : defaultLocalPref,
+    localPref: localPrefOf(attributes, internal),
     length: lengthOf(asPath),
     origin: origins[origin],
     neighbourAs: neighbourAsOf(asPath),

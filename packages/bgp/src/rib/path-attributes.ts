@@ -49,10 +49,10 @@ export function readCommunities(texts: readonly string[]): Communities {
 type Depreference = Pick<PeerRoute, 'asPathPrepend' | 'gracefulShutdown'>
 
 /** The community 65535:0. */
-const GRACEFUL_SHUTDOWN = 0xffff0000
+export const GRACEFUL_SHUTDOWN = 0xffff0000
 
 /** An AS_PATH segment holds 255 numbers. */
-const MAX_PREPEND = 254
+export const MAX_PREPEND = 254
 
 function makeAttributes(
   localPref: number,

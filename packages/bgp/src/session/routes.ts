@@ -68,6 +68,8 @@ function ribHops(hops: RouteParameters['nextHops']): SessionParameters['nextHops
 
 /** The routes of one peer, which outlive its sessions. */
 export class Routes {
+  /** Nothing is sent while this is set. */
+  isDeferred = false
   readonly #rib: AdjRibOut<BgpRoute>
   #declared = false
   #parameters: RouteParameters | undefined
@@ -142,7 +144,7 @@ export class Routes {
    * the retained routes.
    */
   get #waiting(): boolean {
-    return this.#parameters?.restarting === true && !this.#declared
+    return this.isDeferred || (this.#parameters?.restarting === true && !this.#declared)
   }
 
   #failure(text: string): CarillonError {

@@ -1,5 +1,6 @@
 import type { Clock, Family, Link, Logger, Network } from '@carillon/runtime'
 import type { AdjRibIn } from '../import/adj-rib-in.ts'
+import type { ImportWait } from '../import/import-wait.ts'
 import type { BfdWatcher } from './bfd-watch.ts'
 import type { OwnConnections } from './own-connections.ts'
 
@@ -18,6 +19,8 @@ export interface SessionContext {
   hostUptimeMs(): number
   /** Absent: received routes are dropped. */
   readonly imports?: AdjRibIn
+  /** Present with `imports`. */
+  readonly importWait?: ImportWait
   /** The connections of all sessions of this speaker. */
   readonly own: OwnConnections
   /** Absent: there is no BFD. */

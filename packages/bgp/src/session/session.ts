@@ -401,6 +401,7 @@ export class Session {
     const { holdTimeMs, families } = negotiated
     this.routes.open(this.#local.established(negotiated, connection))
     this.#imports?.established(this.name, negotiated)
+    this.routes.isDeferred = this.#waitForImport(negotiated)
     this.#log.info({ address: this.#address, holdTimeMs, families }, 'BGP session established')
     this.#otherSpeaker.watch(this.peer, this.#address as string, connection.stream.local.address, reason =>
       this.#main.handle({
@@ -412,6 +413,16 @@ export class Session {
     this.#updateState()
     this.#listener.up(this)
     this.sendPending()
+  }
+
+  /** Returns whether the routes must wait; see `ImportWait`. */
+  #waitForImport({ families }: Negotiated): boolean {
+    const wait = this.#imports && this.#context.importWait
+    const release = (): void => {
+      this.routes.isDeferred = false
+      this.sendPending()
+    }
+    return wait?.begin(this.name, families, release) ?? false
   }
 
   #failed(channel: Channel, { reason, established, restart }: Failed): void {
@@ -430,6 +441,7 @@ export class Session {
     if (established) {
       this.#cancelRedial()
       this.#otherSpeaker.unwatch()
+      this.#context.importWait?.cancel(this.name)
       this.routes.close()
       if (restart && this.#ended) this.#imports?.left(this.name)
       else this.#imports?.lost(this.name, restart)

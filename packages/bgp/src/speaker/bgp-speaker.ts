@@ -65,7 +65,7 @@ export class BgpSpeaker implements AsyncDisposable {
     this.#imports =
       importRoutes && new ImportedRoutes(importRoutes, { network, clock, log: this.#log, links, restartable })
     this.#context = {
-      ...(this.#imports && { imports: this.#imports.received }),
+      ...(this.#imports && { imports: this.#imports.received, importWait: this.#imports.wait }),
       node: options.node ?? '',
       clock,
       network,
