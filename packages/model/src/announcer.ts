@@ -54,6 +54,11 @@ export interface PeerRoute {
   readonly asPathPrepend?: number
   /** The route is about to be withdrawn: it gets the GRACEFUL_SHUTDOWN community, and LOCAL_PREF 0 (RFC 8326). */
   readonly gracefulShutdown?: boolean
+  /**
+   * The health check fails on this node and on every peer that it sees. The route gets a longer AS path and the lowest LOCAL_PREF
+   * above 0, so that routers prefer any healthy node.
+   */
+  readonly lastResort?: boolean
 }
 
 /** An ARP or NDP probe for an address, like the request of a client on the local segment. */
@@ -124,6 +129,8 @@ export interface AnnouncerEvents {
   'peer:up': (peer: string) => void
   /** The session with this peer is down. */
   'peer:down': (peer: string, reason: CarillonError) => void
+  /** The state of the session with this peer has changed, or its BFD session. */
+  'peer:changed': (peer: string) => void
   /** The result of `ability` changed. */
   'ability:changed': () => void
 }
@@ -186,6 +193,11 @@ export interface Shutdown {
    * them for a graceful restart. @default false: only the speaker stops
    */
   readonly hostStops?: boolean
+  /**
+   * The speaker starts again at once, and the servers behind its VIPs keep running. Peers with graceful restart then keep its
+   * routes even if the speaker makes the host accept their traffic. `hostStops` overrides this. @default false
+   */
+  readonly restarts?: boolean
 }
 
 /**

@@ -77,6 +77,11 @@ export interface SessionStatus {
   /** Absent when there is no session. */
   readonly negotiated?: SessionAgreement
   readonly routes: SessionRoutes
+  /**
+   * For how long the peer may keep this node's routes if it hears nothing more from this node: the hold time or BFD's detection time,
+   * plus a graceful restart. Counts down while the session is not established.
+   */
+  readonly routeRetentionMs?: number
   /** Messages and prefixes since the peer was configured, by name. */
   readonly counters: Readonly<Record<string, number>>
   /** The BFD session with the peer; absent without one. */

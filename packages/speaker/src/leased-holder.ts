@@ -2,9 +2,10 @@ import { arp, ndp } from '@carillon/arp'
 import type { AnnouncerFactory } from '@carillon/model'
 import { CarillonError, type TermLease } from '@carillon/runtime'
 import { type Environment, expectOption } from './environment.ts'
-import { limitHoldTime } from './node/hold-time.ts'
+
 import type { SpeakerNode } from './node/open-node.ts'
 import type { NodeOptions } from './node/options.ts'
+import { withStallDetection } from './node/stall-detection.ts'
 import { fenceTerm, type LeasedTerm } from './term-fence.ts'
 
 /** The term that `Group.lead` passes to its task. */
@@ -55,7 +56,7 @@ export class LeasedHolder {
   nodeOptions(environment: Environment): Required<Pick<NodeOptions, 'accept' | 'announcers'>> {
     const addresses = this.#addresses
     return {
-      announcers: environment.announcers.map(create => limitHoldTime(create, 0)),
+      announcers: environment.announcers.map(create => withStallDetection(create, 0)),
       accept: {
         how: 'local',
         lifetimeSeconds,

@@ -40,6 +40,9 @@ class SharedSessions {
       for (const [events, routes] of this.#holders)
         if (routes.has(status.address)) events.emit('announcement:changed', status)
     })
+    this.#announcer.events.on('peer:changed', peer => {
+      for (const events of this.#holders.keys()) events.emit('peer:changed', peer)
+    })
   }
 
   /** Returns the announcer of a new holder. */

@@ -14,6 +14,7 @@ import { EventEmitter } from 'eventemitter3'
 import { Bfd } from '../bfd/index.ts'
 import { resourceTerms } from '../fsm/terms.ts'
 import { PathAttributesPool } from '../rib/index.ts'
+import { MAX_PREPEND } from '../rib/path-attributes.ts'
 import type { BgpRoute, RouteStatus } from '../session/routes.ts'
 import type { SessionStatus } from '../session/status.ts'
 import { BgpSpeaker } from '../speaker/bgp-speaker.ts'
@@ -86,6 +87,7 @@ export class BgpPeersAnnouncer implements BgpAnnouncer {
       this.#updateStatus(this.#entries.values())
       if (!this.#closed) this.events.emit('peer:down', peer, reason)
     })
+    events.on('session:changed', ({ peer }) => this.events.emit('peer:changed', peer))
     events.on('routes:sent', () => this.#updateStatus(this.#pending))
     events.on('routes:changed', () => this.#updateStatus(this.#entries.values()))
   }
@@ -307,9 +309,14 @@ export class BgpPeersAnnouncer implements BgpAnnouncer {
   }
 }
 
+/** More than the usual prepending of a standby site, so that a healthy standby wins too. */
+const lastResortPrepend = 5
+
 function routeOf({ address }: Entry, route: PeerRoute): BgpRoute {
   const { localPref, communities, asPathPrepend = 0, gracefulShutdown = false } = route
-  return { prefix: address, localPref, communities, asPathPrepend, gracefulShutdown }
+  const planned = { prefix: address, localPref, communities, asPathPrepend, gracefulShutdown }
+  if (!route.lastResort) return planned
+  return { ...planned, localPref: 1, asPathPrepend: Math.min(asPathPrepend + lastResortPrepend, MAX_PREPEND) }
 }
 
 const sameErrors = (a: CarillonError | undefined, b: CarillonError | undefined): boolean =>

@@ -1,5 +1,5 @@
 import { drive, type Machine } from '@carillon/runtime'
-import { Debounce } from '@carillon/runtime/unstable'
+import { Debounce, StallWatchdog } from '@carillon/runtime/unstable'
 import type { EchoFunction } from './echo/echo-function.ts'
 import { SessionEcho } from './echo/session-echo.ts'
 import type { BfdSettings, SessionKey } from './options.ts'
@@ -23,6 +23,8 @@ const causedByPeer: ReadonlySet<string> = new Set(['BFD_TTL_TOO_LOW', 'BFD_OTHER
 export interface EngineSessionContext extends SocketsContext {
   readonly echo: EchoFunction
   readonly report: (report: Report) => void
+  /** See `EngineOptions`. */
+  readonly pingMainThread: (() => Promise<void>) | undefined
 }
 
 /** Parameters of a new session. */
@@ -51,6 +53,8 @@ export class EngineSession {
   #since: number
   #problem: PlainError | undefined
   #cancelSilence: () => void = () => {}
+  #watchdog: StallWatchdog | undefined
+  #isStalled = false
   #started = false
   #ended = false
 
@@ -104,7 +108,8 @@ export class EngineSession {
 
   /** Handles a packet of this session that passed all checks. */
   receive(packet: ControlPacket): void {
-    if (!this.#started) return
+    // Without the peer's packets, the session cannot come up again during a stall.
+    if (!this.#started || this.#isStalled) return
     this.#counters.controlIn++
     if (this.#problem && causedByPeer.has(this.#problem.code)) this.#problem = undefined
     this.#handle({ type: 'packet', packet })
@@ -152,6 +157,25 @@ export class EngineSession {
     if (!this.#started) return
     this.#configure()
     this.#echo.setEnabled(settings.echoMode)
+    this.#watchMainThread()
+  }
+
+  #watchMainThread(): void {
+    const { clock, pingMainThread: ping } = this.#context
+    const timeoutMs = this.#settings.stallTimeoutMs
+    this.#watchdog?.stop()
+    this.#isStalled = false
+    if (!ping || timeoutMs === undefined) return
+
+    const stalled = (): void => {
+      this.#isStalled = true
+      this.#handle({ type: 'stall' })
+    }
+    const resumed = (): void => {
+      this.#isStalled = false
+    }
+    this.#watchdog = new StallWatchdog({ clock, timeoutMs, ping, stalled, resumed })
+    this.#watchdog.start()
   }
 
   /** Sends AdminDown, then ends the session. */
@@ -167,6 +191,7 @@ export class EngineSession {
     this.#machine.stop()
     this.#updates.cancel()
     this.#cancelSilence()
+    this.#watchdog?.stop()
     this.#echo.close()
     this.#sockets.close()
     this.#closed(this)
@@ -182,6 +207,7 @@ export class EngineSession {
     this.#configure()
     this.#echo.setEnabled(this.#settings.echoMode)
     this.#machine.handle({ type: 'start' })
+    this.#watchMainThread()
     this.#cancelSilence = this.#context.clock.after(SILENCE_MS, () => {
       if (this.waiting) void this.#sockets.tryOtherPort()
     })

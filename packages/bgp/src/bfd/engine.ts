@@ -16,6 +16,8 @@ export interface EngineOptions {
   readonly clock: Clock & { arrived?(): void }
   readonly random: () => number
   readonly report: (report: Report) => void
+  /** Resolves when the main thread has responded. Absent in that thread, whose stalls silence the sessions anyway. */
+  readonly pingMainThread?: () => Promise<void>
 }
 
 /** Runs sessions in the calling thread and demultiplexes received packets to them. */
@@ -28,7 +30,7 @@ export class Engine implements Runner {
   readonly #byPeer = new Map<string, readonly EngineSession[]>()
 
   constructor(options: EngineOptions) {
-    const { clock, network, random, report } = options
+    const { clock, network, random, report, pingMainThread } = options
     this.#options = options
     this.#drops = new Drops(clock, counts => report({ type: 'dropped', counts }))
     const receivers = new Receivers(network, (receiveAddress, from, bytes, ttl) =>
@@ -37,7 +39,7 @@ export class Engine implements Runner {
     const devices = new Devices(network)
     const dropped = (): void => this.#drops.count('echo')
     const echo = new EchoFunction({ network, clock, random, devices, dropped })
-    this.#context = { network, clock, random, receivers, devices, echo, report }
+    this.#context = { network, clock, random, receivers, devices, echo, report, pingMainThread }
   }
 
   execute(command: Command): void {

@@ -123,5 +123,6 @@ export function bfdSettings(profile: Partial<BfdSettings> = {}): BfdSettings {
     echoMode: profile.echoMode ?? defaultBfdSettings.echoMode,
     passiveMode: profile.passiveMode ?? defaultBfdSettings.passiveMode,
     minimumTtl: number('minimumTtl'),
+    ...(profile.stallTimeoutMs !== undefined && { stallTimeoutMs: profile.stallTimeoutMs }),
   })
 }

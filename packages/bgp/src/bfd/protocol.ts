@@ -14,6 +14,8 @@ export type BfdEvent =
   /** An echo packet of this session was received back. */
   | { readonly type: 'echo' }
   | { readonly type: 'configure'; readonly parameters: Parameters }
+  /** The main thread is blocked. Unlike AdminDown, this makes the peer drop the routes. */
+  | { readonly type: 'stall' }
   | { readonly type: 'close' }
   | TimerEvent
 
@@ -27,6 +29,8 @@ export type BfdCause =
   | 'peer'
   /** The peer signalled AdminDown, which does not indicate a path failure (RFC 5882 section 3.2). */
   | 'peer-admin-down'
+  /** The main thread was blocked for the stall timeout. */
+  | 'stall'
   /** `close` was called. */
   | 'closed'
 
@@ -110,6 +114,9 @@ export function bfdProtocol(
       case 'configure':
         builder.configure(event.parameters)
         break
+      case 'stall':
+        builder.stall()
+        break
       case 'close':
         builder.close()
         break
@@ -182,6 +189,10 @@ class StepBuilder {
     this.#session = updateTimers({ ...this.#session, parameters })
     this.#scheduleTransmit()
     this.#echo()
+  }
+
+  stall(): void {
+    if (this.#session.state !== 'admin-down') this.#lost('stall', diagnostics.pathDown)
   }
 
   close(): void {

@@ -62,6 +62,7 @@ export interface BfdStatus {
  * - `echo`: no echo packet came back.
  * - `peer`: the peer signalled Down: it receives no packets from us, or has restarted.
  * - `peer-admin-down`: the peer signalled AdminDown. BGP stays up (RFC 5882 section 3.2).
+ * - `stall`: the main thread was blocked for the speaker's `stallTimeoutMs`.
  * - `thread`: the BFD worker thread was down for the detection time.
  */
 export type BfdDownCause = Exclude<BfdCause, 'closed'> | 'thread'
@@ -148,6 +149,8 @@ export function describeDown(cause: BfdDownCause, before: BfdStatus, now: BfdSta
       return `${peer} signalled that the session is down (${now.remote?.diagnostic ?? 'no diagnostic'})`
     case 'peer-admin-down':
       return `${peer} has taken the session down administratively`
+    case 'stall':
+      return 'the main thread was blocked for stallTimeoutMs'
     case 'thread':
       return `the BFD worker thread did not run the session with ${peer} for ${before.detectionTimeMs ?? 0} ms`
   }

@@ -39,6 +39,11 @@ export interface Ready {
   readonly urgency: string
 }
 
+/** Sent by the thread, and echoed by the main thread to show that it runs. */
+export interface Ping {
+  readonly type: 'ping'
+}
+
 /** Minimum interval between two starts of the worker thread. */
 const RESTART_MS = 1000
 
@@ -117,7 +122,10 @@ export class ThreadRunner implements Runner {
     })
     this.#worker = worker
     let failure: unknown
-    worker.on('message', (message: Report | Ready) => this.#receive(message))
+    worker.on('message', (message: Report | Ready | Ping) => {
+      if (message.type === 'ping') worker.postMessage(message)
+      else this.#receive(message)
+    })
     worker.on('error', error => {
       failure = error
     })

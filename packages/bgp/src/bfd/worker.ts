@@ -6,7 +6,7 @@ import { Engine } from './engine.ts'
 import { secureRandom } from './random.ts'
 import type { Command } from './report.ts'
 import { StallTolerantClock } from './stall-tolerant-clock.ts'
-import type { Ready, ThreadData } from './thread.ts'
+import type { Ping, Ready, ThreadData } from './thread.ts'
 
 interface Exports {
   readonly setUrgency?: (urgent: boolean) => string
@@ -23,13 +23,23 @@ const main = parentPort
 if (main) {
   const data = workerData as ThreadData
   const exports = (await import(data.module)) as Exports
+  /** Resolves the pings that the main thread has not echoed yet, oldest first. */
+  const pings: (() => void)[] = []
   const engine = new Engine({
     network: networkOf(exports, data),
     clock: new StallTolerantClock(),
     random: secureRandom,
     report: report => main.postMessage(report),
+    pingMainThread: () =>
+      new Promise(resolve => {
+        pings.push(resolve)
+        main.postMessage({ type: 'ping' } satisfies Ping)
+      }),
   })
-  main.on('message', (command: Command) => engine.execute(command))
+  main.on('message', (message: Command | Ping) => {
+    if ('do' in message) engine.execute(message)
+    else pings.shift()?.()
+  })
   const urgency = exports.setUrgency === undefined ? 'none' : raisePriority(exports.setUrgency)
   main.postMessage({ type: 'ready', urgency } satisfies Ready)
 }

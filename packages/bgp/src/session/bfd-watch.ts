@@ -23,6 +23,8 @@ export interface BfdWatchStatus {
   readonly since: string
   /** Why the session is not up: a sentence. */
   readonly reason?: string
+  /** The time after which the peer notices that this node is silent. That of the last time at which the session was up, if any. */
+  readonly peerDetectionMs?: number
 }
 
 /** A BFD session, as a BGP session uses it. */

@@ -257,7 +257,7 @@ describe('an established peer that sends', () => {
     const refresh = ['refresh begin', '+192.168.1.1/32', 'refresh end']
     expect(end.received()).toEqual(refresh)
     await lab.settle(3000)
-    expect(end.received()).toEqual([...refresh, ...refresh])
+    expect(end.received()).toEqual([...refresh, ...refresh, 'keepalive'])
     expect([lab.state(), other.ended]).toEqual(['Established', false])
     await lab.close()
   })

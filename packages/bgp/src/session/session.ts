@@ -16,6 +16,7 @@ import { MessageCounters } from './message-counters.ts'
 import { OtherSpeaker } from './other-speaker.ts'
 import { PeerBfd } from './peer-bfd.ts'
 import { RefreshLimiter } from './refresh-limiter.ts'
+import { RouteRetention } from './route-retention.ts'
 import type { Routes } from './routes.ts'
 import type { SessionContext } from './session-context.ts'
 import { SessionTracker } from './session-tracker.ts'
@@ -52,6 +53,7 @@ export class Session {
   readonly #counters: MessageCounters
   readonly #tracker: SessionTracker
   readonly #refreshes: RefreshLimiter
+  readonly #retention: RouteRetention
   readonly #bfd: PeerBfd
   readonly #local: LocalSide
   readonly #otherSpeaker: OtherSpeaker
@@ -80,6 +82,7 @@ export class Session {
       routes.refresh(family)
       this.sendPending()
     })
+    this.#retention = new RouteRetention(context.clock, peer)
     this.#otherSpeaker = new OtherSpeaker(context)
     this.#local = new LocalSide(peer, context)
     const { bfd: watch, links } = context
@@ -95,7 +98,9 @@ export class Session {
         changed: () => listener.changed(this),
       },
     )
-    this.#channelContext = this.#makeChannelContext(fsmSettings(peer, context.node, () => this.#local.hasBeenUp))
+    this.#channelContext = this.#makeChannelContext(
+      fsmSettings(peer, context.node, () => this.#local.hasBeenUp),
+    )
     this.#main = new Channel(this.#channelContext)
   }
 
@@ -290,6 +295,7 @@ export class Session {
 
   status(): SessionStatus {
     const { state: machine, connection } = this.#main
+    const bfd = this.#bfd.status()
     return sessionStatus({
       peer: this.peer,
       address: this.#address,
@@ -301,7 +307,8 @@ export class Session {
       md5KeyConflict: this.#md5KeyConflict,
       routes: this.routes.counts,
       counters: this.counters,
-      bfd: this.#bfd.status(),
+      routeRetentionMs: this.#retention.remainingMs(bfd),
+      bfd,
     })
   }
 
@@ -381,6 +388,7 @@ export class Session {
     const closing = connectionToClose(newer, { state: rival.state, by: rival.connection?.by }, us)
     if (closing === 'newer') this.#keep(rival, channel)
     else this.#keep(channel, rival)
+    this.#updateState()
   }
 
   /** Continues with one of two connections. */
@@ -391,7 +399,6 @@ export class Session {
     this.#main = stays
     lost.handle({ type: 'collision' })
     lost.discard()
-    this.#updateState()
   }
 
   #up(channel: Channel, negotiated: Negotiated): void {
@@ -400,6 +407,7 @@ export class Session {
     if (channel !== this.#main || !connection) return
     const { holdTimeMs, families } = negotiated
     this.routes.open(this.#local.established(negotiated, connection))
+    this.#retention.established(negotiated)
     this.#imports?.established(this.name, negotiated)
     this.routes.isDeferred = this.#waitForImport(negotiated)
     this.#log.info({ address: this.#address, holdTimeMs, families }, 'BGP session established')
@@ -442,6 +450,7 @@ export class Session {
       this.#cancelRedial()
       this.#otherSpeaker.unwatch()
       this.#context.importWait?.cancel(this.name)
+      this.#retention.lost(reason, this.#bfd.status())
       this.routes.close()
       if (restart && this.#ended) this.#imports?.left(this.name)
       else this.#imports?.lost(this.name, restart)

@@ -52,6 +52,7 @@ interface SessionView {
   readonly md5KeyConflict: KeyConflict | undefined
   readonly routes: RibCounts
   readonly counters: SessionCounters
+  readonly routeRetentionMs: number
   readonly bfd: BfdWatchStatus | undefined
 }
 
@@ -76,9 +77,14 @@ export function sessionStatus(view: SessionView): SessionStatus {
     ...(routerId !== undefined && { routerId }),
     ...(negotiated && { negotiated }),
     routes: view.routes,
+    routeRetentionMs: view.routeRetentionMs,
     counters: view.counters,
-    ...(bfd && { bfd: { ...bfd, since: new Date(bfd.since) } }),
+    ...(bfd && { bfd: describeBfd(bfd) }),
   }
+}
+
+function describeBfd({ state, since, reason }: BfdWatchStatus): NonNullable<SessionStatus['bfd']> {
+  return { state, since: new Date(since), ...(reason !== undefined && { reason }) }
 }
 
 /** Describes why the session is waiting; undefined if it is not. */

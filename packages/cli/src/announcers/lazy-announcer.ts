@@ -167,6 +167,7 @@ class LazyAnnouncer implements Delegated {
     events.on('address:conflict', conflict => this.#emit('address:conflict', conflict))
     events.on('address:acquired', address => this.#emit('address:acquired', address))
     events.on('peer:up', peer => this.#emit('peer:up', peer))
+    events.on('peer:changed', peer => this.#emit('peer:changed', peer))
     events.on('peer:down', (peer, reason) => this.#emit('peer:down', peer, reason))
   }
 

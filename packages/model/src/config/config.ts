@@ -139,6 +139,8 @@ export interface Peer {
 /** A validated BFDProfile with defaults. Times in milliseconds. */
 export interface BfdProfile {
   readonly name: string
+  /** Unstable. Takes the session down while the main thread has been blocked for this long. @default never */
+  readonly stallTimeoutMs?: number
   /**
    * The minimum interval between received packets, 10 to 60,000. The slower side determines the rate.
    * @default 300

@@ -18,6 +18,7 @@ export const diagnostics = {
   detectionTimeExpired: 1,
   echoFailed: 2,
   neighborDown: 3,
+  pathDown: 5,
   adminDown: 7,
 } as const
 

@@ -1,4 +1,4 @@
-import type { AnnouncerFactory } from '@carillon/model'
+import type { AnnouncerFactory, Config } from '@carillon/model'
 
 /** RFC 4271 section 4.2, and the default of section 10. */
 const minHoldTimeMs = 3000
@@ -6,8 +6,17 @@ const defaultHoldTimeMs = 90_000
 /** The hold timer runs from the last keepalive, so a long interval would end sessions well before the timeout. */
 const keepaliveTimeMs = 1000
 
-/** BGP keepalives come from the main thread, so with a hold time of at most the stall timeout, routers detect a stall themselves. */
-export function limitHoldTime(create: AnnouncerFactory, stallTimeoutMs: number): AnnouncerFactory {
+function watchingProfiles({ bfdProfiles }: Config, stallTimeoutMs: number): Config['bfdProfiles'] {
+  return new Map(Array.from(bfdProfiles, ([name, profile]) => [name, { ...profile, stallTimeoutMs }]))
+}
+
+/**
+ * Makes routers drop the routes of a stalled speaker. BGP keepalives come from the main thread, so a hold time of at most the stall
+ * timeout suffices. BFD is faster, but has a thread of its own, which therefore watches the main thread.
+ *
+ * @param stallTimeoutMs 0 sets the shortest hold time, and leaves BFD unchanged
+ */
+export function withStallDetection(create: AnnouncerFactory, stallTimeoutMs: number): AnnouncerFactory {
   const maxMs = Math.max(minHoldTimeMs, 1000 * Math.ceil(stallTimeoutMs / 1000))
   return context => {
     const announcer = create(context)
@@ -24,7 +33,7 @@ export function limitHoldTime(create: AnnouncerFactory, stallTimeoutMs: number):
           return config.pools
         },
         peers,
-        bfdProfiles: config.bfdProfiles,
+        bfdProfiles: stallTimeoutMs > 0 ? watchingProfiles(config, stallTimeoutMs) : config.bfdProfiles,
       }
       configure({ config: limited, labels })
     }
