@@ -7,6 +7,7 @@ import type { ClaimSettings } from './announcers/claim-order.ts'
 import type { Delivery } from './announcers/delivery.ts'
 import type { SpeakerEvent } from './reports/history.ts'
 import type { Messages } from './reports/messages.ts'
+import type { ImpliedLayer2 } from './reports/outcomes/routed-only.ts'
 
 /** Options of a `Speaker`. */
 export interface SpeakerOptions {
@@ -127,6 +128,8 @@ export interface SpeakerOptions {
   readonly maxReportingMembers?: number
   /** Unstable: the layer 2 VIPs that this node may not hold even if it is elected, as for lack of a lease. Call `replan` after a change. */
   readonly barred?: () => ReadonlySet<string>
+  /** Unstable: the VIPs that use layer 2 only by default. Outside the nodes' subnets, they are judged by their BGP routes. */
+  readonly impliedLayer2?: () => ImpliedLayer2
   /** Unstable: decides when `addresses:affirmed` is emitted. */
   readonly claims?: ClaimSettings
 }

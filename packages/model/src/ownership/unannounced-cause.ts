@@ -51,10 +51,11 @@ function sampleOf(cluster: Cluster): readonly string[] {
 function closestFailure(
   service: ServicePlan,
   nodes: readonly string[],
+  protocols: readonly Protocol[],
 ): { readonly node: string; readonly protocol: Protocol; readonly because: SilenceReason } | undefined {
   let furthest = -1
   let found: ReturnType<typeof closestFailure>
-  for (const protocol of service.protocols.toReversed())
+  for (const protocol of protocols.toReversed())
     for (const node of nodes) {
       const verdict = service.verdict(node, protocol)
       if (verdict.speak) continue
@@ -77,8 +78,9 @@ export function unannouncedCause(
   plan: Plan,
   service: ServicePlan,
   address: string,
+  protocols: readonly Protocol[] = service.protocols,
 ): UnannouncedCause | undefined {
-  const { protocols, pool = '' } = service
+  const { pool = '' } = service
   const nodes = sampleOf(plan.nodes)
   const verdict = service.verdict(nodes[0] ?? '')
   if (!verdict.speak && verdict.because === 'ipNotAllowed')
@@ -90,7 +92,7 @@ export function unannouncedCause(
       ({ node, isStrict }) => isStrict && protocols.some(protocol => isOnlyUnable(service, node, protocol)),
     )
   if (strict) return { code: 'strictCheck', node: strict.node, why: strict.why }
-  const failure = closestFailure(service, nodes)
+  const failure = closestFailure(service, nodes, protocols)
   if (failure?.because === 'noLocalEndpoints') {
     if (service.entryKey !== undefined && service.endpointNodes.length === 0) return { code: 'noNodes' }
     const node = service.endpointNodes.find(name => plan.nodes.get(name)?.alive === false)

@@ -107,14 +107,15 @@ const reasonsByCode = {
   cannotAnnounce: 'cannotAnnounce',
 } as const
 
-/** `whyUnannounced`, with the words of any front end. */
+/** `whyUnannounced`, with the words of any front end, and for any part of the Service's protocols. */
 export function describeUnannounced(
   plan: Plan,
   service: ServicePlan,
   address: string,
   word: (cause: UnannouncedCause) => ReasonText,
+  protocols: ServicePlan['protocols'] = service.protocols,
 ): Unannounced | undefined {
-  const cause = unannouncedCause(plan, service, address)
+  const cause = unannouncedCause(plan, service, address, protocols)
   if (!cause) return undefined
   const { sentence, advice } = word(cause)
   const subject =

@@ -104,6 +104,8 @@ export class Reports implements Disposable {
         events.emit('outcomes:changed', addresses)
       },
     })
+    for (const { announcer } of announcers.runners)
+      announcer.events.on('peer:changed', () => this.outcomes.sessionsChanged())
     this.verdicts = new Verdicts({
       node,
       clock,
@@ -155,7 +157,7 @@ export class Reports implements Disposable {
     this.#health.update(plan, alive)
     this.owners.update(plan)
     journal.flush()
-    this.outcomes.setPlan(plan)
+    this.outcomes.setPlan(plan, vips.config.peers.length > 0 ? this.#options.impliedLayer2?.() : undefined)
     this.verdicts.setPlan(plan)
     journal.failoverMetrics.endPlan()
     this.#preferredHosts?.update(vips, alive ?? [this.#options.node])

@@ -17,6 +17,16 @@ interface NodeFailures {
   readonly ranges: SegmentIndex
 }
 
+/** Reduces the nodes of a prefix to those that are also in `nodes`. */
+function intersect(
+  byPrefix: Map<string, ReadonlySet<string>>,
+  prefix: string,
+  nodes: ReadonlySet<string>,
+): void {
+  const others = byPrefix.get(prefix) ?? nodes
+  byPrefix.set(prefix, new Set([...nodes].filter(node => others.has(node))))
+}
+
 const byCluster = new WeakMap<Cluster, HealthCheckFailures>()
 
 /** The addresses whose health checks fail, by node. Immutable. */
@@ -68,20 +78,25 @@ export class HealthCheckFailures {
   applyTo(intent: BgpIntent, addresses: readonly string[]): BgpIntent {
     if (!this.affects(addresses)) return intent
     const unserved = new Map<string, ReadonlySet<string>>()
+    const failing = new Map<string, ReadonlySet<string>>()
     for (const address of addresses) {
       const prefixes = prefixesWith(intent, address)
-      const failing = this.#nodesToExclude(intent, address, prefixes)
+      const failures = this.of(address)
+      const excluded = this.#nodesToExclude(intent, failures, prefixes)
       for (const prefix of prefixes) {
-        const others = unserved.get(prefix) ?? failing
-        unserved.set(prefix, new Set([...failing].filter(node => others.has(node))))
+        intersect(unserved, prefix, excluded)
+        intersect(failing, prefix, new Set(failures.map(({ node }) => node)))
       }
     }
-    return { ...intent, unserved }
+    return { ...intent, unserved, failing }
   }
 
-  /** The nodes on which the health check of `address` fails. If no healthy node could announce it instead, only those with a strict check. */
-  #nodesToExclude(intent: BgpIntent, address: string, prefixes: readonly string[]): ReadonlySet<string> {
-    const here = this.of(address)
+  /** The nodes of these failures of one address. If no healthy node could announce it instead, only those with a strict check. */
+  #nodesToExclude(
+    intent: BgpIntent,
+    here: readonly CheckFailure[],
+    prefixes: readonly string[],
+  ): ReadonlySet<string> {
     const failing = new Set(here.map(({ node }) => node))
     const own = { ...intent, routes: intent.routes.filter(({ prefix }) => prefixes.includes(prefix)) }
     const hasHealthyNode = this.#nodes.some(

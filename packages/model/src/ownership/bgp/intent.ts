@@ -29,6 +29,8 @@ export interface BgpIntent {
   readonly withheld: readonly Route[]
   /** By prefix: the nodes that fail the health checks of its addresses while another node passes them. */
   readonly unserved?: ReadonlyMap<string, ReadonlySet<string>>
+  /** By prefix: all nodes that fail these checks. Those that are not `unserved` announce the prefix as a last resort. */
+  readonly failing?: ReadonlyMap<string, ReadonlySet<string>>
 }
 
 function prefixOf(address: string, family: Family, length: number): string {
@@ -90,8 +92,10 @@ export function sameBgpIntent(a: BgpIntent | undefined, b: BgpIntent | undefined
   if (a.terminating?.withdraw !== b.terminating?.withdraw) return false
   if (!sameSet(a.terminating?.nodes, b.terminating?.nodes)) return false
   if (a.unserved || b.unserved)
-    for (const { prefix } of a.routes)
+    for (const { prefix } of a.routes) {
       if (!sameSet(a.unserved?.get(prefix), b.unserved?.get(prefix))) return false
+      if (!sameSet(a.failing?.get(prefix), b.failing?.get(prefix))) return false
+    }
   return sameSet(a.locals, b.locals) && sameRoutes(a.routes, b.routes) && sameRoutes(a.withheld, b.withheld)
 }
 

@@ -69,6 +69,7 @@ export class RoutePlan {
     const offers = new Map<BgpPolicy, readonly PeerRoute[] | undefined>()
     const services: string[] = []
     let firstEntry: VipEntry | undefined
+    let isLastResort = true
     const announced = new Set<readonly PeerRoute[]>()
     for (const { key, bgp, entry } of this.#sources) {
       if (!bgp) continue
@@ -79,10 +80,12 @@ export class RoutePlan {
       services.push(key)
       firstEntry ??= entry
       announced.add(offer)
+      isLastResort &&= bgp.failing?.get(this.prefix)?.has(facts.name) === true
     }
     const [first] = announced
     if (!first) return undefined
-    const peers = announced.size === 1 ? first : mergePeerRoutes(announced)
+    const merged = announced.size === 1 ? first : mergePeerRoutes(announced)
+    const peers = isLastResort ? merged.map(route => ({ ...route, lastResort: true })) : merged
     return advertisementOf(this.prefix, services, { peers }, firstEntry)
   }
 
@@ -110,6 +113,7 @@ function samePeers(a: readonly PeerRoute[], b: readonly PeerRoute[]): boolean {
         route.peer === other.peer &&
         route.localPref === other.localPref &&
         route.asPathPrepend === other.asPathPrepend &&
+        route.lastResort === other.lastResort &&
         sameList(route.communities, other.communities)
       )
     })

@@ -5,6 +5,9 @@ import { replannedAddresses } from '../replanned-addresses.ts'
 import { type LocalOutcome, localOutcomeReader, type OutcomeSources } from './local-outcome.ts'
 import { type Outcome, sameOutcome } from './outcome.ts'
 import { OutcomeExchange } from './outcome-exchange.ts'
+import { addressOfKey, isRouteKey, routeKeyOf, routeOutcomeReader } from './route-outcome.ts'
+import { type ImpliedLayer2, RoutedOnly } from './routed-only.ts'
+import { noProblems, sessionProblemsOf } from './session-problems.ts'
 
 export interface ClusterOutcomesOptions
   extends Pick<OutcomeSources, 'finderFor' | 'isDelivery' | 'isThreaded'> {
@@ -31,11 +34,8 @@ export interface SpeakerOutcomes {
 /** Announcers report one address at a time, so their reports are collected for at least this long. */
 const collectMs = 10
 
-/** A failed connection attempt has no event, so sessions are polled while one is down. */
+/** See `SessionProblems.needsPolling`. */
 const sessionPollMs = 1000
-
-/** A session without an error counts as failed after this time. It may be waiting for a router that never connects. */
-const sessionStartMs = 10_000
 
 const noPeers: ReadonlySet<string> = new Set()
 
@@ -47,8 +47,11 @@ export class ClusterOutcomes implements SpeakerOutcomes, Disposable {
   readonly #sessionPolls: Debounce
   #plan: Plan | undefined
   #own = VersionedMap.empty<LocalOutcome>()
+  /** What the peers get: `#own`, and the route outcomes. */
+  #reported = VersionedMap.empty<Outcome>()
+  readonly #routedOnly = new RoutedOnly()
   #contested: ReadonlyMap<string, string> = new Map()
-  #sessionFailures: ReadonlyMap<string, string> = new Map()
+  #sessionProblems = noProblems
   /** The addresses for which the announcers must be read again. */
   readonly #unread = new Set<string>()
   #delayMs = collectMs
@@ -68,8 +71,8 @@ export class ClusterOutcomes implements SpeakerOutcomes, Disposable {
         membership,
         clock,
         recipients,
-        changed: addresses => changed([...addresses]),
-        released,
+        changed: keys => changed(Array.from(keys, addressOfKey)),
+        released: keys => released(keys.filter(key => !isRouteKey(key))),
       })
   }
 
@@ -89,6 +92,16 @@ export class ClusterOutcomes implements SpeakerOutcomes, Disposable {
     return (node === this.#options.node ? this.own : this.#exchange?.outcomesOf(node))?.get(address)
   }
 
+  /** See `routeOutcomeReader`. */
+  routeOf(node: string, address: string): Outcome | undefined {
+    if (node !== this.#options.node) return this.#exchange?.outcomesOf(node)?.get(routeKeyOf(address))
+    this.#read()
+    return this.#reported.get(routeKeyOf(address))
+  }
+
+  /** See `RoutedOnly`. */
+  readonly isRoutedOnly = (address: string): boolean => this.#routedOnly.has(address)
+
   /** The key of a contested address on the node that has run longest. */
   readonly userOf = (address: string): string | undefined => this.#exchange?.userOf(address)
 
@@ -100,13 +113,24 @@ export class ClusterOutcomes implements SpeakerOutcomes, Disposable {
   }
 
   /** Call with each plan, once the announcers have it. */
-  setPlan(plan: Plan): void {
+  setPlan(plan: Plan, impliedLayer2?: ImpliedLayer2): void {
     const before = this.#plan
     this.#plan = plan
+    const mayAllHaveChanged = this.#routedOnly.update(plan, impliedLayer2)
+    if (mayAllHaveChanged) this.invalidate([...plan.addresses.keys()])
+
     // Which routes count for an address, and under which key, follows from the plan.
     const mayBeAnnounced = (address: string): boolean =>
-      this.#own.has(address) || plan.addresses.get(address)?.node === undefined
+      this.#own.has(address) ||
+      this.#reported.has(routeKeyOf(address)) ||
+      plan.addresses.get(address)?.node === undefined ||
+      this.isRoutedOnly(address)
     this.invalidate([...replannedAddresses(before, plan)].filter(mayBeAnnounced))
+  }
+
+  /** Call when the state of a BGP or BFD session has changed. */
+  sessionsChanged(): void {
+    if (!this.#isClosed) this.#sessionPolls.within(0)
   }
 
   /** Call when the announcers have changed these addresses. */
@@ -120,45 +144,40 @@ export class ClusterOutcomes implements SpeakerOutcomes, Disposable {
   #read(): void {
     if (this.#unread.size === 0) return
     const affected = this.#readSessions()
-    const read = localOutcomeReader({
-      ...this.#options,
-      plan: this.#plan,
-      sessionFailures: this.#sessionFailures,
-    })
+    const sources = { ...this.#options, plan: this.#plan, sessionFailures: this.#sessionProblems.failures }
+    const read = localOutcomeReader(sources)
+    const readRoute = routeOutcomeReader(sources, this.#sessionProblems, this.isRoutedOnly)
+
     const changes = new Map<string, LocalOutcome | undefined>()
+    const routeChanges = new Map<string, Outcome | undefined>()
     for (const address of this.#unread) {
       const before = this.#own.get(address)
       const after = read(address, before)
       if (!sameOutcome(before, after) || !sameList(before?.keys ?? [], after?.keys ?? []))
         changes.set(address, after)
+
+      const key = routeKeyOf(address)
+      const route = readRoute(address)
+      if (!sameOutcome(this.#reported.get(key), route)) routeChanges.set(key, route)
     }
+
     this.#unread.clear()
     this.#own = this.#own.with(changes)
+    this.#reported = this.#reported.with(new Map([...changes, ...routeChanges]))
     if (affected.length > 0) this.#options.changed(affected)
   }
 
-  /** If the failures have changed, marks all addresses that are not announced as unread. Returns these addresses. */
+  /** If the problems have changed, marks all addresses as unread. Returns these addresses. */
   #readSessions(): readonly string[] {
     const { clock, sessions } = this.#options
-    const failures = new Map<string, string>()
-    for (const {
-      peer,
-      address = peer,
-      downSince,
-      lastError,
-      waiting = 'the router does not respond',
-    } of sessions()) {
-      if (!downSince) continue
-      if (!this.#isClosed) this.#sessionPolls.within(sessionPollMs)
-      const isStarting = !lastError && clock.date().getTime() - downSince.getTime() < sessionStartMs
-      if (!isStarting)
-        failures.set(peer, `the BGP session with ${address} is down: ${lastError?.message ?? waiting}`)
-    }
-    if (sameMap(failures, this.#sessionFailures)) return []
-    this.#sessionFailures = failures
-    const affected = [...this.#own]
-      .filter(([, { state }]) => state !== 'announced')
-      .map(([address]) => address)
+    const before = this.#sessionProblems
+    const problems = sessionProblemsOf(sessions(), clock.date())
+    if (problems.needsPolling && !this.#isClosed) this.#sessionPolls.within(sessionPollMs)
+    if (sameMap(problems.failures, before.failures) && sameMap(problems.withoutBfd, before.withoutBfd))
+      return []
+
+    this.#sessionProblems = problems
+    const affected = [...(this.#plan?.addresses.keys() ?? [])]
     for (const address of affected) this.#unread.add(address)
     return affected
   }
@@ -170,8 +189,8 @@ export class ClusterOutcomes implements SpeakerOutcomes, Disposable {
   #publish(): void {
     const { clock } = this.#options
     const startedAt = clock.now()
-    const { own } = this
-    this.#exchange?.publish(own, this.#contested)
+    this.#read()
+    this.#exchange?.publish(this.#reported, this.#contested)
     this.#delayMs = Math.max(collectMs, cooldownFactor * (clock.now() - startedAt))
   }
 

@@ -22,6 +22,36 @@ export interface OutcomeSources {
 
 const noKeys: readonly string[] = []
 
+/** The result of one announcer for an address. */
+export function outcomeOf(
+  address: string,
+  { advertisement, status, announcer }: Announcement,
+  sessionFailures: OutcomeSources['sessionFailures'],
+): Outcome {
+  const { state, error } = status
+  if (state === 'announced') return announced
+  const peers = (advertisement.options.peers ?? []) as readonly PeerRoute[]
+  const causes = peers.map(({ peer }) => sessionFailures.get(peer))
+  // A route stays pending for as long as its sessions are retried.
+  if (state === 'pending' && causes.length > 0 && !causes.includes(undefined))
+    return { state: 'failed', message: causes.join('; ') }
+  return { state, message: error?.message ?? `${announcer} has not announced ${address} yet` }
+}
+
+/** The announcements of this node whose prefix is advertised for an address, each with the Service that it is advertised for. */
+export function* routesTo(
+  address: string,
+  plan: Plan | undefined,
+  findRoutes: (prefix: string) => readonly Announcement[],
+): Generator<{ readonly service: ServicePlan; readonly found: Announcement }> {
+  for (const id of plan?.addresses.get(address)?.services ?? []) {
+    const service = plan?.services.get(id) as ServicePlan
+    for (const prefix of service.prefixesWith(address))
+      for (const found of findRoutes(prefix))
+        if (found.advertisement.services.includes(id)) yield { service, found }
+  }
+}
+
 /**
  * Returns a function that reads the announcers for one address, and returns undefined if this node does not announce it. The plan would
  * not do, because a paused node is elected but silent. An address without a layer 2 owner counts on every node that announces it by BGP.
@@ -35,17 +65,6 @@ export function localOutcomeReader({
 }: OutcomeSources): (address: string, before: LocalOutcome | undefined) => LocalOutcome | undefined {
   const findLayer2 = finderFor('layer2')
   const findRoutes = finderFor('bgp')
-
-  function outcomeOf(address: string, { advertisement, status, announcer }: Announcement): Outcome {
-    const { state, error } = status
-    if (state === 'announced') return announced
-    const peers = (advertisement.options.peers ?? []) as readonly PeerRoute[]
-    const causes = peers.map(({ peer }) => sessionFailures.get(peer))
-    // A route stays pending for as long as its sessions are retried.
-    if (state === 'pending' && causes.length > 0 && !causes.includes(undefined))
-      return { state: 'failed', message: causes.join('; ') }
-    return { state, message: error?.message ?? `${announcer} has not announced ${address} yet` }
-  }
 
   /** A program may bind to an address, or publish its owner, as soon as it has acquired it. The network thread must have it by then. */
   function isBeingSetUp({ announcer = '', status }: Announcement): boolean {
@@ -61,7 +80,7 @@ export function localOutcomeReader({
 
     /** The announcers of local delivery come last. */
     function add(protocol: Protocol, found: Announcement, ownKeys: readonly string[]): void {
-      const outcome = outcomeOf(address, found)
+      const outcome = outcomeOf(address, found, sessionFailures)
       const isOwn = !isDelivery(found.announcer ?? '')
       // A route counts only once a router has it.
       const acquires =
@@ -82,15 +101,10 @@ export function localOutcomeReader({
       const { key, services } = found.advertisement
       add('layer2', found, key === undefined ? services : [key])
     }
-    for (const id of plan?.addresses.get(address)?.services ?? []) {
-      const service = plan?.services.get(id) as ServicePlan
-      for (const prefix of service.prefixesWith(address))
-        for (const found of findRoutes(prefix)) {
-          if (!found.advertisement.services.includes(id)) continue
-          if (!service.protocols.includes('layer2')) add('bgp', found, [service.entryKey ?? id])
-          // With a layer 2 owner, only that node reports on the address.
-          else if (worst.layer2 || service.owner === undefined) add('bgp', found, noKeys)
-        }
+    for (const { service, found } of routesTo(address, plan, findRoutes)) {
+      if (!service.protocols.includes('layer2')) add('bgp', found, [service.entryKey ?? service.key])
+      // With a layer 2 owner, only that node reports on the address.
+      else if (worst.layer2 || service.owner === undefined) add('bgp', found, noKeys)
     }
     const outcome = combine(worst.layer2, worst.bgp)
     // A leading spread would give each outcome its own hidden class in V8.

@@ -23,6 +23,7 @@ export interface VipVerdict {
     | 'hook'
     | 'kernel'
     | 'dsrPath'
+    | 'bgpSession'
     | 'linkDown'
     | 'isolated'
     | 'notReported'
@@ -50,12 +51,14 @@ export interface NodeFindings {
 
 /** The inputs of `verdictOf`. */
 export interface VipFindings {
-  /** The layer 2 owner or, without one, the nodes that should announce the VIP by BGP. */
+  /** The layer 2 owner or, if clients cannot use one, the nodes that should announce the VIP by BGP. */
   readonly announcers: readonly NodeFindings[]
   /** The node that would take over on layer 2. */
   readonly standby: NodeFindings | undefined
   /** The other nodes whose health check fails. */
   readonly unhealthy: readonly NodeFindings[]
+  /** A node whose route to the VIP is missing at some router, or has no working BFD. */
+  readonly impairedRoute?: Pick<NodeFindings, 'node' | 'outcome'> | undefined
   /** Why there are no announcers, if this node knows. */
   readonly unannounced: Unannounced | undefined
   readonly faults: readonly AddressFault[]
@@ -130,6 +133,16 @@ function degradingFault({ faults, announcers, advice }: VipFindings): Problem | 
   return partial && announcementProblem(partial, advice)
 }
 
+function sessionProblem({ impairedRoute }: VipFindings): Problem | undefined {
+  if (!impairedRoute) return undefined
+  const { node, outcome } = impairedRoute
+  return {
+    cause: 'bgpSession',
+    message: `${node}: ${outcome?.message}`,
+    advice: `check the router, and its sessions with ${node}`,
+  }
+}
+
 function withoutAnnouncer({ unannounced, advice }: VipFindings): VipVerdict {
   if (!unannounced) {
     const message = 'a node with another configuration may announce it'
@@ -168,7 +181,7 @@ export function verdictOf(findings: VipFindings): VipVerdict {
   const known = { nodes, ...(why !== undefined && { lastNode: { node: first, why } }) }
   const fault = degradingFault(findings)
   if (nodes.length === 0) return { state: 'unknown', ...(uncertain[0]?.problem as Problem), ...known }
-  const problem = fault ?? failed[0]
+  const problem = fault ?? failed[0] ?? sessionProblem(findings)
   if (problem) return { state: 'degraded', ...problem, ...known }
   if (why === undefined) return { state: 'serving', message: '', advice: '', nodes }
   const message = `only ${first} can serve it: ${why}`

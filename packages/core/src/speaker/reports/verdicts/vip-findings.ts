@@ -5,6 +5,7 @@ import type { AddressFault } from '../faults/fault-message.ts'
 import { linkProblemOf } from '../link-problems.ts'
 import type { Messages } from '../messages.ts'
 import type { ClusterOutcomes } from '../outcomes/cluster-outcomes.ts'
+import { announced, type Outcome } from '../outcomes/outcome.ts'
 import type { NodeFindings, VipFindings } from './verdict.ts'
 
 /** What this node knows about the whole cluster at one moment. */
@@ -12,7 +13,7 @@ export interface Observations {
   readonly node: string
   readonly plan: Plan
   readonly messages: Messages
-  readonly outcomes: Pick<ClusterOutcomes, 'of' | 'areExchanged'>
+  readonly outcomes: Pick<ClusterOutcomes, 'of' | 'routeOf' | 'isRoutedOnly' | 'areExchanged'>
   /** By address. */
   readonly faults: ReadonlyMap<string, readonly AddressFault[]>
   /** For each address, the best of the nodes with another election config. */
@@ -34,35 +35,61 @@ export function findingsFor(address: string, observations: Observations): VipFin
   const [first] = services
   if (!planned || !first) return undefined
   const checks = HealthCheckFailures.in(plan.nodes).of(address)
-  const owner = planned.node
+  const isRoutedOnly = outcomes.isRoutedOnly(address)
+  const owner = isRoutedOnly ? undefined : planned.node
+  const outcomeOf = (node: string): Outcome | undefined => {
+    if (!isRoutedOnly) return outcomes.of(node, address)
+    // A route that some router has still serves. `impairedRoute` names its problem.
+    const route = outcomes.routeOf(node, address)
+    return route?.isPartial ? announced : route
+  }
   const findingsOf = (node: string): NodeFindings => ({
     node,
     failingCheck: checks.find(check => check.node === node)?.why,
     hasLinkProblem:
       owner !== undefined && linkProblemOf(plan.nodes.get(node)?.inability, address) !== undefined,
-    outcome: outcomes.of(node, address),
+    outcome: outcomeOf(node),
   })
   const names = owner === undefined ? routersOf(address, services, observations) : [owner]
   const standby = owner === undefined ? undefined : standbyOf(address, owner, observations)
   const announcers = names.map(findingsOf)
   // A peer keeps a VIP until it has received the change that this node already has.
-  const isUnannounced = names.length === 0 && !isAnnouncedByPeer(address, observations)
+  const isUnannounced = names.length === 0 && !isAnnouncedByPeer(outcomeOf, observations)
+  const protocols = isRoutedOnly ? (['bgp'] as const) : first.protocols
+  const usesBgp = services.some(service => service.protocols.includes('bgp'))
   return {
     announcers,
     standby: standby === undefined ? undefined : findingsOf(standby),
     unhealthy: checks.filter(({ node }) => !names.includes(node)).map(({ node }) => findingsOf(node)),
-    unannounced: isUnannounced ? describeUnannounced(plan, first, address, messages.unannounced) : undefined,
+    unannounced: isUnannounced
+      ? describeUnannounced(plan, first, address, messages.unannounced, protocols)
+      : undefined,
+    impairedRoute: usesBgp ? impairedRouteTo(address, observations) : undefined,
     faults: observations.faults.get(address) ?? [],
-    isolation: isolationFor(address, owner, observations),
+    isolation: isolationFor(address, owner, outcomeOf, observations),
     advice: messages.advice,
   }
 }
 
-const isAnnouncedByPeer = (address: string, { node, plan, outcomes }: Observations): boolean =>
+type OutcomeOf = (node: string) => Outcome | undefined
+
+const isAnnouncedByPeer = (outcomeOf: OutcomeOf, { node, plan, outcomes }: Observations): boolean =>
   outcomes.areExchanged &&
   [...plan.nodes.values()].some(
-    ({ name, alive }) => alive && name !== node && outcomes.of(name, address)?.state === 'announced',
+    ({ name, alive }) => alive && name !== node && outcomeOf(name)?.state === 'announced',
   )
+
+/** The first such node by name, so that all nodes name the same. */
+function impairedRouteTo(address: string, observations: Observations): VipFindings['impairedRoute'] {
+  const { plan, outcomes } = observations
+  let first: VipFindings['impairedRoute']
+  for (const node of outcomes.areExchanged ? plan.nodes.keys() : [observations.node]) {
+    if (first && first.node < node) continue
+    const outcome = outcomes.routeOf(node, address)
+    if (outcome?.state === 'failed') first = { node, outcome }
+  }
+  return first
+}
 
 /** A node with another configuration takes over too, as during a rolling reload. */
 function standbyOf(address: string, owner: string, { plan, rivals }: Observations): string | undefined {
@@ -95,13 +122,14 @@ function routersOf(
 function isolationFor(
   address: string,
   owner: string | undefined,
+  outcomeOf: OutcomeOf,
   observations: Observations,
 ): string | undefined {
-  const { node, isUnconfirmed, outcomes, probeOf } = observations
+  const { node, isUnconfirmed, probeOf } = observations
   const probe = owner === node ? probeOf(address) : undefined
   if (probe?.name === 'deferring')
     return `${node} reaches no peer, and leaves the VIP to another host that answers for it`
   if (!isUnconfirmed || probe?.cause === 'verified') return undefined
-  if (owner === undefined && outcomes.of(node, address)?.state === 'announced') return undefined
+  if (owner === undefined && outcomeOf(node)?.state === 'announced') return undefined
   return `${node} reaches no peer, and may be cut off itself${probe ? `; its VIP is ${describeVip(probe)}` : ''}`
 }

@@ -1,0 +1,30 @@
+import type { Advertisement, PeerRoute } from '@carillon/model'
+
+const isLastResort = ({ options }: Advertisement): boolean =>
+  (options.peers as readonly PeerRoute[]).some(({ lastResort }) => lastResort)
+
+/**
+ * Keeps an isolated node from starting to announce a VIP whose health check fails here. Its plan has no healthy peer only because
+ * it sees no peer. A route that was a last resort before the isolation stays, because the check then failed on the peers too.
+ */
+export class LastResortGate {
+  /** The routes of the last plan that this node made in contact with its peers. */
+  #connected: readonly Advertisement[] = []
+  #last: { readonly planned: readonly Advertisement[]; readonly passed: readonly Advertisement[] } | undefined
+
+  /** An unchanged result keeps its identity. */
+  filter(planned: readonly Advertisement[], isIsolated: boolean): readonly Advertisement[] {
+    if (!isIsolated) {
+      this.#connected = planned
+      this.#last = undefined
+      return planned
+    }
+    if (this.#last?.planned === planned) return this.#last.passed
+
+    const known = new Set(this.#connected.filter(isLastResort).map(({ address }) => address))
+    const allowed = planned.filter(route => !isLastResort(route) || known.has(route.address))
+    const passed = allowed.length === planned.length ? planned : allowed
+    this.#last = { planned, passed }
+    return passed
+  }
+}
