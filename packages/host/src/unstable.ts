@@ -5,7 +5,7 @@
  */
 
 export { acceptInThread } from './accept/accept-thread.ts'
-export { usualGossipPort } from './accept/delivery-backend.ts'
+export { usualGossipPort, usualLifetimeSeconds } from './accept/delivery-backend.ts'
 export { firewallsIn, isOpen, isUnknown } from './accept/firewall.ts'
 export { unreadableMatch } from './accept/iptables-matches.ts'
 export { kernelLoopback } from './accept/kernel-loopback.ts'
@@ -19,6 +19,7 @@ export { expireDirectRules } from './direct-return/rules/expiry.ts'
 export { directDevices } from './direct-return/tunnels.ts'
 export { defaultTiming } from './health/check.ts'
 export { CheckLoop } from './health/check-loop.ts'
+export { addressesIn } from './health/check-targets.ts'
 export { socketsIn } from './health/listeners.ts'
 export { trackInterface } from './health/tracked-interface.ts'
 export { parseReleaseHook } from './hooks/notifiers.ts'

@@ -5,6 +5,8 @@ import type { Fence } from './fence.ts'
 export interface MarkedAddress {
   readonly address: string
   readonly metric: number
+  /** The rest of its lifetime. Absent if it has none. */
+  readonly remainingSeconds?: number
 }
 
 /** A change of the addresses of the loopback interface. */
@@ -54,8 +56,8 @@ export interface Loopback {
   /** Resolves to one result per change: undefined, or an error such as `EEXIST` or `EADDRNOTAVAIL`. */
   change(changes: readonly LoopbackChange[]): Promise<readonly (CarillonError | undefined)[]>
   readonly arp: ArpSettingsFile
-  /** The routes of the speaker with this mark. */
-  routes(mark: number): LocalRoutes
+  /** The routes of the speaker with this mark. Its VIPs with a BGP route have another lifetime, and so an anchor of their own. */
+  routes(mark: number, isRouted?: boolean): LocalRoutes
   /** Returns the fence of consecutive addresses. It has no effect until its first deadline. `mark` identifies the holder. */
   fence(addresses: readonly string[], mark: number): Fence
 }

@@ -18,7 +18,15 @@ import { linkRequest, removeLink } from './netlink/tunnel.ts'
 
 const context: ErrorContext = { operation: 'local routes (rtnetlink)', needs: 'CAP_NET_ADMIN' }
 
-const baseMetric = 747_200
+/** What distinguishes the two interfaces of a speaker. A name has at most 15 characters. */
+const plainKind = { usualName: 'carillon-vips', prefix: 'carillon-', mac: 0x72, network: 76, metric: 747_200 }
+const routedKind = {
+  usualName: 'carillon-routed',
+  prefix: 'carillon-r',
+  mac: 0x73,
+  network: 78,
+  metric: 847_200,
+}
 
 const send = (
   step: string,
@@ -38,12 +46,13 @@ export class KernelLocalRoutes implements LocalRoutes {
   readonly #metric: number
   #link = 0
 
-  /** @param mark from 0 to 65535 */
-  constructor(mark: number) {
-    this.#name = mark === 0 ? 'carillon-vips' : `carillon-${mark}`
-    this.#mac = Uint8Array.of(0x02, 0xca, 0x74, 0x72, mark >> 8, mark & 0xff)
-    this.#anchor = Uint8Array.of(127, 76, mark >> 8, mark & 0xff)
-    this.#metric = baseMetric + mark
+  /** See `Loopback.routes`. `mark` is from 0 to 65535. */
+  constructor(mark: number, isRouted = false) {
+    const { usualName, prefix, mac, network, metric } = isRouted ? routedKind : plainKind
+    this.#name = mark === 0 ? usualName : `${prefix}${mark}`
+    this.#mac = Uint8Array.of(0x02, 0xca, 0x74, mac, mark >> 8, mark & 0xff)
+    this.#anchor = Uint8Array.of(127, network, mark >> 8, mark & 0xff)
+    this.#metric = metric + mark
   }
 
   get #owner(): LocalRouteOwner {

@@ -23,7 +23,9 @@ const context: ErrorContext = { operation: 'addresses of lo (rtnetlink)', needs:
 const maxDumps = 5
 
 const IFA_LOCAL = 2
+const IFA_CACHEINFO = 6
 const IFA_RT_PRIORITY = 9
+const INFINITY_LIFE_TIME = 0xffff_ffff
 
 export type { LoopbackChange, MarkedAddress }
 
@@ -35,7 +37,14 @@ export function readMarkedAddress({ body }: NetlinkMessage, link: number): Marke
   const address = attributes.get(IFA_LOCAL) ?? attributes.get(1)
   const metric = attributes.get(IFA_RT_PRIORITY)
   if (!address || !metric) return undefined
-  return { address: formatAddress(copyOf(address)), metric: sized(metric, 4).getUint32(0, littleEndian) }
+  // `struct ifa_cacheinfo` starts with the preferred and the valid lifetime.
+  const remainingSeconds =
+    sized(attributes.get(IFA_CACHEINFO), 16)?.getUint32(4, littleEndian) ?? INFINITY_LIFE_TIME
+  return {
+    address: formatAddress(copyOf(address)),
+    metric: sized(metric, 4).getUint32(0, littleEndian),
+    ...(remainingSeconds !== INFINITY_LIFE_TIME && { remainingSeconds }),
+  }
 }
 
 /**

@@ -298,10 +298,10 @@ export class Speaker implements AsyncDisposable {
   /** Passes a plan to the announcers, and the VIPs that this node then holds to the parts that watch over them. */
   #announce({ config }: Vips, plan: Plan, alive: ReadonlySet<string> | undefined): void {
     const { rejoin, linkStates, uplinks } = this.#inputs
-    const { isPaused, probesFirst } = rejoin.policy
+    const { isPaused, probesFirst, isIsolated } = rejoin.policy
     const { standsBy } = this.#reconciler
     const labels = plan.nodes.get(this.node)?.labels ?? noLabels
-    this.#announcers.apply(plan, { config, labels }, { isPaused, probesFirst, standsBy })
+    this.#announcers.apply(plan, { config, labels }, { isPaused, probesFirst, isIsolated, standsBy })
     this.#standbyNotifier.update(isPaused)
     const { vips } = this.#announcers
     const { subnets } = this.#reconciler.conditions
@@ -455,8 +455,8 @@ export class Speaker implements AsyncDisposable {
    * `bgpDrainTimeMs`, and withdraws them. With a `delivery`, it then waits a second for the routers to converge.
    * Peers take over the layer 2 addresses meanwhile.
    *
-   * Peers with graceful restart keep their routes, unless the host stops or the speaker has a `delivery`. Resolves at once if no
-   * peer has routes to lose. Call it before `prepareShutdown`.
+   * Peers with graceful restart keep their routes, unless the host stops. With a `delivery`, they do so only if the speaker
+   * `restarts`. Resolves at once if no peer has routes to lose. Call it before `prepareShutdown`.
    */
   drainRoutes(shutdown: Shutdown = {}): Promise<void> {
     this.#reconciler.isStopping = true

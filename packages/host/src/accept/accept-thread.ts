@@ -18,6 +18,7 @@ import {
   type ReconcilerSettings,
 } from './address-reconciler.ts'
 import { kernelLoopback } from './kernel-loopback.ts'
+import type { RouteUpdate } from './routed-vips.ts'
 
 const workerModule = { url: vipThreadModule('accept-thread', import.meta.url), serve }
 
@@ -52,6 +53,7 @@ export function serve(port: ThreadPort, host: NetworkThreadHost): void {
         clock,
         claims: acceptance.claims,
         isSuspended: address => stalls.has(node, address),
+        isStalled: () => stalls.has(node),
         changed(states) {
           acceptance.emit(
             'changed',
@@ -89,12 +91,13 @@ export function serve(port: ThreadPort, host: NetworkThreadHost): void {
   const procedures: WorkerProcedures = {
     start,
     want: (...change) => addresses?.want(...change),
+    route: update => addresses?.route(update),
     pin: pinned => addresses?.pin(pinned),
     abandon: refused => addresses?.abandon(refused),
     restore: async () => (await addresses?.restore()) ?? 0,
-    async close() {
+    async close(keepsRouted) {
       detach()
-      await addresses?.close()
+      return (await addresses?.close(keepsRouted)) ?? false
     },
   }
   const mainThread = new Channel<MainThreadProcedures>(port, procedures, { closed: () => detach() })
@@ -109,6 +112,9 @@ export function acceptInThread(context: AnnouncerContext): OpenInThread | undefi
   if (!connect) return undefined
   return (settings, events) => {
     const wanted = new Set<string>()
+    const routed = new Set<string>()
+    /** The latest of each part of a `RouteUpdate` that replaces a value. */
+    let routeState: RouteUpdate = {}
     let pinned: readonly string[] = []
     let hasPlan = false
     let isClosed = false
@@ -138,6 +144,7 @@ export function acceptInThread(context: AnnouncerContext): OpenInThread | undefi
       if (isClosed) return opening.close()
       channel = opening
       channel.tell('pin', pinned)
+      channel.tell('route', { ...routeState, added: [...routed] })
       if (hasPlan) channel.tell('want', [...wanted], [])
     }
 
@@ -149,16 +156,24 @@ export function acceptInThread(context: AnnouncerContext): OpenInThread | undefi
         for (const address of added) wanted.add(address)
         channel?.tell('want', added, removed, handedOver)
       },
+      route(update) {
+        const { added = [], removed = [], ...replaced } = update
+        for (const address of removed) routed.delete(address)
+        for (const address of added) routed.add(address)
+        routeState = { ...routeState, ...replaced }
+        channel?.tell('route', update)
+      },
       pin(addresses) {
         pinned = addresses
         channel?.tell('pin', pinned)
       },
       abandon: addresses => channel?.tell('abandon', addresses),
       restore: async () => (await channel?.ask('restore')) ?? 0,
-      async close() {
+      async close(keepsRouted) {
         isClosed = true
-        await channel?.ask('close').catch(events.failed)
+        const hasKept = await channel?.ask('close', keepsRouted).catch(events.failed)
         channel?.close()
+        return hasKept === true
       },
     }
   }

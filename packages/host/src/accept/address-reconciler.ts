@@ -1,6 +1,7 @@
 import { CarillonError, type Clock } from '@carillon/runtime'
 import { type Loopback, sleep } from '@carillon/runtime/unstable'
 import { AddressStore, type StoreSettings } from './address-store.ts'
+import { RoutedVips, type RouteUpdate } from './routed-vips.ts'
 
 export type AddressState = 'pending' | 'accepted' | CarillonError
 
@@ -9,6 +10,8 @@ export interface ReconcilerSettings extends StoreSettings {
   readonly marker: string
   /** The VIPs have a fence. Another program's address is then an error, because it would outlast the fence. */
   readonly isFenced: boolean
+  /** See `LoopbackOptions`. */
+  readonly stallTimeoutMs?: number | undefined
 }
 
 export interface ReconcilerEvents {
@@ -22,14 +25,16 @@ export interface AcceptedAddresses {
   start(): Promise<void>
   /** @param handedOver the part of `removed` that another node is about to announce. Remove those addresses again once it has. */
   want(added: readonly string[], removed: readonly string[], handedOver?: readonly string[]): void
+  /** See `RoutedVips`. Call it before the `want` of the same plan. */
+  route(update: RouteUpdate): void
   /** See `LoopbackOptions.pinned`. */
   pin(addresses: readonly string[]): void
   /** Ends the retries of addresses that the kernel has refused. */
   abandon(addresses: readonly string[]): void
   /** Restores the VIPs that were removed, for example by a network restart. Resolves to their number. */
   restore(): Promise<number>
-  /** Removes all VIPs. */
-  close(): Promise<void>
+  /** Removes all VIPs, or all that no router may have a route to. Resolves to whether any are left to expire. */
+  close(keepsRouted?: boolean): Promise<boolean>
 }
 
 interface ReconcilerContext extends ReconcilerEvents {
@@ -37,8 +42,10 @@ interface ReconcilerContext extends ReconcilerEvents {
   readonly clock: Clock
   /** VIPs that are wanted besides those of `want`. Call `update` after a change. */
   readonly claims?: ReadonlySet<string>
-  /** Whether a VIP must leave the host at once, although it is wanted. Call `updateAll` after a change. */
+  /** Whether a VIP must leave the host, although it is wanted: at once, unless it is routed. Call `updateAll` after a change. */
   readonly isSuspended?: (address: string) => boolean
+  /** Whether the main thread is stalled, which suspends all VIPs. Call `updateAll` after a change. */
+  readonly isStalled?: () => boolean
 }
 
 /** How long a released address stays on lo, so that replies in flight can still be sent. */
@@ -72,6 +79,7 @@ export class AddressReconciler implements AcceptedAddresses {
   readonly #context: ReconcilerContext
   readonly #settings: ReconcilerSettings
   readonly #store: AddressStore
+  readonly #routed: RoutedVips
   readonly #wanted = new Set<string>()
   /** Wanted addresses that another program had already added. */
   readonly #foreign = new Set<string>()
@@ -94,11 +102,17 @@ export class AddressReconciler implements AcceptedAddresses {
   constructor(context: ReconcilerContext, settings: ReconcilerSettings) {
     this.#context = context
     this.#settings = settings
-    this.#store = new AddressStore(context.loopback, settings)
+    this.#routed = new RoutedVips({
+      clock: context.clock,
+      stallTimeoutMs: settings.stallTimeoutMs,
+      changed: addresses => this.#routesChanged(addresses),
+    })
+    this.#store = new AddressStore(context.loopback, settings, this.#routed)
   }
 
   async start(): Promise<void> {
-    await this.#store.adopt(this.#settings.marker)
+    const routed = await this.#store.adopt(this.#settings.marker)
+    if (!this.#settings.isFenced) this.#routed.inherit(routed)
     const adopted = this.#store.all()
     this.#report(adopted)
     // A leftover may be about to expire.
@@ -112,7 +126,9 @@ export class AddressReconciler implements AcceptedAddresses {
 
   #isWanted(address: string): boolean {
     const { claims, isSuspended } = this.#context
-    if (this.#isClosed || isSuspended?.(address)) return false
+    if (this.#isClosed) return false
+    if (this.#routed.isRetained(address)) return true
+    if (isSuspended?.(address)) return false
     return this.#wanted.has(address) || claims?.has(address) === true
   }
 
@@ -124,6 +140,18 @@ export class AddressReconciler implements AcceptedAddresses {
     const leftovers = this.#hasPlan ? [] : this.#store.all()
     this.#hasPlan = true
     this.update([...added, ...removed, ...leftovers])
+  }
+
+  route(update: RouteUpdate): void {
+    this.#routed.update(update)
+  }
+
+  #routesChanged(addresses: readonly string[]): void {
+    if (this.#isClosed || addresses.length === 0) return
+    const renewed = addresses.filter(address => this.#store.has(address) && this.#isWanted(address))
+    for (const address of renewed) this.#toRenew.add(address)
+    if (renewed.length > 0) this.#toVerify ??= 'addresses'
+    this.update(addresses)
   }
 
   /** Adds or removes these addresses, if they are not as wanted. */
@@ -139,7 +167,8 @@ export class AddressReconciler implements AcceptedAddresses {
 
   /** Call when the result of `isSuspended` may have changed. */
   updateAll(): void {
-    const { claims = [] } = this.#context
+    const { claims = [], isStalled } = this.#context
+    this.#routed.setStalled(isStalled?.() === true)
     this.update([...this.#wanted, ...claims])
   }
 
@@ -296,15 +325,17 @@ export class AddressReconciler implements AcceptedAddresses {
     this.#foreign.clear()
     this.#cancelRetry?.()
     this.#cancelRenewal?.()
+    this.#routed.stop()
   }
 
-  async close(): Promise<void> {
+  async close(keepsRouted = false): Promise<boolean> {
     this.stop()
     await this.#loop
-    const held = this.#store.all()
+    const held = this.#store.all().filter(address => !keepsRouted || !this.#routed.has(address))
     if (held.length > 0) await sleep(this.#context.clock, lingerMs)
     this.#remove(held)
     await this.#loop
     await this.#store.close()
+    return this.#store.all().length > 0
   }
 }

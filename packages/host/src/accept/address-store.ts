@@ -1,6 +1,10 @@
-import { CarillonError, familyOf } from '@carillon/runtime'
-import type { LocalRoutes, Loopback, LoopbackChange } from '@carillon/runtime/unstable'
+import { type CarillonError, familyOf } from '@carillon/runtime'
+import type { Loopback, LoopbackChange, MarkedAddress } from '@carillon/runtime/unstable'
+import { AnchoredRoutes } from './anchored-routes.ts'
 import { decodeMark } from './arp-settings.ts'
+import { attemptChanges, type Errors } from './attempt-changes.ts'
+import { usualLifetimeSeconds } from './delivery-backend.ts'
+import type { RoutedVips } from './routed-vips.ts'
 
 /** How a speaker marks its addresses, and how long they outlast it. */
 export interface StoreSettings {
@@ -11,41 +15,44 @@ export interface StoreSettings {
   readonly lifetimeSeconds: number | undefined
 }
 
+type Routed = Pick<RoutedVips, 'has' | 'lifetimeSeconds' | 'awaitsRetention'>
+
 /**
  * Further IPv4 VIPs become local routes, because adding or renewing an address costs the kernel a walk over all addresses.
  * IPv6 VIPs are always addresses: a program cannot bind to an IPv6 route.
  */
 const maxAddresses = 128
 
-type Errors = readonly (CarillonError | undefined)[]
-
-const asCarillonError = (error: unknown): CarillonError =>
-  error instanceof CarillonError ? error : new CarillonError('HOST_REFUSES', String(error), {})
-
 /** The VIPs that one speaker has put into the kernel, as addresses of lo or as local routes. Calls must not overlap. */
 export class AddressStore {
   /** The VIPs that must be addresses, however many there are. */
   pinned: ReadonlySet<string> = new Set()
   readonly #loopback: Loopback
-  readonly #localRoutes: LocalRoutes
   readonly #settings: StoreSettings
+  readonly #routed: Routed
   readonly #addresses = new Set<string>()
-  readonly #routes = new Set<string>()
-  /** `refused`: the kernel has no anchor for the routes, so all VIPs are addresses. */
-  #anchor: 'unknown' | 'present' | 'refused' = 'unknown'
+  /** The local routes of the VIPs without a BGP route, and of those with one. */
+  readonly #plainAnchor: AnchoredRoutes
+  readonly #routedAnchor: AnchoredRoutes
 
-  constructor(loopback: Loopback, settings: StoreSettings) {
+  constructor(loopback: Loopback, settings: StoreSettings, routed: Routed) {
     this.#loopback = loopback
-    this.#localRoutes = loopback.routes(settings.port)
     this.#settings = settings
+    this.#routed = routed
+    this.#plainAnchor = new AnchoredRoutes(loopback.routes(settings.port))
+    this.#routedAnchor = new AnchoredRoutes(loopback.routes(settings.port, true))
   }
 
   has(address: string): boolean {
-    return this.#addresses.has(address) || this.#routes.has(address)
+    return this.#addresses.has(address) || this.#isLocalRoute(address)
+  }
+
+  #isLocalRoute(address: string): boolean {
+    return this.#plainAnchor.vips.has(address) || this.#routedAnchor.vips.has(address)
   }
 
   all(): readonly string[] {
-    return [...this.#addresses, ...this.#routes]
+    return [...this.#addresses, ...this.#plainAnchor.vips, ...this.#routedAnchor.vips]
   }
 
   /** The VIPs that have a lifetime of their own. */
@@ -53,10 +60,22 @@ export class AddressStore {
     return this.#addresses
   }
 
-  /** Takes over the VIPs of a crashed process with the same mark. */
-  async adopt(except: string): Promise<void> {
-    for (const address of await this.#listAddresses()) if (address !== except) this.#addresses.add(address)
-    for (const address of await this.#localRoutes.list()) this.#routes.add(address)
+  /** Takes over the VIPs of a previous process with the same mark. Resolves to those that had a BGP route, as their lifetime shows. */
+  async adopt(except: string): Promise<readonly string[]> {
+    const { lifetimeSeconds = usualLifetimeSeconds } = this.#settings
+    const found = (await this.#listOwn()).filter(({ address }) => address !== except)
+    for (const { address } of found) this.#addresses.add(address)
+    await this.#plainAnchor.adopt()
+    await this.#routedAnchor.adopt()
+
+    const longLived = found.filter(({ remainingSeconds = 0 }) => remainingSeconds > lifetimeSeconds)
+    return [...longLived.map(({ address }) => address), ...this.#routedAnchor.vips]
+  }
+
+  #lifetimeOf(isRouted: boolean): number | undefined {
+    const { lifetimeSeconds } = this.#settings
+    if (lifetimeSeconds === undefined || !isRouted) return lifetimeSeconds
+    return Math.max(lifetimeSeconds, this.#routed.lifetimeSeconds)
   }
 
   /** Resolves to one result per address. `EEXIST` means that another program has added the address. */
@@ -65,25 +84,19 @@ export class AddressStore {
     const surplus = addresses.filter(
       (address, i) => i >= room && familyOf(address) === 4 && !this.pinned.has(address),
     )
-    if (surplus.length > 0 && this.#anchor === 'unknown') await this.#createAnchor()
-    const routed = this.#anchor === 'present' ? surplus : []
-    const errors = await this.#attempt(routed, () =>
-      this.#localRoutes.change(routed.map(address => ({ add: true, address }))),
-    )
-    for (const [i, address] of routed.entries()) if (!errors[i]) this.#routes.add(address)
+    if (surplus.length > 0) await this.#addRoutes(surplus)
+
     // A route that the kernel has refused gets a second chance as an address.
-    const rest = addresses.filter(address => !this.#routes.has(address))
+    const rest = addresses.filter(address => !this.#isLocalRoute(address))
     const restErrors = await this.#addAddresses(rest)
     return addresses.map(address => restErrors[rest.indexOf(address)])
   }
 
-  async #createAnchor(): Promise<void> {
-    try {
-      await this.#localRoutes.anchor(this.#settings.lifetimeSeconds)
-      this.#anchor = 'present'
-    } catch {
-      this.#anchor = 'refused'
-    }
+  async #addRoutes(addresses: readonly string[]): Promise<void> {
+    const plain = addresses.filter(address => !this.#routed.has(address))
+    const routed = addresses.filter(address => this.#routed.has(address))
+    await this.#plainAnchor.add(plain, this.#lifetimeOf(false))
+    await this.#routedAnchor.add(routed, this.#lifetimeOf(true))
   }
 
   async #addAddresses(addresses: readonly string[]): Promise<Errors> {
@@ -95,27 +108,48 @@ export class AddressStore {
   }
 
   #addition(address: string): LoopbackChange {
-    const { metric, lifetimeSeconds } = this.#settings
+    const { metric } = this.#settings
+    const lifetimeSeconds = this.#lifetimeOf(this.#routed.has(address))
     return { add: true, address, metric, ...(lifetimeSeconds !== undefined && { lifetimeSeconds }) }
   }
 
   /** Call `verify` first: another program may have replaced an address with its own. `has` is false at once. Resolves to the first error. */
   async remove(vips: readonly string[]): Promise<CarillonError | undefined> {
-    const removal = (address: string): LoopbackChange => ({ add: false, address })
-    const addresses = vips.filter(vip => this.#addresses.has(vip)).map(removal)
-    const routes = vips.filter(vip => this.#routes.has(vip)).map(removal)
-    this.#forget(vips)
-    const errors = [
-      ...(await this.#change(addresses)),
-      ...(await this.#attempt(routes, () => this.#localRoutes.change(routes))),
-    ]
-    return errors.find(error => error && error.code !== 'EADDRNOTAVAIL')
+    const addresses = vips.filter(vip => this.#addresses.has(vip))
+    for (const address of addresses) this.#addresses.delete(address)
+
+    const errors = await Promise.all([
+      this.#change(addresses.map(address => ({ add: false, address }))),
+      this.#plainAnchor.remove(vips),
+      this.#routedAnchor.remove(vips),
+    ])
+    return errors.flat().find(error => error && error.code !== 'EADDRNOTAVAIL')
   }
 
-  /** Restarts the lifetime of these addresses. Call `verify` first, as for `remove`. */
+  /** Gives these VIPs the whole lifetime that is now due to them. Call `verify` first, as for `remove`. */
   async renew(vips: readonly string[]): Promise<void> {
-    const present = vips.filter(vip => this.#addresses.has(vip))
-    await this.#change(present.map(address => ({ ...this.#addition(address), replace: true })))
+    const addresses = vips.filter(vip => this.#addresses.has(vip) && !this.#keepsLifetime(vip))
+    await this.#change(addresses.map(address => ({ ...this.#addition(address), replace: true })))
+
+    const misplaced = vips.filter(vip => this.#otherAnchorOf(vip).vips.has(vip))
+    if (misplaced.length > 0) await this.#moveRoutes(misplaced)
+  }
+
+  /** The lifetime from the previous process stands until this process knows for how long routers keep its routes. */
+  #keepsLifetime(vip: string): boolean {
+    return this.#routed.awaitsRetention && this.#routed.has(vip)
+  }
+
+  #otherAnchorOf(vip: string): AnchoredRoutes {
+    return this.#routed.has(vip) ? this.#plainAnchor : this.#routedAnchor
+  }
+
+  /** The new route comes first, so that the host accepts the VIP throughout. */
+  async #moveRoutes(vips: readonly string[]): Promise<void> {
+    await this.#addRoutes(vips)
+    const doubled = vips.filter(vip => this.#plainAnchor.vips.has(vip) && this.#routedAnchor.vips.has(vip))
+    for (const anchor of [this.#plainAnchor, this.#routedAnchor])
+      await anchor.remove(doubled.filter(vip => this.#otherAnchorOf(vip) === anchor))
   }
 
   /**
@@ -126,54 +160,31 @@ export class AddressStore {
   async verify(listsRoutes: boolean): Promise<readonly string[]> {
     const addresses = await this.#listAddresses()
     const lost = [...this.#addresses].filter(address => !addresses.has(address))
-    const missing = lost.concat(await this.#missingRoutes(listsRoutes))
-    this.#forget(missing)
-    return missing
-  }
+    const plain = await this.#plainAnchor.renew(this.#lifetimeOf(false), listsRoutes)
+    const routed = this.#routed.awaitsRetention
+      ? []
+      : await this.#routedAnchor.renew(this.#lifetimeOf(true), listsRoutes)
 
-  async #missingRoutes(listsRoutes: boolean): Promise<readonly string[]> {
-    if (this.#routes.size === 0) {
-      // The anchor is left to expire.
-      if (this.#anchor === 'present') this.#anchor = 'unknown'
-      return []
-    }
-    const isNew = await this.#localRoutes.anchor(this.#settings.lifetimeSeconds)
-    this.#anchor = 'present'
-    if (!isNew && !listsRoutes) return []
-    const present = new Set(await this.#localRoutes.list())
-    return [...this.#routes].filter(address => !present.has(address))
-  }
-
-  #forget(vips: readonly string[]): void {
-    for (const vip of vips) {
-      this.#addresses.delete(vip)
-      this.#routes.delete(vip)
-    }
+    for (const address of lost) this.#addresses.delete(address)
+    return [...lost, ...plain, ...routed]
   }
 
   /** Call after the last `remove`. */
-  close(): Promise<void> {
-    return this.#localRoutes.remove()
+  async close(): Promise<void> {
+    await this.#plainAnchor.close()
+    await this.#routedAnchor.close()
+  }
+
+  async #listOwn(): Promise<readonly MarkedAddress[]> {
+    const marked = await this.#loopback.list()
+    return marked.filter(({ metric }) => decodeMark(metric)?.port === this.#settings.port)
   }
 
   async #listAddresses(): Promise<ReadonlySet<string>> {
-    const marked = await this.#loopback.list()
-    const own = marked.filter(({ metric }) => decodeMark(metric)?.port === this.#settings.port)
-    return new Set(own.map(({ address }) => address))
+    return new Set((await this.#listOwn()).map(({ address }) => address))
   }
 
   #change(changes: readonly LoopbackChange[]): Promise<Errors> {
-    return this.#attempt(changes, () => this.#loopback.change(changes))
-  }
-
-  /** Never rejects. */
-  async #attempt(changes: readonly unknown[], apply: () => Promise<Errors>): Promise<Errors> {
-    if (changes.length === 0) return []
-    try {
-      return await apply()
-    } catch (error) {
-      const known = asCarillonError(error)
-      return changes.map(() => known)
-    }
+    return attemptChanges(changes, () => this.#loopback.change(changes))
   }
 }

@@ -1,5 +1,6 @@
 import type { Plan, Snapshot } from '@carillon/model'
 import type { CarillonError } from '@carillon/runtime'
+import type { RouteRetention } from '@carillon/runtime/unstable'
 import type { KernelRefusal } from '../refusals/kernel-refusal.ts'
 import type { TargetEndpoint } from './targets.ts'
 
@@ -8,6 +9,9 @@ import type { TargetEndpoint } from './targets.ts'
  * port is left out of table names and address metrics.
  */
 export const usualGossipPort = 7946
+
+/** The kernel checks lifetimes about once a second, so a VIP without a BGP route leaves lo within ten seconds of the end of the process. */
+export const usualLifetimeSeconds = 8
 
 /** A mechanism by which this host accepts packets for its VIPs, such as addresses on lo or nftables forwarding. */
 export interface DeliveryBackend extends AsyncDisposable {
@@ -21,8 +25,16 @@ export interface DeliveryBackend extends AsyncDisposable {
   readonly unprotected?: ReadonlySet<string>
   /** Rejects if this process lacks the required privileges. */
   start(): Promise<void>
-  /** Accepts packets for exactly these addresses. */
-  accept(addresses: ReadonlySet<string>): void
+  /**
+   * Accepts packets for these addresses, and for others only while a router may still have their routes.
+   *
+   * @param routed the part of `addresses` that this host advertises by BGP
+   */
+  accept(addresses: ReadonlySet<string>, routed?: ReadonlySet<string>): void
+  /** See `Delivery`. */
+  setRetention?(retention: RouteRetention): void
+  /** See `Delivery`. */
+  keepRouted?(): void
   /** Stops accepting those of these addresses that this host has handed over, and whose next owner has announced them. */
   endHandovers?(addresses: readonly string[], isAnnounced: (address: string) => boolean): void
   /** The current resources, if `planned` reads them. Endpoints can change while the plan stays the same. */

@@ -78,6 +78,7 @@ export class ForwardBackend implements DeliveryBackend {
   /** For each hook at which a host firewall drops connections, the message to report. */
   readonly #dropped = new Map<Hook, string>()
   #firewallError: CarillonError | undefined
+  #keepsRules = false
   #counts: ReadonlyMap<string, number> = new Map()
 
   constructor(options: ForwardOptions) {
@@ -116,6 +117,10 @@ export class ForwardBackend implements DeliveryBackend {
   }
 
   accept(): void {}
+
+  keepRouted(): void {
+    this.#keepsRules = true
+  }
 
   /** Rebuilds the rules from the plan's addresses and the manifests' endpoints. */
   planned(plan: Plan): Promise<void> {
@@ -245,8 +250,11 @@ export class ForwardBackend implements DeliveryBackend {
 
   async [Symbol.asyncDispose](): Promise<void> {
     this.#endpoints?.[Symbol.dispose]()
-    await sleep(this.#options.clock, lingerMs)
-    await this.#table[Symbol.asyncDispose]()
+    if (this.#keepsRules) await this.#table.stop()
+    else {
+      await sleep(this.#options.clock, lingerMs)
+      await this.#table[Symbol.asyncDispose]()
+    }
     await this.#held?.[Symbol.asyncDispose]()
   }
 }

@@ -10,6 +10,6 @@ export const kernelLoopback = (): Loopback => ({
   list: loopbackAddresses,
   change: changeLoopback,
   arp,
-  routes: mark => new KernelLocalRoutes(mark),
+  routes: (mark, isRouted) => new KernelLocalRoutes(mark, isRouted),
   fence: (addresses, mark) => new KernelFence(addresses, mark),
 })

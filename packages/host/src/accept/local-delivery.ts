@@ -1,6 +1,7 @@
 import type { Delivery, Speaker } from '@carillon/core'
 import type { Advertisement, AnnouncerFactory, ClosableAnnouncer, Plan, Snapshot } from '@carillon/model'
 import { familyOf } from '@carillon/runtime'
+import { sameSet } from '@carillon/runtime/unstable'
 import { EventEmitter } from 'eventemitter3'
 import type { KernelRefusal } from '../refusals/kernel-refusal.ts'
 import { DeliveryAnnouncer } from './delivery-announcer.ts'
@@ -31,6 +32,10 @@ export class LocalDelivery implements Delivery {
   #open: number
   /** The addresses of each active `hold`. */
   readonly #holds = new Set<readonly string[]>()
+  /** See `keepForChecks`. */
+  #checked: ReadonlySet<string> = new Set()
+  /** The part of `#checked` whose check may have tested another host. Each controller ends the wait for the kernel. */
+  readonly #untested = new Map<string, AbortController>()
 
   /** @param lock released after the backend has closed */
   constructor(backend: DeliveryBackend, lock?: Disposable) {
@@ -83,7 +88,33 @@ export class LocalDelivery implements Delivery {
 
   /** Whether this host accepts the traffic that a BGP route attracts. For an aggregate, one of its VIPs is enough. */
   accepts(route: Advertisement): boolean {
-    return this.#addressesOfPrefix(route).some(address => this.isSetUp(address))
+    return this.#addressesOfPrefix(route).some(
+      address => this.isSetUp(address) && !this.#untested.has(address),
+    )
+  }
+
+  /**
+   * Unstable. Accepts these VIPs regardless of the plan, for health checks that connect to them. A VIP that this host did not accept
+   * before gets no announcement until `recheck` has resolved for it. Resolves then.
+   */
+  async keepForChecks(
+    addresses: ReadonlySet<string>,
+    recheck: (addresses: ReadonlySet<string>) => Promise<void>,
+  ): Promise<void> {
+    if (this.acceptsOnStandby || this.#open === 0 || sameSet(addresses, this.#checked)) return
+    const added = [...addresses].filter(address => !this.#checked.has(address) && !this.isSetUp(address))
+    const waits = new Map(added.map(address => [address, new AbortController()]))
+    for (const [address, wait] of this.#untested) if (!addresses.has(address)) wait.abort()
+    for (const [address, wait] of waits) this.#untested.set(address, wait)
+    this.#checked = addresses
+    this.#update()
+    if (waits.size === 0) return
+
+    await Promise.all(Array.from(waits, ([address, { signal }]) => this.settled(address, signal)))
+    await recheck(new Set(added))
+    for (const [address, wait] of waits)
+      if (this.#untested.get(address) === wait) this.#untested.delete(address)
+    this.events.emit('acceptance:changed')
   }
 
   /** Keeps accepting the VIPs of the current BGP routes, regardless of later plans, until the result is disposed. */
@@ -95,6 +126,16 @@ export class LocalDelivery implements Delivery {
         if (this.#holds.delete(addresses) && this.#open > 0) this.#update()
       },
     }
+  }
+
+  /** Unstable; see `Delivery`. */
+  get setRetention(): Delivery['setRetention'] {
+    return this.#backend.setRetention?.bind(this.#backend)
+  }
+
+  /** Unstable; see `Delivery`. */
+  get keepRouted(): Delivery['keepRouted'] {
+    return this.#backend.keepRouted?.bind(this.#backend)
   }
 
   /** Removes the kernel state. Needed only if no speaker has taken over `announcers`. */
@@ -156,7 +197,8 @@ export class LocalDelivery implements Delivery {
   }
 
   #update(): void {
-    this.#backend.accept(new Set(this.#layer2.vips.concat(this.#bgp.vips, ...this.#holds)))
+    const routed = this.#bgp.vips.concat(...this.#holds)
+    this.#backend.accept(new Set(this.#layer2.vips.concat(routed, [...this.#checked])), new Set(routed))
   }
 
   /** The Service addresses that a BGP prefix is advertised for. */

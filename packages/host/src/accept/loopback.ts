@@ -1,6 +1,7 @@
 import type { Plan } from '@carillon/model'
 import { dutyOf } from '@carillon/model/unstable'
 import { type CarillonError, type Clock, familyOf, type Logger } from '@carillon/runtime'
+import type { RouteRetention } from '@carillon/runtime/unstable'
 import { type ArpSettings, type Loopback, sameList } from '@carillon/runtime/unstable'
 import { localTable } from '@carillon/sockets/unstable'
 import type { KernelReconciler } from '../reconciler/kernel-reconciler.ts'
@@ -30,11 +31,17 @@ export interface LoopbackOptions {
   readonly openInThread?: OpenInThread | undefined
   /** The VIPs that are the source of a route. They are never local routes, because Linux removes such a route only with an address. */
   readonly pinned?: (() => readonly string[]) | undefined
+  /** The VIPs that need a lease. A BGP route never extends their acceptance. */
+  readonly leased?: (() => readonly string[]) | undefined
+  /** The stall timeout of the speaker, if it has one. */
+  readonly stallTimeoutMs?: number | undefined
   /** Fences the addresses from before they are added until they are removed. Another program's address is then an error, because it would outlast the fence. */
   readonly openFence?: ((loopback: Loopback, mark: number) => Promise<AsyncDisposable>) | undefined
   /** Restores the addresses and ARP settings if another program changes them. Absent: nothing is restored. */
   readonly keeper?: Pick<KernelReconciler, 'add'>
 }
+
+const noAddresses: ReadonlySet<string> = new Set()
 
 /** The index of lo, in every network namespace. */
 const loopbackIndex = 1
@@ -67,7 +74,10 @@ export class LoopbackBackend implements DeliveryBackend {
   #starting: Promise<void> | undefined
   #plan: Plan | undefined
   #pinned: readonly string[] = []
+  #leased: readonly string[] = []
   #wanted: ReadonlySet<string> | undefined
+  #routed = noAddresses
+  #keepsRouted = false
   #originalArp: ArpSettings = { ignore: 0, announce: 0 }
   #fence: AsyncDisposable | undefined
   #registrations: readonly Disposable[] = []
@@ -126,7 +136,7 @@ export class LoopbackBackend implements DeliveryBackend {
   }
 
   #openAddresses(openInThread: OpenInThread | undefined): AcceptedAddresses {
-    const { loopback, clock, log, lifetimeSeconds } = this.#options
+    const { loopback, clock, log, lifetimeSeconds, stallTimeoutMs } = this.#options
     const isFenced = this.#fence !== undefined
     const settings = {
       port: this.#port,
@@ -134,6 +144,7 @@ export class LoopbackBackend implements DeliveryBackend {
       marker: this.#marker,
       lifetimeSeconds,
       isFenced,
+      stallTimeoutMs,
     }
     const events: ReconcilerEvents = {
       changed: states => this.#record(states),
@@ -156,7 +167,10 @@ export class LoopbackBackend implements DeliveryBackend {
     return encodeMark({ port: this.#port, before: this.#originalArp })
   }
 
-  accept(addresses: ReadonlySet<string>): void {
+  accept(addresses: ReadonlySet<string>, routed: ReadonlySet<string> = noAddresses): void {
+    // A fenced address ends with its term, whatever the routers do.
+    if (!this.#fence) this.#setRouted(routed)
+
     const before = this.#wanted
     const added = [...addresses].filter(address => !before?.has(address))
     const removed = [...(before ?? [])].filter(address => !addresses.has(address))
@@ -164,6 +178,22 @@ export class LoopbackBackend implements DeliveryBackend {
     this.#wanted = addresses
     // The first call also removes the VIPs of a crashed process.
     if (!before || added.length + removed.length > 0) this.#addresses?.want(added, removed, handedOver)
+  }
+
+  #setRouted(routed: ReadonlySet<string>): void {
+    const before = this.#routed
+    const added = [...routed].filter(address => !before.has(address))
+    const removed = [...before].filter(address => !routed.has(address))
+    this.#routed = routed
+    if (added.length + removed.length > 0) this.#addresses?.route({ added, removed })
+  }
+
+  setRetention(retention: RouteRetention): void {
+    this.#addresses?.route({ retention })
+  }
+
+  keepRouted(): void {
+    this.#keepsRouted = true
   }
 
   #isHandedOver(address: string): boolean {
@@ -186,6 +216,9 @@ export class LoopbackBackend implements DeliveryBackend {
     const pinned = this.#options.pinned?.() ?? []
     if (!sameList(pinned, this.#pinned)) this.#addresses?.pin(pinned)
     this.#pinned = pinned
+    const leased = this.#options.leased?.() ?? []
+    if (!sameList(leased, this.#leased)) this.#addresses?.route({ leased })
+    this.#leased = leased
     await started
     if (this.#errors.size === 0) return
     const served = new Set(servedAddresses(plan).map(({ address }) => address))
@@ -263,10 +296,13 @@ export class LoopbackBackend implements DeliveryBackend {
     this.#registrations = []
     // Also without a plan, the VIPs of a crashed process must go before the ARP settings are restored.
     await this.#start().catch(() => {})
-    await this.#addresses?.close()
+    const hasKept = await this.#addresses?.close(this.#keepsRouted)
     this.#accepted.clear()
     this.#errors.clear()
     await this.#fence?.[Symbol.asyncDispose]()
+    // The remaining VIPs need strict ARP, and the next process needs the marker to restore the settings.
+    if (hasKept) return
+
     // Another speaker on this host still needs strict ARP. The marker goes first, or two speakers that stop together
     // would each leave the settings to the other.
     await this.#removeMarker()

@@ -149,12 +149,17 @@ export class NftLoader implements AsyncDisposable {
     }
   }
 
-  /** Removes the table. */
-  async [Symbol.asyncDispose](): Promise<void> {
+  /** Leaves the table to the next process. */
+  async stop(): Promise<void> {
     this.#closed = true
     this.#registration?.[Symbol.dispose]()
     await this.#loading
     this.#cancelRetry?.()
+  }
+
+  /** Removes the table. */
+  async [Symbol.asyncDispose](): Promise<void> {
+    await this.stop()
     if (this.#loaded === noRules) return
     await this.#run(noRules.text).catch(error => {
       if (this.#loaded) this.#options.log.error({ err: error }, 'cannot remove the nftables rules')

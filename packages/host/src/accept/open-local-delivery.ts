@@ -26,7 +26,8 @@ export interface LocalDeliveryOptions {
   readonly source: Source
   readonly log: Logger
   /**
-   * With `local`: the kernel removes the addresses from lo at most this long after the process has died.
+   * With `local`: the kernel removes the addresses from lo at most this long after the process has died. A VIP with a BGP
+   * route stays for as long as a router may have that route.
    *
    * @default they stay until the next start, or `removeStaleState`
    */
@@ -42,7 +43,7 @@ export interface LocalDeliveryOptions {
 
 /** Options of `openKernelDelivery`. */
 export type KernelDeliveryOptions = LocalDeliveryOptions &
-  Pick<LoopbackOptions, 'openInThread' | 'openFence' | 'pinned'>
+  Pick<LoopbackOptions, 'openInThread' | 'openFence' | 'pinned' | 'leased' | 'stallTimeoutMs'>
 
 function createBackend({
   how,
@@ -51,11 +52,8 @@ function createBackend({
   gossipPort,
   source,
   log,
-  lifetimeSeconds,
-  openInThread,
-  openFence,
-  pinned,
   keeper = openKernelReconciler({ log }),
+  ...local
 }: KernelDeliveryOptions): DeliveryBackend {
   const common = {
     clock: systemClock,
@@ -75,15 +73,7 @@ function createBackend({
       probe,
     })
   }
-  return localBackend({
-    ...common,
-    node,
-    lifetimeSeconds,
-    openInThread,
-    openFence,
-    pinned,
-    loopback: kernelLoopback(),
-  })
+  return localBackend({ ...local, ...common, node, loopback: kernelLoopback() })
 }
 
 function localBackend(options: LoopbackOptions & SourceRangeOptions): DeliveryBackend {

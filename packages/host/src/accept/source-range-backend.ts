@@ -1,5 +1,6 @@
 import type { Plan, Snapshot } from '@carillon/model'
 import { CarillonError, type Clock, type Logger } from '@carillon/runtime'
+import type { RouteRetention } from '@carillon/runtime/unstable'
 import { sameSet } from '@carillon/runtime/unstable'
 import type { RunNft } from '../nft/run-nft.ts'
 import type { KernelReconciler } from '../reconciler/kernel-reconciler.ts'
@@ -33,6 +34,8 @@ export class SourceRangeBackend implements DeliveryBackend {
   #enforced: ReadonlySet<string> = new Set()
   #unprotected: ReadonlySet<string> = new Set()
   #wanted: ReadonlySet<string> | undefined
+  #routed: ReadonlySet<string> = new Set()
+  #keepsRules = false
   /** The part of `#wanted` that the inner backend has. */
   #passed: ReadonlySet<string> = new Set()
 
@@ -78,12 +81,24 @@ export class SourceRangeBackend implements DeliveryBackend {
     return this.#inner.start()
   }
 
-  accept(addresses: ReadonlySet<string>): void {
+  accept(addresses: ReadonlySet<string>, routed: ReadonlySet<string> = new Set()): void {
     const isAllowed = (address: string): boolean =>
       !this.#unprotected.has(address) || this.#passed.has(address)
+    const allowedOf = (all: ReadonlySet<string>): ReadonlySet<string> =>
+      this.#unprotected.size === 0 ? all : new Set([...all].filter(isAllowed))
     this.#wanted = addresses
-    this.#passed = this.#unprotected.size === 0 ? addresses : new Set([...addresses].filter(isAllowed))
-    this.#inner.accept(this.#passed)
+    this.#routed = routed
+    this.#passed = allowedOf(addresses)
+    this.#inner.accept(this.#passed, allowedOf(routed))
+  }
+
+  setRetention(retention: RouteRetention): void {
+    this.#inner.setRetention?.(retention)
+  }
+
+  keepRouted(): void {
+    this.#keepsRules = true
+    this.#inner.keepRouted?.()
   }
 
   endHandovers(addresses: readonly string[], isAnnounced: (address: string) => boolean): void {
@@ -93,7 +108,7 @@ export class SourceRangeBackend implements DeliveryBackend {
   #loaded(): void {
     if (this.#table.state === 'loaded') this.#enforced = this.#limited
     this.#updateUnprotected()
-    if (this.#wanted) this.accept(this.#wanted)
+    if (this.#wanted) this.accept(this.#wanted, this.#routed)
     this.#inner.onChange(this.#limited)
   }
 
@@ -136,6 +151,7 @@ export class SourceRangeBackend implements DeliveryBackend {
 
   async [Symbol.asyncDispose](): Promise<void> {
     await this.#inner[Symbol.asyncDispose]()
-    await this.#table[Symbol.asyncDispose]()
+    if (this.#keepsRules) await this.#table.stop()
+    else await this.#table[Symbol.asyncDispose]()
   }
 }

@@ -16,11 +16,13 @@ import { guardTable } from './table-guard.ts'
  *
  * @param how the speaker's `--accept` mode, if known. `local` never uses direct server return, so those rules and tunnels
  * belong to another speaker, and stay.
+ * @param keepsRouted routers keep the speaker's routes for a graceful restart, so its routed VIPs are left to expire, and its rules stay
  */
 export async function removeStaleState(
   gossipPort: number,
   log: Logger,
   how?: LocalDeliveryOptions['how'],
+  keepsRouted = false,
 ): Promise<void> {
   using _lock = await lockHostState(gossipPort)
   const common = { clock: systemClock, log, gossipPort }
@@ -29,7 +31,9 @@ export async function removeStaleState(
   if (marked.some(({ metric }) => decodeMark(metric)?.port === markedPort(gossipPort))) {
     await using backend = new LoopbackBackend({ ...common, loopback })
     await backend.start()
+    if (keepsRouted) backend.keepRouted()
   }
+  if (keepsRouted) return
   await new NftLoader({ ...common, run: guardTable(runNft, gossipPort), changed: () => {} }).start()
   if (gossipPort === usualGossipPort && how !== 'local') await removeDirectReturn()
 }

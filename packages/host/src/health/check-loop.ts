@@ -37,6 +37,8 @@ export class CheckLoop implements Disposable {
   /** Decaying maximum of the latency of successful probes. */
   #peakLatencyMs = 0
   #cancel: (() => void) | undefined
+  /** Counts the calls of `start`. The probes of an earlier run have no effect. */
+  #run = 0
   #closed = false
 
   constructor(check: Check, clock: Clock, changed: () => void) {
@@ -60,15 +62,24 @@ export class CheckLoop implements Disposable {
     return this.#isBusy
   }
 
-  /** Resolves after the first probe, whose result applies immediately. */
+  /** Resolves after the first probe, whose result applies immediately. A further call starts over. */
   async start(): Promise<void> {
-    this.#failure = await this.#probe()
+    const run = ++this.#run
+    this.#cancel?.()
+    const failure = await this.#probe()
+    if (run !== this.#run) return
+
+    this.#failure = failure
+    this.#isBusy = false
+    this.#consecutiveResults = 0
   }
 
   async #probe(): Promise<string | undefined> {
     const { ask, periodSeconds } = this.check
+    const run = this.#run
     const from = this.#clock.now()
     const failure = await ask(this.#timeoutMs)
+    if (run !== this.#run) return failure
     if (failure === undefined) {
       this.#passedAt = this.#clock.now()
       this.#peakLatencyMs = Math.max(this.#passedAt - from, (1 - latencyDecay) * this.#peakLatencyMs)
@@ -89,9 +100,10 @@ export class CheckLoop implements Disposable {
   }
 
   async #repeat(): Promise<void> {
+    const run = this.#run
     const from = this.#clock.now()
     const failure = await this.#probe()
-    if (this.#closed) return
+    if (this.#closed || run !== this.#run) return
     const before = { failure: this.#failure, isBusy: this.#isBusy }
     // A probe that blocked for several periods counts as that many failures.
     const periods = Math.floor((this.#clock.now() - from) / (1000 * this.check.periodSeconds))

@@ -10,6 +10,8 @@ export interface Check extends Timing {
   readonly id?: string
   /** While the check fails, this host does not announce the addresses, even if no other host can. @default false */
   readonly isStrict?: boolean
+  /** The IP addresses that the probe may connect to, in canonical text. A routed VIP among them stays on this host for the probe. */
+  readonly targets?: readonly string[]
   /** Runs one probe. */
   readonly ask: HealthProbe
 }

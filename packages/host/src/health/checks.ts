@@ -3,6 +3,7 @@ import { CarillonError } from '@carillon/runtime'
 import { basicAuthorization, definedFields, redactUrl } from '@carillon/runtime/unstable'
 import { splitSelector } from '../vip-selector.ts'
 import { type Check, defaultTiming } from './check.ts'
+import { addressesIn } from './check-targets.ts'
 import { type ClientCertificate, commandProbe, type HealthProbe, httpProbe, tcpProbe } from './probe.ts'
 import { readProbes } from './probe-file.ts'
 
@@ -19,12 +20,13 @@ export function parseChecks(text: string, periodMs = 1000, client?: ClientCertif
   const refuse = (why: string): CarillonError =>
     new CarillonError('USAGE', `--check ${redactUrl(text)}: ${why}`)
   const [selector, target] = splitSelector(text)
-  const common = { ...defaultTiming(periodMs / 1000), ...selector }
+  const common = { ...defaultTiming(periodMs / 1000), ...selector, targets: addressesIn(target) }
   if (/^(?:https?|tcp):/.test(target)) return [{ ...common, ask: urlProbe(target, client, refuse) }]
   // A command can have such a file as its last argument.
   if (/\.(?:ya?ml|json)$/i.test(target) && (!/\s/.test(target) || existsSync(target))) {
     try {
-      return readProbes(readFileSync(target, 'utf8')).map(probe => ({ ...common, ...probe }))
+      const probes = readFileSync(target, 'utf8')
+      return readProbes(probes).map(probe => ({ ...common, targets: addressesIn(probes), ...probe }))
     } catch (error) {
       // A mistyped URL that ends in .json is taken for a file, and the error repeats its name.
       throw refuse((error as Error).message.replaceAll(target, () => redactUrl(target)))

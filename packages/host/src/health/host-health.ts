@@ -74,6 +74,20 @@ export class HostHealth implements ServiceHealth, Disposable {
     }
   }
 
+  /** Unstable: the addresses that a check which applies to them connects to. */
+  get selfChecked(): readonly string[] {
+    return this.checks.flatMap(({ address, targets = [] }) =>
+      targets.filter(target => target === (address ?? target)),
+    )
+  }
+
+  /** Unstable: discards the results of the checks that connect to these addresses. Resolves once they have new results. */
+  async recheck(addresses: ReadonlySet<string>): Promise<void> {
+    const loops = this.#loops.filter(({ check }) => check.targets?.some(target => addresses.has(target)))
+    await Promise.all(loops.map(loop => loop.start()))
+    this.#changed()
+  }
+
   /** Resolves once every check has its first result. */
   async start(): Promise<void> {
     this.#pollDrain()

@@ -6,6 +6,7 @@ import type {
   AnnouncerSettings,
   NodeFacts,
   Plan,
+  SessionStatus,
   Shutdown,
 } from '@carillon/model'
 import { answersLocally, isForThisNode, isStandingBy, roleOf } from '@carillon/model/unstable'
@@ -18,7 +19,9 @@ import { AcceptanceGate } from './acceptance-gate.ts'
 import { addressesBehind, withoutHostPrefix } from './announcement.ts'
 import { AnnouncerRunner } from './announcer-runner.ts'
 import { HeldVips } from './held-vips.ts'
+import { LastResortGate } from './last-resort-gate.ts'
 import { Layer2Acceptance, runsInThread } from './layer2-acceptance.ts'
+import { RetentionTracker } from './retention-tracker.ts'
 import { hasRoutes, RouteDrain } from './route-drain.ts'
 
 /** Dependencies of `AnnouncerSet` besides the speaker's options. */
@@ -34,7 +37,7 @@ interface AnnouncerSetContext {
 }
 
 /** Restrictions on how a plan is announced. */
-export interface ApplyOptions extends Pick<AnnouncePolicy, 'isPaused' | 'probesFirst'> {
+export interface ApplyOptions extends Pick<AnnouncePolicy, 'isPaused' | 'probesFirst' | 'isIsolated'> {
   /** Whether this node may act as a VRRP backup; see `options.standsBy` of an `Advertisement`. */
   readonly standsBy: boolean
 }
@@ -86,7 +89,9 @@ export class AnnouncerSet implements AsyncDisposable {
   readonly #applyOrder: readonly AnnouncerRunner[]
   readonly #routers: readonly AnnouncerRunner[]
   readonly #gate: AcceptanceGate | undefined
+  readonly #lastResorts = new LastResortGate()
   readonly #drain: RouteDrain
+  readonly #retention: RetentionTracker | undefined
   #plan: Plan | undefined
   #prepared: Promise<void> | undefined
 
@@ -126,12 +131,18 @@ export class AnnouncerSet implements AsyncDisposable {
       delivery?.acceptsOnStandby === false
         ? new Layer2Acceptance(delivery, layer2, context.schedule)
         : undefined
+    const sessions = (): readonly SessionStatus[] => this.#routers.flatMap(runner => runner.sessions())
+    this.#retention =
+      delivery &&
+      new RetentionTracker({ clock, sessions, changed: retention => delivery.setRetention?.(retention) })
+    for (const { announcer } of this.#routers)
+      announcer.events.on('peer:changed', () => this.#retention?.update())
     this.#drain = new RouteDrain({
       clock,
       log,
       delivery,
       drainTimeMs: options.bgpDrainTimeMs,
-      sessions: () => this.#routers.flatMap(runner => runner.sessions()),
+      sessions,
       changed: context.replan,
     })
   }
@@ -166,7 +177,8 @@ export class AnnouncerSet implements AsyncDisposable {
     return this.#prepared
   }
 
-  apply(plan: Plan, settings: AnnouncerSettings, { isPaused, probesFirst, standsBy }: ApplyOptions): void {
+  apply(plan: Plan, settings: AnnouncerSettings, options: ApplyOptions): void {
+    const { isPaused, probesFirst, isIsolated, standsBy } = options
     const { failoverLog, changed } = this.#context
     const stopsProbing = this.#probesFirst && !probesFirst
     this.#probesFirst = probesFirst
@@ -180,7 +192,7 @@ export class AnnouncerSet implements AsyncDisposable {
     // Order matters: enable conflict detection before adding addresses, and disable it only after withdrawing
     // the addresses that peers own.
     if (probesFirst) for (const runner of this.runners) runner.setProbesFirst(true)
-    const routes = this.#routesOf(plan)
+    const routes = this.#routesOf(plan, isIsolated)
     for (const runner of this.#applyOrder) {
       const role = roleOf(runner.announcer)
       // Only single-owner protocols are paused. With BGP, several nodes announce an address by design.
@@ -208,6 +220,8 @@ export class AnnouncerSet implements AsyncDisposable {
         for (const address of addressesBehind(advertisement, plan)) affected.add(address)
     }
     if (!probesFirst) for (const runner of this.runners) runner.setProbesFirst(false)
+    // The configuration may have added or removed peers.
+    this.#retention?.update()
     if (isChanged) changed([...affected])
   }
 
@@ -226,10 +240,10 @@ export class AnnouncerSet implements AsyncDisposable {
   }
 
   /** The routes for BGP peers: the planned routes whose traffic this host accepts, or the routes that it is draining. */
-  #routesOf(plan: Plan): readonly Advertisement[] {
+  #routesOf(plan: Plan, isIsolated: boolean): readonly Advertisement[] {
     if (this.#routers.length === 0) return noAdvertisements
     const { node } = this.#options
-    const planned = plan.advertisementsFor(node, 'each')
+    const planned = this.#lastResorts.filter(plan.advertisementsFor(node, 'each'), isIsolated)
     return this.#drain.routes(this.#gate?.filter(planned) ?? planned, isExcluded(plan.nodes.get(node)))
   }
 
@@ -250,12 +264,17 @@ export class AnnouncerSet implements AsyncDisposable {
       else announcer.retire?.()
   }
 
-  /** Withdraws everything. */
+  /** Withdraws everything, except what peers keep for a graceful restart. */
   async [Symbol.asyncDispose](): Promise<void> {
+    const { delivery } = this.#options
     this.#drain[Symbol.dispose]()
-    // The delivery ends with this speaker, so no peer may keep routes for a graceful restart.
-    for (const runner of this.#options.delivery ? this.#routers : [])
-      if (runner.sessions().some(hasRoutes)) runner.announcer.prepareShutdown?.({ hostStops: true })
+    this.#retention?.[Symbol.dispose]()
+    if (this.#drain.isRetained) delivery?.keepRouted?.()
+    else if (delivery) {
+      // The delivery ends with this speaker, so no peer may keep routes.
+      for (const runner of this.#routers)
+        if (runner.sessions().some(hasRoutes)) runner.announcer.prepareShutdown?.({ hostStops: true })
+    }
     await Promise.allSettled(this.runners.map(runner => runner[Symbol.asyncDispose]()))
   }
 }

@@ -1,4 +1,5 @@
 import type { Advertisement, AnnouncerFactory, Plan } from '@carillon/model'
+import type { RouteRetention } from '@carillon/runtime/unstable'
 
 /**
  * Makes this host accept the traffic of its VIPs for as long as the speaker runs. `LocalDelivery` of `@carillon/host`
@@ -21,4 +22,8 @@ export interface Delivery {
   accepts(route: Advertisement): boolean
   /** Keeps accepting the traffic of the current BGP routes, regardless of later plans, until the result is disposed. */
   hold(): Disposable
+  /** Unstable. A delivery with this method accepts the traffic of each BGP route for as long as a router may have the route. */
+  readonly setRetention?: ((retention: RouteRetention) => void) | undefined
+  /** Unstable. Makes the host keep accepting the traffic of the BGP routes after the delivery has closed, for a graceful restart. */
+  readonly keepRouted?: (() => void) | undefined
 }

@@ -1,5 +1,6 @@
 import type { Advertisement, PeerRoute, SessionStatus, Shutdown } from '@carillon/model'
 import type { Clock, Logger } from '@carillon/runtime'
+import { routeConvergenceMs } from '@carillon/runtime/unstable'
 import type { Delivery } from './delivery.ts'
 
 /** With a handover, this fits the two seconds that MetalLB's DaemonSet grants a speaker to terminate. */
@@ -8,14 +9,11 @@ const defaultDrainTimeMs = 1500
 /** The longest drain time, in milliseconds. */
 export const maxDrainTimeMs = 60_000
 
-/** Milliseconds that routers get to process a withdrawal, before this host stops accepting the traffic. */
-export const routeConvergenceMs = 1000
-
 interface RouteDrainContext {
   readonly clock: Clock
   readonly log: Logger
   readonly drainTimeMs: number | undefined
-  readonly delivery: Pick<Delivery, 'hold'> | undefined
+  readonly delivery: Pick<Delivery, 'hold' | 'setRetention' | 'keepRouted'> | undefined
   readonly sessions: () => readonly SessionStatus[]
   /** Called when the result of `routes` has changed for another reason than its arguments. */
   readonly changed: () => void
@@ -28,6 +26,10 @@ const noPeers: ReadonlySet<string> = new Set()
 /** Whether the peer has routes from this node, or is about to receive or drop some. */
 export const hasRoutes = ({ state, routes }: SessionStatus): boolean =>
   state === 'Established' && routes.announced + routes.pending > 0
+
+/** Whether the peer may still have routes from a session that has ended. */
+const hasStaleRoutes = ({ state, routeRetentionMs = 0 }: SessionStatus): boolean =>
+  state !== 'Established' && routeRetentionMs > 0
 
 /**
  * Moves traffic off this node before its BGP routes disappear (RFC 8326). A drain begins when the node is excluded from load
@@ -81,18 +83,27 @@ export class RouteDrain implements Disposable {
   }
 
   /** Drains for a shutdown, or completes a drain that is under way. Resolves when no more traffic is expected. */
-  stop({ hostStops = false }: Shutdown): Promise<void> {
+  stop({ hostStops = false, restarts = false }: Shutdown): Promise<void> {
     if (this.#stopped) return this.#stopped
     const { delivery, sessions, changed } = this.#context
     this.#stopped = new Promise(resolve => {
       this.#onDrained = resolve
     })
     if (this.#phase === 'announcing') {
-      const restartable = sessions().filter(({ negotiated }) => negotiated?.gracefulRestart)
-      if (!hostStops && !delivery) this.#retaining = new Set(restartable.map(({ peer }) => peer))
+      // After any other stop, the servers behind the VIPs may stop too, and nothing would withdraw the routes.
+      const keepsAccepting = !delivery || (restarts && delivery.keepRouted !== undefined)
+      const restartable = sessions().filter(
+        session => session.negotiated?.gracefulRestart || (restarts && hasStaleRoutes(session)),
+      )
+      if (!hostStops && keepsAccepting) this.#retaining = new Set(restartable.map(({ peer }) => peer))
       if (this.#begin()) changed()
     } else if (this.#phase === 'drained') this.#onDrained?.()
     return this.#stopped
+  }
+
+  /** Whether some peer keeps the routes for a graceful restart. */
+  get isRetained(): boolean {
+    return this.#retaining.size > 0
   }
 
   /** Returns whether any peer has routes to drain. */
@@ -119,8 +130,20 @@ export class RouteDrain implements Disposable {
   }
 
   #withdraw(): void {
-    this.#enter(this.#hold ? 'converging' : 'drained')
-    if (this.#hold) this.#cancel = this.#context.clock.after(routeConvergenceMs, () => this.#enter('drained'))
+    const { clock, delivery } = this.#context
+    this.#enter(delivery ? 'converging' : 'drained')
+    if (!delivery) return
+
+    this.#cancel = clock.after(routeConvergenceMs, () => this.#enter('drained'))
+    // Such a delivery waits for the routers after every withdrawal.
+    if (delivery.setRetention) this.#releaseHold()
+  }
+
+  #releaseHold(): void {
+    const hold = this.#hold
+    this.#hold = undefined
+    // Deferred: the announcers have yet to get the plan that withdraws or restores the routes.
+    if (hold) queueMicrotask(() => hold[Symbol.dispose]())
   }
 
   #enter(phase: Phase): void {
@@ -128,10 +151,7 @@ export class RouteDrain implements Disposable {
     this.#cancel?.()
     this.#cancel = undefined
     if (phase === 'draining' || phase === 'converging') return
-    const hold = this.#hold
-    this.#hold = undefined
-    // Deferred: after a cancelled drain, the delivery has yet to get the plan that restores the routes.
-    if (hold) queueMicrotask(() => hold[Symbol.dispose]())
+    this.#releaseHold()
     if (phase === 'drained') this.#onDrained?.()
   }
 

@@ -10,7 +10,7 @@ export class MemoryLoopback implements Loopback {
   readonly #addresses = new Map<string, { readonly metric: number; readonly expiresAt: number }>()
   /** By address and mark. */
   readonly #fences = new Map<string, { readonly addresses: readonly string[]; drops(): boolean }>()
-  readonly #routes = new Map<number, MemoryLocalRoutes>()
+  readonly #routes = new Map<string, MemoryLocalRoutes>()
   /** The last nftables script. Packets are not filtered by it. */
   rules = ''
   #settings: ArpSettings = { ignore: 0, announce: 0 }
@@ -39,9 +39,10 @@ export class MemoryLoopback implements Loopback {
     return this.has(address) || [...this.#routes.values()].some(routes => routes.has(address))
   }
 
-  routes(mark: number): MemoryLocalRoutes {
-    const routes = this.#routes.get(mark) ?? new MemoryLocalRoutes(this.#clock)
-    this.#routes.set(mark, routes)
+  routes(mark: number, isRouted = false): MemoryLocalRoutes {
+    const anchor = `${mark} ${isRouted}`
+    const routes = this.#routes.get(anchor) ?? new MemoryLocalRoutes(this.#clock)
+    this.#routes.set(anchor, routes)
     return routes
   }
 
@@ -58,9 +59,11 @@ export class MemoryLoopback implements Loopback {
   }
 
   async list(): Promise<readonly MarkedAddress[]> {
-    return [...this.#addresses].flatMap(([address, { metric }]) =>
-      metric !== 0 && this.has(address) ? { address, metric } : [],
-    )
+    return [...this.#addresses].flatMap(([address, { metric, expiresAt }]) => {
+      if (metric === 0 || !this.has(address)) return []
+      const remainingSeconds = Math.ceil((expiresAt - this.#clock.now()) / 1000)
+      return { address, metric, ...(Number.isFinite(remainingSeconds) && { remainingSeconds }) }
+    })
   }
 
   async change(changes: readonly LoopbackChange[]): Promise<readonly (CarillonError | undefined)[]> {

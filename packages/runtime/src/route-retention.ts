@@ -1,0 +1,10 @@
+/** Milliseconds that routers get to process a withdrawal, before this host stops accepting the traffic. */
+export const routeConvergenceMs = 1000
+
+/** What the routers may do with the BGP routes of this node. */
+export interface RouteRetention {
+  /** For how long some router keeps them if this process stops running now. */
+  readonly ms: number
+  /** Some router may have routes from a session that has ended, which this node cannot withdraw. */
+  readonly hasStaleRoutes: boolean
+}
