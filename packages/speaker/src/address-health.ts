@@ -19,6 +19,8 @@ export class AddressHealth implements ServiceHealth, Disposable {
   /** Each event causes a plan, so results that arrive together are reported once. */
   readonly #changes: Debounce
   readonly #byAddress = new Map<string, CheckResult>()
+  /** The checks that connect to their own VIP, by that address. */
+  readonly #selfChecks = new Map<string, HealthMonitor>()
   /** What the next event is about. */
   readonly #changedAddresses = new Set<string>()
   readonly #answeredKeys = new Set<string>()
@@ -63,13 +65,28 @@ export class AddressHealth implements ServiceHealth, Disposable {
   /** Makes the result of an entry's check count for its addresses. */
   activate({ key, addresses, isStrict }: Entry): void {
     const monitor = this.#checks.monitorOf(key)
-    for (const address of addresses)
+    for (const address of addresses) {
       this.#set(address, monitor && { failure: monitor.failure, isBusy: monitor.isBusy, isStrict })
+      if (monitor?.targets.includes(address)) this.#selfChecks.set(address, monitor)
+    }
   }
 
   /** Drops the result of an address that no entry has any more. */
   forget(address: string): void {
     this.#set(address, undefined)
+    this.#selfChecks.delete(address)
+  }
+
+  /** See `HealthChecks`. */
+  get selfChecked(): readonly string[] {
+    return [...this.#selfChecks.keys()]
+  }
+
+  /** See `HealthChecks`. */
+  async recheck(addresses: ReadonlySet<string>): Promise<void> {
+    const monitors = new Set(Array.from(addresses, address => this.#selfChecks.get(address)))
+    await Promise.all(Array.from(monitors, monitor => monitor?.recheck()))
+    this.#changes.now()
   }
 
   #set(address: string, result: CheckResult | undefined): void {

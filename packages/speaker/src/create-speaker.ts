@@ -7,6 +7,7 @@ import { checkKnownOptions, definedFields } from '@carillon/runtime/unstable'
 import { AddressHealth } from './address-health.ts'
 import { AddressList } from './addresses/address-list.ts'
 import { AddressSource } from './addresses/address-source.ts'
+import { impliesLayer2, ListWarnings } from './addresses/list-warnings.ts'
 import { peerResourcesOf, withPeers } from './bgp.ts'
 import { EmbeddedSpeaker } from './embedded-speaker.ts'
 import {
@@ -138,6 +139,13 @@ export async function createSpeaker<Data = unknown>(
   const gate = new GatedSource(source ?? (addresses as AddressSource))
   const health = new AddressHealth(clock, healthCheckIntervalMs)
   const key = options.key === undefined ? undefined : Buffer.from(options.key)
+  let list: AddressList | undefined
+  const impliedLayer2 = {
+    has(address: string): boolean {
+      const entry = list?.entries.get(list.keyOf(address) ?? '')
+      return entry !== undefined && impliesLayer2(entry)
+    },
+  }
   const node = await openGuestNode({
     ...environment,
     ...definedFields({ sticky, spread, holdDownMs, whenIsolated, ignoreExcludeLb, bgpDrainTimeMs }),
@@ -157,8 +165,10 @@ export async function createSpeaker<Data = unknown>(
     assignments: standalone ? 'allocate' : 'adopt',
     health,
     barred: () => health.barred,
+    impliedLayer2: () => impliedLayer2,
   })
   const own = announcersOf(node.speaker, environment)
+  list = addresses && new AddressList(protocolsOf(own))
   const embedded = new EmbeddedSpeaker({
     node,
     clock,
@@ -167,12 +177,24 @@ export async function createSpeaker<Data = unknown>(
     gate,
     discovered,
     messages: libraryMessages(!source, standalone),
-    plain: addresses && { source: addresses, list: new AddressList(protocolsOf(own)) },
+    plain: addresses && list && { source: addresses, list },
+    warnings: new ListWarnings(log, electionOptionsOf(options)),
     failOverAfterMs: options.failOverAfterMs,
     readPeers: routers => withPeers(announcers, routers),
   })
   if (source) gate.open()
   return embedded
+}
+
+/** The options that are set, and that only concern the layer 2 election. */
+function electionOptionsOf<Data>({
+  sticky,
+  spread,
+  holdDownMs,
+  whenIsolated,
+}: CreateSpeakerOptions<Data>): readonly string[] {
+  const options = { sticky, spread, holdDownMs, whenIsolated: whenIsolated === 'silent' }
+  return Object.entries(options).flatMap(([name, value]) => (value ? name : []))
 }
 
 function checkOptions<Data>(options: CreateSpeakerOptions<Data>): void {

@@ -1,6 +1,7 @@
 import type { SpeakerStatus } from '@carillon/core'
 import { canonicalAddress, type Logger } from '@carillon/runtime'
 import { ListInput } from './addresses/list-input.ts'
+import type { ListWarnings } from './addresses/list-warnings.ts'
 import type { BgpPeerOptions } from './bgp.ts'
 import { type AddressExplanation, explainAddress } from './explain-address.ts'
 import type { GatedSource } from './gated-source.ts'
@@ -20,6 +21,7 @@ export interface VipSpeakerParts extends ObserverParts {
   /** The IPs of the other nodes from `setNodes`, which gossip joins when it starts. */
   readonly discovered: string[]
   readonly readPeers: (peers: readonly BgpPeerOptions[]) => readonly object[]
+  readonly warnings: ListWarnings
   readonly log: Logger
 }
 
@@ -88,7 +90,13 @@ export class EmbeddedSpeaker extends SpeakerEmitter implements VipSpeaker {
     const { list } = this.#plain('setAddresses')
     if (this.#closed) list.set(addresses)
     else this.#input?.set(addresses, options)
+    this.#warn()
     return list.invalid
+  }
+
+  #warn(): void {
+    const { plain, warnings } = this.#parts
+    if (plain) warnings.update(plain.list.entries, plain.source.current().bgpPeers)
   }
 
   #reportInvalid(entry: InvalidAddress): void {
@@ -112,6 +120,7 @@ export class EmbeddedSpeaker extends SpeakerEmitter implements VipSpeaker {
 
   setPeers(peers: readonly BgpPeerOptions[]): void {
     this.#plain('setPeers').source.setPeers(this.#parts.readPeers(peers))
+    this.#warn()
   }
 
   #plain(method: string): NonNullable<VipSpeakerParts['plain']> {
@@ -203,18 +212,19 @@ export class EmbeddedSpeaker extends SpeakerEmitter implements VipSpeaker {
     for (const resolve of this.#drains.splice(0)) resolve()
   }
 
-  close(): Promise<void> {
-    this.#closed ??= this.#close()
+  close(options?: Parameters<VipSpeaker['close']>[0]): Promise<void> {
+    // Programs pass this method as a signal or event listener, so any other argument is ignored.
+    this.#closed ??= this.#close(options?.restart === true)
     return this.#closed
   }
 
-  async #close(): Promise<void> {
+  async #close(restart: boolean): Promise<void> {
     const { node, gate } = this.#parts
     gate.abort()
     this.#observer.stop()
     // A start that has passed the gate may still open sockets.
     await this.#started.catch(() => {})
-    await node.close()
+    await node.close({ restart })
     this.#observer.releaseAll()
     this.#resolveDrains()
   }

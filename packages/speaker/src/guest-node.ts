@@ -26,7 +26,11 @@ export async function openGuestNode(options: NodeOptions & Environment): Promise
       // The `acquired` events are the claims, and a new process does not know the earlier ones.
       claims: { areExplicit: true },
     })
-    return { ...node, close: () => node.close().finally(cleanUp), abort: () => node.abort().finally(cleanUp) }
+    return {
+      ...node,
+      close: how => node.close(how).finally(cleanUp),
+      abort: () => node.abort().finally(cleanUp),
+    }
   } catch (error) {
     cleanUp()
     throw error

@@ -1,7 +1,7 @@
 import { inspect } from 'node:util'
 import type { Check, HealthProbe } from '@carillon/host'
 import { parseChecks } from '@carillon/host/checks'
-import { CheckLoop, defaultTiming } from '@carillon/host/unstable'
+import { addressesIn, CheckLoop, defaultTiming } from '@carillon/host/unstable'
 import type { Clock } from '@carillon/runtime'
 import { redactUrl, redactUrlsIn } from '@carillon/runtime/unstable'
 import type { HealthCheck } from './virtual-address.ts'
@@ -47,17 +47,28 @@ export class HealthMonitor implements Disposable {
   readonly started: Promise<void>
   /** May be replaced without resetting the state: programs create a new closure for each address list. */
   check: HealthCheck
+  /** The IP addresses in the check's URL. */
+  readonly targets: readonly string[]
   readonly #loop: CheckLoop
+  readonly #changed: () => void
   #hasResult = false
 
   constructor(check: HealthCheck, intervalMs: number, clock: Clock, changed: () => void) {
     this.check = check
+    this.targets = typeof check === 'string' ? addressesIn(check) : []
+    this.#changed = changed
     const ask: HealthProbe = timeoutMs => probeOf(this.check, clock)(timeoutMs)
     this.#loop = new CheckLoop({ ...defaultTiming(intervalMs / 1000), ask }, clock, changed)
     this.started = this.#loop.start().then(() => {
       this.#hasResult = true
       changed()
     })
+  }
+
+  /** Discards the result, and resolves once the check has a new one. */
+  async recheck(): Promise<void> {
+    await this.#loop.start()
+    this.#changed()
   }
 
   get hasResult(): boolean {

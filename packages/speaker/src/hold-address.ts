@@ -129,6 +129,7 @@ export async function holdAddress(address: string, options: HoldAddressOptions =
     update()
     leased?.throwIfEnded()
     await node.start()
+    if (monitor && addresses.some(isRouted)) await testThisHost(node, monitor, target)
     if (monitor?.failure === undefined) await untilReachable(speaker, address, clock, options.term?.signal)
     leased?.throwIfEnded()
     unfollow = leased?.follow(node, close)
@@ -145,6 +146,21 @@ export async function holdAddress(address: string, options: HoldAddressOptions =
     close,
     [Symbol.asyncDispose]: close,
   }
+}
+
+const isRouted = ({ policies }: Entry): boolean => Boolean(policies[4].bgp ?? policies[6].bgp)
+
+/** Keeps the addresses that the check connects to on this host, so that the check does not follow their routes to another host. */
+async function testThisHost(
+  { delivery, speaker }: SpeakerNode,
+  monitor: HealthMonitor,
+  target: Target,
+): Promise<void> {
+  const checked = monitor.targets.filter(address => target.addresses.includes(address))
+  await delivery?.keepForChecks(new Set(checked), async () => {
+    await monitor.recheck()
+    speaker.replan()
+  })
 }
 
 /** The addresses to accept, and the length of the prefix to announce if that is not a host route. */

@@ -5,6 +5,7 @@
  */
 
 export { addressNames, addressResources } from './addresses/address-resources.ts'
+export { bgpWarnings, noOwnerMessage } from './bgp-warnings.ts'
 export { configErrors } from './config-errors.ts'
 export type { GossipMembership } from './node/gossip-membership.ts'
 export { checkGossipPortFree } from './node/gossip-port.ts'

@@ -78,6 +78,11 @@ export interface VipSpeaker<Data = unknown> extends AsyncDisposable, NodeEventEm
   drain(): Promise<void>
   /** Makes a drained node eligible again. */
   undrain(): void
-  /** Hands all addresses over to other nodes, and leaves the cluster. */
-  close(): Promise<void>
+  /**
+   * Hands all addresses over to other nodes, and leaves the cluster.
+   *
+   * Pass `restart: true` if the program starts again at once, and the servers behind its VIPs keep running. Routers with
+   * `gracefulRestart` then keep the routes, and this host keeps accepting their traffic.
+   */
+  close(options?: { readonly restart?: boolean | undefined }): Promise<void>
 }

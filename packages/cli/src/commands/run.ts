@@ -11,7 +11,7 @@ import type { RunOptions } from '../command-line/flags/run.ts'
 import { withAnnouncers } from '../compose.ts'
 import { configText } from '../config/print-config.ts'
 import { readConfig } from '../config/read-config.ts'
-import { Reloader, type Started } from '../config/reload.ts'
+import { logWarnings, Reloader, type Started } from '../config/reload.ts'
 import { RunningSettings } from '../config/running-settings.ts'
 import type { joinVoters } from '../config/voter.ts'
 import type { Feed } from '../dashboard/feed.ts'
@@ -26,17 +26,17 @@ import { withText } from '../manifests/address-manifests.ts'
 import type { PasswordFiles } from '../manifests/password-files.ts'
 import { PasswordTranslation } from '../manifests/password-translation.ts'
 import { openElbManifests } from '../openelb/openelb-manifests.ts'
-import { runSettings } from '../run-settings.ts'
-import { HostShutdown } from '../shutdown/host-shutdown.ts'
+import { type RunSettings, runSettings } from '../run-settings.ts'
+import { HostShutdown, systemdRestarts } from '../shutdown/host-shutdown.ts'
 import { logIgnoredSignals, reloadOnHangUp } from '../shutdown/signals.ts'
-import { stopInTime, stopSignal } from '../shutdown/stop.ts'
+import { restartSignal, stopInTime, stopSignal } from '../shutdown/stop.ts'
 import { startService } from '../systemd/service.ts'
 import type { Printer } from '../terminal.ts'
 import { version } from '../version.ts'
 import { unusedPathsWarning } from './manifests.ts'
 import { problemLines } from './problems.ts'
 
-/** Runs one node until SIGTERM or SIGINT. Returns the exit code. */
+/** Runs one node until SIGTERM, SIGINT or SIGQUIT. Returns the exit code. */
 export async function run(flags: RunOptions, terminal: Printer): Promise<number> {
   const read = await readConfig(flags)
   if ('problems' in read) {
@@ -67,13 +67,15 @@ export async function run(flags: RunOptions, terminal: Printer): Promise<number>
     const log = await makeLogger(options.logLevel, options.logFormat)
     const { bind } = settings.gossip
     await checkGossipPortFree(systemNetwork(), bind)
-    await (await import('@carillon/host/accept')).removeStaleState(bind.port, log, accept)
+    const keepsRouted = await hasGracefulRestart(options, settings)
+    await (await import('@carillon/host/accept')).removeStaleState(bind.port, log, accept, keepsRouted)
     return 0
   }
   const clock = systemClock
   // The network thread starts up while this thread reads the manifests.
   startNetworkWorker()
   const log = (await makeLogger(options.logLevel, options.logFormat)).child({ node: settings.node })
+  logWarnings(read.config, log)
   const metrics = (await import('../http/metrics.ts')).prometheusMetrics()
   const context = { node: settings.node, clock, log, metrics, network: systemNetwork(), random: Math.random }
   const vipLeases = new VipLeases(context, settings.gossip.bind.port)
@@ -95,6 +97,15 @@ export async function run(flags: RunOptions, terminal: Printer): Promise<number>
   }
 }
 
+/** Whether a router may keep the routes of a speaker that has crashed. False if the manifests cannot be read. */
+async function hasGracefulRestart(options: RunOptions, { addresses }: RunSettings): Promise<boolean> {
+  const onDisk = manifestsOnDisk(options.manifests, { recursive: options.recursive })
+  const files = withText(onDisk, 'addresses', { read: () => addresses?.text() ?? '', watch() {} })
+  await using source = new ManifestSource({ files, clock: systemClock, translations: [openElbManifests()] })
+  const snapshot = await source.start().catch(() => undefined)
+  return snapshot?.bgpPeers.some(({ spec }) => spec.enableGracefulRestart) === true
+}
+
 /** The parts that exist before the node does. */
 interface HostParts {
   readonly health: HostHealth
@@ -110,7 +121,7 @@ async function announce(
 ): Promise<number> {
   const { flags, options, settings } = started
   const { node, http, announced, gossip, passwords, addresses, isWitness, accept, hooks, quorum } = settings
-  const stopped = stopSignal()
+  const stopped = stopSignal(restartSignal)
   const reloader = new Reloader(started, log)
   const running = new RunningSettings(settings, health, leases, vipLeases)
   if (flags.config !== undefined) reloadOnHangUp(() => reloader.reload(next => running.apply(next)))
@@ -136,7 +147,12 @@ async function announce(
   const local = await openNode({
     ...withAnnouncers(announced),
     ...(accept && {
-      accept: { how: accept, checksEndpoints: options.checkPorts === 'on', pinned: () => running.routedVips },
+      accept: {
+        how: accept,
+        checksEndpoints: options.checkPorts === 'on',
+        pinned: () => running.routedVips,
+        leased: () => vipLeases.addresses,
+      },
     }),
     ...(isDirect && { directReturn: 'annotated' }),
     ...definedFields({ loadBalancerClass: options.lbClass }),
@@ -152,6 +168,7 @@ async function announce(
     spread: options.spread,
     health,
     barred: () => vipLeases.barred,
+    impliedLayer2: () => running.impliedLayer2,
     hooks,
     roles: openRoleFile(node, log),
     isWitness,
@@ -200,9 +217,11 @@ async function announce(
   const warning = addresses === undefined && (await unusedPathsWarning(source.usedFiles(), options.manifests))
   if (warning) log.warn({}, warning)
   const service = startService(log)
+  let restart = false
   try {
     const signal = await Promise.race([stopped, cluster?.failed ?? stopped])
-    log.info({ signal }, 'stopping: handing over all addresses')
+    restart = signal === restartSignal || systemdRestarts()
+    log.info({ signal, restart }, 'stopping: handing over all addresses')
   } finally {
     const { releaseTimeoutMs } = local.hooks
     service.stopping((options.bgpDrainTime ?? 0) + releaseTimeoutMs)
@@ -211,7 +230,7 @@ async function announce(
       await running.close()
       await server?.[Symbol.asyncDispose]()
     }
-    await local.drainRoutes()
+    await local.drainRoutes({ restart })
     const close = async (): Promise<void> => {
       // The handover waits for the next owner, which needs the leases of this host, and its vote.
       const released = vipLeases.close()

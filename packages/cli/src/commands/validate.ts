@@ -1,7 +1,7 @@
 import { type ManifestFile, manifestsOnDisk } from '@carillon/core'
 import { locate } from '@carillon/core/internal'
 import type { PlanDocument, ServiceDocument } from '@carillon/model'
-import { examine, unannouncedPools } from '@carillon/model/unstable'
+import { examine, unannouncedPools, unroutedPools } from '@carillon/model/unstable'
 import type { ValidateOptions } from '../command-line/flags/plan.ts'
 import { isConfigFile, parseConfig } from '../config/read-config.ts'
 import { type Printer, paint } from '../terminal.ts'
@@ -23,7 +23,11 @@ export async function validate(options: ValidateOptions, terminal: Printer): Pro
   const examined = examine(snapshot, options.alive)
   const planned = planOf(snapshot, { ...options, brief: !options.json }, examined)
   const problems = locate(
-    [...planned.problems, ...unannouncedPools(examined.config, examined.problems)],
+    [
+      ...planned.problems,
+      ...unannouncedPools(examined.config, examined.problems),
+      ...unroutedPools(examined.config),
+    ],
     files,
   )
   const valid = !problems.some(({ severity }) => severity === 'error')
@@ -47,10 +51,14 @@ function validateConfigs(
 ): number {
   const problems = files
     .map(file => parseConfig(file))
-    .flatMap(result => ('problems' in result ? result.problems : []))
-  const valid = problems.length === 0
+    .flatMap(result => ('problems' in result ? result.problems : (result.config.warnings ?? [])))
+  const valid = !problems.some(({ severity }) => severity === 'error')
+  const lines = [
+    ...problemLines(problems, terminal, files),
+    ...(valid ? [paint(terminal, 'green', 'valid')] : []),
+  ]
   if (json) terminal.json({ valid, problems })
-  else terminal.print(valid ? paint(terminal, 'green', 'valid') : problemLines(problems, terminal, files))
+  else terminal.print(lines)
   return valid ? 0 : 1
 }
 

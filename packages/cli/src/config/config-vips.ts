@@ -121,6 +121,7 @@ function readEntry(
     preferredNodes,
     syncGroup,
     hasLayer2: layer2 !== false,
+    impliesLayer2: entry.layer2 === undefined && vip.interfaces === undefined,
     bgp: bgp === true ? {} : bgp || undefined,
     routes: isLease(vip.address)
       ? []

@@ -10,6 +10,7 @@ import type { RunOptions } from '../command-line/flags/run.ts'
 import { type HostOptions, runSettings } from '../run-settings.ts'
 import { type ConfigDocument, configShape } from './config-shape.ts'
 import { checkSelectors, readVips } from './config-vips.ts'
+import { configWarnings } from './config-warnings.ts'
 import { defaultOptions, flagFields, inFieldNames, valueAt, withFields } from './flag-fields.ts'
 import { type Mistake, readShape } from './shape.ts'
 
@@ -17,6 +18,8 @@ import { type Mistake, readShape } from './shape.ts'
 export interface Config {
   readonly options: HostOptions
   readonly document: ConfigDocument
+  /** The valid settings that have no effect. */
+  readonly warnings?: readonly Problem[]
 }
 
 /** Either a configuration, or why there is none. */
@@ -100,7 +103,16 @@ export function parseConfig(file: ManifestFile, flags: RunOptions = defaultOptio
       place: placeOfField(first.text, 0, field, isKey),
     })),
   ]
-  return config && problems.length === 0 ? { config } : { problems }
+  if (!config?.options.file || problems.length > 0) return { problems }
+
+  const warnings = configWarnings(document, config.options.file).map(
+    ({ field, message }): Problem => ({
+      ...problem(field, message),
+      severity: 'warning',
+      place: placeOfField(first.text, 0, field),
+    }),
+  )
+  return { config: { ...config, warnings } }
 }
 
 /** The encoding of comments does not matter. Undefined if a value is affected, because a guess could alter a path or a password. */

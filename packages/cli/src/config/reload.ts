@@ -5,7 +5,7 @@ import type { RunOptions } from '../command-line/flags/run.ts'
 import { withPrimaryNames } from '../interface-names.ts'
 import { type HostOptions, type RunSettings, runSettings } from '../run-settings.ts'
 import { flagFields, reloadedFlags } from './flag-fields.ts'
-import { readConfig } from './read-config.ts'
+import { type Config, readConfig } from './read-config.ts'
 
 /** The options and settings with which the process has started. */
 export interface Started {
@@ -37,6 +37,11 @@ const prerequisitesOf = ({
   'the password files': passwords.paths,
   'quorum and quorumLeaseMs': quorum,
 })
+
+/** Logs the valid settings that have no effect. */
+export function logWarnings({ warnings = [] }: Config, log: Logger): void {
+  for (const { field, message, place } of warnings) log.warn({ ...place, field }, `${field}: ${message}`)
+}
 
 /** Applies the configuration file again. As a translation, it adds the problems of the last reload to the status of the speaker. */
 export class Reloader implements ManifestTranslation {
@@ -92,6 +97,7 @@ export class Reloader implements ManifestTranslation {
     const obstacle = Object.keys(before).find(what => differs(before[what], after[what]))
     if (obstacle) return [problem('error', '', `only a restart can change ${obstacle}`)]
     await apply(settings)
+    logWarnings(result.config, this.#log)
     return flagFields
       .filter(([key]) => !reloadedFlags.includes(key) && differs(started.options[key], options[key]))
       .map(([, path]) => problem('warning', path, 'the change takes effect with the next restart'))

@@ -15,12 +15,18 @@ interface Followed {
   readonly source: Source
 }
 
+function impliedLayer2Of({ addresses }: RunSettings): ReadonlySet<string> {
+  return new Set(addresses?.vips.flatMap(({ address, impliesLayer2 }) => (impliesLayer2 ? address : [])))
+}
+
 /** The VIPs, checks, hooks and routes of a running node, which a reload replaces. As text, it is the manifests of the VIPs. */
 export class RunningSettings implements ChangingText {
   readonly #health: HostHealth
   readonly #leases: LeasedAddresses | undefined
   readonly #followed: Promise<Followed>
   readonly #vipLeases: VipLeases
+  /** See `SpeakerOptions`. */
+  impliedLayer2: ReadonlySet<string>
   #settings: RunSettings
   #routes: VipRoutes | undefined
   #onFollow = (_: Followed): void => {}
@@ -35,6 +41,7 @@ export class RunningSettings implements ChangingText {
     this.#vipLeases = vipLeases
     vipLeases.replace(settings.leased)
     this.#settings = settings
+    this.impliedLayer2 = impliedLayer2Of(settings)
     this.#health = health
     this.#leases = leases
     this.#followed = new Promise(resolve => {
@@ -91,6 +98,7 @@ export class RunningSettings implements ChangingText {
     const endOldLeases = this.#vipLeases.replace(next.leased)
     const before = this.read()
     this.#settings = next
+    this.impliedLayer2 = impliedLayer2Of(next)
     if (this.read() !== before) {
       const isRead = new Promise(resolve => source.events.once('snapshot:changed', resolve))
       this.#changed()

@@ -30,6 +30,8 @@ export interface HostVip extends RoutedVip {
   readonly nodes?: readonly string[] | undefined
   /** @default true */
   readonly hasLayer2?: boolean
+  /** The VIP's entry in the configuration file neither mentions layer 2 nor names an interface. */
+  readonly impliesLayer2?: boolean
   /** Absent: not announced by BGP. */
   readonly bgp?: BgpAnnouncing | undefined
 }

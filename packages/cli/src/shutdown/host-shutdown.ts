@@ -42,6 +42,15 @@ async function systemdStops(): Promise<boolean> {
   })
 }
 
+/**
+ * Whether systemd stops this service in order to start it again. The Debian package's unit writes this file. It cannot use
+ * `RestartKillSignal`, because an upgrade would send that signal to an older process, which ends without a handover.
+ */
+export function systemdRestarts(): boolean {
+  const folder = process.env.RUNTIME_DIRECTORY
+  return folder !== undefined && existsSync(`${folder}/restarts`)
+}
+
 /** Distinguishes a shutdown of the whole host from a restart of this process. */
 export class HostShutdown {
   readonly #node: string

@@ -3,14 +3,17 @@ import { markAsStopping } from './signals.ts'
 /** Shutdown timeout in milliseconds, after which the process exits. */
 const stopMs = 1800
 
-/** Resolves with SIGTERM or SIGINT. */
-export function stopSignal(): Promise<NodeJS.Signals> {
+/** Stops `carillon run` for a restart. SIGUSR1 and SIGUSR2 are taken, because administrators send them out of habit. */
+export const restartSignal = 'SIGQUIT'
+
+/** Resolves with SIGTERM, SIGINT, or one of the `further` signals. */
+export function stopSignal(...further: readonly NodeJS.Signals[]): Promise<NodeJS.Signals> {
   return new Promise(resolve => {
     const stop = (signal: NodeJS.Signals): void => {
       markAsStopping()
       resolve(signal)
     }
-    for (const signal of ['SIGTERM', 'SIGINT'] as const) process.once(signal, () => stop(signal))
+    for (const signal of ['SIGTERM', 'SIGINT', ...further] as const) process.once(signal, () => stop(signal))
   })
 }
 

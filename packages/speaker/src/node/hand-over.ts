@@ -8,12 +8,18 @@ const handOverMs = 120
 
 /**
  * Moves BGP traffic to other nodes; the step before `handOver`. This node stays a cluster member meanwhile, because it still
- * serves clients, and peers accept forwarded packets only from members.
+ * serves clients, and peers accept forwarded packets only from members. Resolves to whether routers keep routes for a planned restart.
  */
-export async function drainRoutes(speaker: Speaker, isHostStopping: () => Promise<boolean>): Promise<void> {
+export async function drainRoutes(
+  speaker: Speaker,
+  isHostStopping: () => Promise<boolean>,
+  restarts = false,
+): Promise<boolean> {
   // Only graceful restart depends on `isHostStopping`, which may be slow.
   const isRestartable = speaker.sessions().some(({ negotiated }) => negotiated?.gracefulRestart)
-  await speaker.drainRoutes({ hostStops: isRestartable && (await isHostStopping()) })
+  const hostStops = isRestartable && (await isHostStopping())
+  await speaker.drainRoutes({ hostStops, restarts })
+  return restarts && isRestartable && !hostStops
 }
 
 /**

@@ -19,6 +19,8 @@ export interface NodeParts {
 
 /** Options of `Lifecycle.close`. */
 export interface CloseOptions {
+  /** See `Shutdown.restarts`. Has no effect after `drainRoutes`. */
+  readonly restart?: boolean | undefined
   /** Whether to remove a feature's kernel state, because no later process will adopt it. @default always */
   readonly isUnused?: (feature: 'egress' | 'direct-return') => Promise<boolean>
   /** Closes the caller's own resources. Runs after the handover, alongside the release hooks. */
@@ -30,7 +32,7 @@ export interface Lifecycle {
   /** Resolves once the health checks have results, this node has joined, and its first plan is active. */
   start(): Promise<void>
   /** The first step of `close`, for callers that put a deadline on the other steps. */
-  drainRoutes(): Promise<void>
+  drainRoutes(options?: Pick<CloseOptions, 'restart'>): Promise<void>
   /** Drains the BGP routes, hands the VIPs over, runs the release hooks, and closes everything. */
   close(options?: CloseOptions): Promise<void>
   /** Withdraws everything without a handover. Routers drop the routes at once, even with graceful restart. */
@@ -42,8 +44,13 @@ export function lifecycleOf(
   clock: Clock,
   isHostStopping: () => Promise<boolean> = async () => false,
 ): Lifecycle {
-  let drained: Promise<void> | undefined
-  const drain = (): Promise<void> => (drained ??= drainRoutes(speaker, isHostStopping))
+  let drained: Promise<boolean> | undefined
+
+  /** Resolves to whether routers keep the routes for a restart. */
+  function drain({ restart = false }: CloseOptions = {}): Promise<boolean> {
+    drained ??= drainRoutes(speaker, isHostStopping, restart)
+    return drained
+  }
 
   async function stop(
     withdraw: () => Promise<void>,
@@ -66,10 +73,14 @@ export function lifecycleOf(
       await health.start()
       await speaker.start()
     },
-    drainRoutes: drain,
+    async drainRoutes(options) {
+      await drain(options)
+    },
     async close(options) {
-      await drain()
-      await stop(() => handOver(speaker, cluster, isHostStopping, clock), options)
+      const areRoutesKept = await drain(options)
+      // The traffic of those routes still needs the rules, which the next process adopts.
+      const kept = areRoutesKept && { isUnused: async () => false }
+      await stop(() => handOver(speaker, cluster, isHostStopping, clock), { ...options, ...kept })
     },
     abort: () =>
       stop(() => {

@@ -21,6 +21,10 @@ export function nodeHealth(
     get checks() {
       return health?.checks ?? []
     },
+    get selfChecked() {
+      return health?.selfChecked ?? []
+    },
+    recheck: async addresses => health?.recheck?.(addresses),
     get isDrained() {
       return isWitness || drain.isDrained || health?.isDrained === true
     },

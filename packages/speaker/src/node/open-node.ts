@@ -10,9 +10,10 @@ import {
   type ReportRefusals,
   reportUnmatchedSelectors,
   usualGossipPort,
+  usualLifetimeSeconds,
   VipHooks,
 } from '@carillon/host/unstable'
-import type { AnnouncerContext } from '@carillon/model'
+import type { AnnouncerContext, Plan } from '@carillon/model'
 import { systemClock } from '@carillon/runtime'
 import { platformOf, RunQueueDelay } from '@carillon/runtime/unstable'
 import { systemNetwork } from '@carillon/sockets'
@@ -21,13 +22,11 @@ import { Reports } from '../queries/reports.ts'
 import { RouteFailures, routesOf } from '../queries/route-failures.ts'
 import { GossipMembership } from './gossip-membership.ts'
 import { checkGossipPortFree } from './gossip-port.ts'
-import { limitHoldTime } from './hold-time.ts'
 import { type Lifecycle, lifecycleOf, type NodeParts } from './lifecycle.ts'
 import { nodeHealth } from './node-health.ts'
 import type { GossipSettings, NodeOptions } from './options.ts'
-
-/** The kernel checks lifetimes about once a second, so a VIP leaves lo within ten seconds of the end of the process. */
-const lifetimeSeconds = 8
+import { keepSelfChecked } from './self-checks.ts'
+import { withStallDetection } from './stall-detection.ts'
 
 /** A speaker with everything that it needs on its host. */
 export interface SpeakerNode extends NodeParts, Lifecycle {
@@ -103,9 +102,11 @@ async function openParts(
   const { sticky, directReturn: which, hooks = { onMove: [], onRelease: [] }, roles, ...rest } = options
   const { stallTimeoutMs } = options
   const announcers = options.announcers.map(create =>
-    stallTimeoutMs ? limitHoldTime(create, stallTimeoutMs) : create,
+    stallTimeoutMs ? withStallDetection(create, stallTimeoutMs) : create,
   )
   const health = nodeHealth(options, context.clock, delivery, faults.reporter())
+  const prepareChecks = async (plan: Plan): Promise<void> =>
+    delivery && options.health && keepSelfChecked(plan, context.node, health, delivery)
   const speaker = new Speaker({
     claims: claimSettings(options),
     ...rest,
@@ -113,12 +114,19 @@ async function openParts(
     health,
     announcers: [...announcers, ...(delivery?.announcers ?? [])],
     directReturn: which !== undefined,
-    prepare: plan => Promise.all([delivery?.prepare(plan), options.prepare?.(plan), direct?.prepare(plan)]),
+    prepare: plan =>
+      Promise.all([
+        delivery?.prepare(plan),
+        prepareChecks(plan),
+        options.prepare?.(plan),
+        direct?.prepare(plan),
+      ]),
     ...(delivery && { delivery }),
     ...(cluster && { membership: cluster }),
     ...(cluster && sticky && { sticky: cluster }),
   })
   delivery?.follow(speaker)
+  speaker.events.on('plan:changed', plan => void prepareChecks(plan))
   faults.follow(speaker)
   const { node, network, clock, log, metrics } = context
   const host = { node, network, log, metrics, keeper, source: options.source }
@@ -168,7 +176,7 @@ function isInContact(cluster: GossipMembership | undefined, peer: string): boole
 }
 
 async function openDelivery(
-  { accept, gossip, source }: NodeOptions,
+  { accept, gossip, source, stallTimeoutMs }: NodeOptions,
   context: AnnouncerContext,
   keeper: KernelReconciler,
   faults: KernelFaults,
@@ -178,7 +186,8 @@ async function openDelivery(
   const common = {
     node,
     openInThread: acceptInThread(context),
-    lifetimeSeconds,
+    lifetimeSeconds: usualLifetimeSeconds,
+    stallTimeoutMs,
     gossipPort: gossip?.bind.port ?? usualGossipPort,
     checksEndpoints: false,
     log,

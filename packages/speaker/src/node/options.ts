@@ -22,6 +22,10 @@ export interface HealthChecks extends ServiceHealth, Partial<Disposable> {
   start?(): Promise<void>
   /** What each check is limited to. */
   readonly checks?: readonly VipSelector[]
+  /** The addresses whose own check connects to them. */
+  readonly selfChecked?: readonly string[]
+  /** Discards the results of those checks. Resolves once `failureOf` has the new results. */
+  recheck?(addresses: ReadonlySet<string>): Promise<void>
 }
 
 /** Options of `openNode`. The network, clock and random numbers default to those of this host. */
@@ -41,7 +45,9 @@ export interface NodeOptions
    * `gossipPort` marks the kernel state, and defaults to the port of `gossip`.
    */
   readonly accept?: Pick<KernelDeliveryOptions, 'how'> &
-    Partial<Pick<KernelDeliveryOptions, 'checksEndpoints' | 'lifetimeSeconds' | 'gossipPort' | 'pinned'>> & {
+    Partial<
+      Pick<KernelDeliveryOptions, 'checksEndpoints' | 'lifetimeSeconds' | 'gossipPort' | 'pinned' | 'leased'>
+    > & {
       readonly openFence?: (report: ReportRefusals) => KernelDeliveryOptions['openFence']
     }
   /** The Services that use direct server return. */

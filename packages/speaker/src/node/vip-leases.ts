@@ -56,6 +56,11 @@ export class VipLeases {
     this.#mark = mark
   }
 
+  /** All VIPs that need a lease. */
+  get addresses(): readonly string[] {
+    return [...this.#vips.keys()]
+  }
+
   get #loopback() {
     return platformOf(this.#context.network)?.loopback ?? kernelLoopback()
   }
