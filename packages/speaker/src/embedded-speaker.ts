@@ -6,6 +6,7 @@ import type { BgpPeerOptions } from './bgp.ts'
 import { type AddressExplanation, explainAddress } from './explain-address.ts'
 import type { GatedSource } from './gated-source.ts'
 import { type HttpHandler, httpHandler } from './http-handler.ts'
+import type { CloseOptions } from './node/lifecycle.ts'
 import type { AddressEvent } from './ownership.ts'
 import { plainStatus } from './plain-status.ts'
 import { readNodes } from './read-nodes.ts'
@@ -212,7 +213,7 @@ export class EmbeddedSpeaker extends SpeakerEmitter implements VipSpeaker {
     for (const resolve of this.#drains.splice(0)) resolve()
   }
 
-  close(options?: Parameters<VipSpeaker['close']>[0]): Promise<void> {
+  close(options?: Pick<CloseOptions, 'restart'>): Promise<void> {
     // Programs pass this method as a signal or event listener, so any other argument is ignored.
     this.#closed ??= this.#close(options?.restart === true)
     return this.#closed

@@ -79,10 +79,10 @@ export interface VipSpeaker<Data = unknown> extends AsyncDisposable, NodeEventEm
   /** Makes a drained node eligible again. */
   undrain(): void
   /**
-   * Hands all addresses over to other nodes, and leaves the cluster.
-   *
-   * Pass `restart: true` if the program starts again at once, and the servers behind its VIPs keep running. Routers with
-   * `gracefulRestart` then keep the routes, and this host keeps accepting their traffic.
+   * With `restart: true`, closes for a program that starts again at once, while the servers behind its VIPs keep running. Routers
+   * with `gracefulRestart` then keep the routes, and this host keeps accepting their traffic.
    */
-  close(options?: { readonly restart?: boolean | undefined }): Promise<void>
+  close(options: { readonly restart?: boolean | undefined }): Promise<void>
+  /** Hands all addresses over to other nodes, and leaves the cluster. */
+  close(): Promise<void>
 }

@@ -338,3 +338,55 @@ it('rejects an invalid import prefix with an example', () => {
   for (const text of ['10.0.0.0', '10.0.0.1/8', '10.0.0.0/33', 'all', '10.0.0.0/8-24'])
     expect(() => prefixFilter([text])).toThrow(/expected a prefix such as 0\.0\.0\.0\/0/)
 })
+
+describe('with imported routes', () => {
+  const announced = '+192.168.1.1/32'
+
+  async function announcing(...prefixes: readonly string[]) {
+    const routers = await withRouters(...prefixes)
+    routers.lab.speaker.setRoutes('tor', [{ prefix: '192.168.1.1/32' }])
+    await routers.lab.settle(100)
+    return { ...routers, hasRoute: () => routers.ends[0]?.received().includes(announced) }
+  }
+
+  it('a session announces once any peer has sent a route', async () => {
+    const { lab, ends, hasRoute } = await announcing('0.0.0.0/0')
+    expect(hasRoute()).toBe(false)
+    ends[1]?.send(update('0.0.0.0/0', other))
+    await lab.settle(100)
+    expect(hasRoute()).toBe(true)
+    await lab.close()
+  })
+
+  it('a session announces after End-of-RIB without a route', async () => {
+    const { lab, ends, hasRoute } = await announcing('0.0.0.0/0')
+    ends[0]?.send(endOfRib('ipv4'))
+    await lab.settle(100)
+    expect(hasRoute()).toBe(true)
+    await lab.close()
+  })
+
+  it('a session waits for at most four seconds, and not for a family that it does not carry', async () => {
+    const { lab, hasRoute } = await announcing('0.0.0.0/0')
+    await lab.settle(3000)
+    expect(hasRoute()).toBe(false)
+    await lab.settle(1000)
+    expect(hasRoute()).toBe(true)
+    await lab.close()
+
+    const ipv6 = await announcing('::/0')
+    expect(ipv6.hasRoute()).toBe(true)
+    await ipv6.lab.close()
+  })
+
+  it('a router that announces its graceful shutdown is used only if it is the last', async () => {
+    const { lab, ends, routes } = await withRouters('0.0.0.0/0')
+    ends[0]?.send(update('0.0.0.0/0', { communities: [0xffff_0000] }))
+    await lab.settle(100)
+    expect(routes()).toEqual(['0.0.0.0/0 via 10.0.0.254'])
+    ends[1]?.send(update('0.0.0.0/0', { ...other, asPath: path(65002, 65003) }))
+    await lab.settle(100)
+    expect(routes()).toEqual(['0.0.0.0/0 via 10.0.0.253'])
+    await lab.close()
+  })
+})

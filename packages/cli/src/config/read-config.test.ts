@@ -91,3 +91,25 @@ it('runs the checks of a VIP only on the hosts that may hold it, and strictly wi
     ).checks
   expect([checksOn('a'), checksOn('c')]).toMatchObject([[{ address: '192.0.2.1', isStrict: true }], []])
 })
+
+const router = 'bgp: { asn: 1, peers: [{ address: 10.0.0.9, asn: 2 }] }'
+
+it.each([
+  [`${vip}    layer2: false\n    onMove: /bin/true`, ['4 addresses[0].onMove: has no effect']],
+  [`${vip}    layer2: false\nsticky: true`, ['4 sticky: has no effect']],
+  [`${vip}    preferredNodes: [a]`, ['3 addresses[0].preferredNodes: applies only to ARP and NDP']],
+  [`${vip}    preferredNodes: [a]\n    layer2: {}\nsticky: true`, []],
+  [`${vip}    preferredNodes: [a]\n    bgp: false`, []],
+  [`${vip}    bgp: { localPref: 200 }`, ['3 addresses[0].bgp.localPref: has no effect']],
+  [
+    `${vip}  - 2001:db8::1`,
+    ['3 addresses[1].address: no BGP peer carries IPv6, so 2001:db8::1 gets no route'],
+  ],
+])('with a router, accepts %j with the warnings %j', (text, expected) => {
+  const result = parse(`${text}\n${router}`)
+  const { warnings = [] } = 'config' in result ? result.config : expect.unreachable(JSON.stringify(result))
+  const lines = warnings.map(
+    ({ place, field, message }) => `${place?.line} ${field}: ${message.split(': ')[0]}`,
+  )
+  expect(lines).toEqual(expected)
+})

@@ -70,3 +70,67 @@ it('does not end a handover with the timer of an earlier release', async () => {
   await clock.advanceAsync(1000)
   expect(accepted()).toBe(10)
 })
+
+const established = { ms: 90_000, hasStaleRoutes: false }
+/** Addresses and local routes. */
+const routed = vips.filter((_, i) => i % 3 === 0)
+
+it('lets routed VIPs outlast the process for the retention, and no others', async () => {
+  const { clock, first, accepted } = await host()
+  first.route({ added: routed, retention: established })
+  await clock.advanceAsync(100)
+  expect(accepted()).toBe(300)
+  first.stop()
+  await clock.advanceAsync(8000)
+  expect(accepted()).toBe(100)
+  await clock.advanceAsync(83_000)
+  expect(accepted()).toBe(100)
+  await clock.advanceAsync(5000)
+  expect(accepted()).toBe(0)
+})
+
+it('shortens the lifetime again when a VIP loses its route, or has a lease', async () => {
+  const { clock, first, accepted } = await host()
+  first.route({ added: routed, retention: established })
+  await clock.advanceAsync(100)
+  first.route({ removed: routed.slice(10), leased: routed.slice(0, 10) })
+  await clock.advanceAsync(1100)
+  expect(accepted()).toBe(300)
+  first.stop()
+  await clock.advanceAsync(8000)
+  expect(accepted()).toBe(0)
+})
+
+it('accepts a withdrawn VIP while a router may have stale routes, and until the routers have converged', async () => {
+  const { clock, first, accepted } = await host()
+  first.route({ added: routed, retention: { ms: 90_000, hasStaleRoutes: true } })
+  first.route({ removed: routed })
+  first.want([], vips)
+  await clock.advanceAsync(30_000)
+  expect(accepted()).toBe(100)
+  first.route({ retention: established })
+  await clock.advanceAsync(1000)
+  expect(accepted()).toBe(100)
+  await clock.advanceAsync(400)
+  expect(accepted()).toBe(0)
+})
+
+it('leaves routed VIPs to the next process, which keeps their lifetime until it knows its sessions', async () => {
+  const { clock, open, first, accepted } = await host()
+  first.route({ added: routed, retention: established })
+  const closed = first.close(true)
+  await clock.advanceAsync(1000)
+  expect([await closed, accepted()]).toEqual([true, 100])
+
+  const next = await open()
+  next.want([], [])
+  await clock.advanceAsync(5000)
+  next.stop()
+  await clock.advanceAsync(60_000)
+  expect(accepted()).toBe(100)
+
+  const last = await open()
+  last.route({ retention: established })
+  await clock.advanceAsync(1400)
+  expect(accepted()).toBe(0)
+})
