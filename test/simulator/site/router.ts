@@ -1,73 +1,84 @@
-import { decodeMessage, encodeMessage, Framer, type Message } from '@carillon/bgp/wire'
-import { type Clock, formatAddress, type Stream } from '@carillon/core'
+import type { Clock, Stream } from '@carillon/core'
 import type { MemoryMachine } from '@carillon/core/testing'
+import { bestPaths, type Path } from './router/best-paths.ts'
+import { Neighbour } from './router/neighbour.ts'
+import { Session, type SessionSettings } from './router/session.ts'
 
 export const routerAs = 65000
-export const holdTimeMs = 9000
-const dialect = { fourOctetAs: true, extendedMessage: false }
+export const defaultHoldTimeMs = 9000
 
-/** A passive BGP router with a hold timer, and without graceful restart. */
+/** The delay between the RIB and the forwarding table. It outlasts the 300 ms for which a released layer 2 VIP stays on `lo`. */
+export const convergenceMs = 400
+
+export interface RouterOptions {
+  /** The hold time that the router proposes. @default 9000 */
+  readonly holdTimeMs?: number | undefined
+  /** With graceful restart, routes also outlast a NOTIFICATION or the hold timer (RFC 8538), as on FRR. @default false, as on BIRD */
+  readonly gracefulNotification?: boolean | undefined
+}
+
+/** A passive BGP router that accepts eBGP and iBGP sessions from any host, forwards by ECMP, and helps with graceful restarts. */
 export class Router {
   readonly address: string
+  /** Called after the best paths to an address have been selected, and before and after they reach the forwarding table. */
+  onChange: (address: string) => void = () => {}
   readonly #clock: Clock
+  readonly #settings: SessionSettings
   /** By peer address. */
-  readonly #sessions = new Map<string, { readonly routes: Set<string>; readonly end: () => void }>()
+  readonly #neighbours = new Map<string, Neighbour>()
+  /** The Loc-RIB and the forwarding table, by destination. */
+  readonly #best = new Map<string, readonly Path[]>()
+  readonly #installed = new Map<string, readonly Path[]>()
 
-  constructor({ host }: MemoryMachine, clock: Clock) {
+  constructor({ host }: MemoryMachine, clock: Clock, options: RouterOptions = {}) {
+    const { holdTimeMs = defaultHoldTimeMs, gracefulNotification = false } = options
     this.address = host.addresses[0] ?? ''
     this.#clock = clock
+    this.#settings = { as: routerAs, routerId: this.address, holdTimeMs, gracefulNotification }
     void host
       .listen({ address: this.address, port: 179 })
       .then(listener => listener.accept(stream => this.#accept(stream)))
   }
 
-  /** Whether the router has a route to `address` through this peer. */
+  hasSession(peer: string): boolean {
+    return this.#neighbours.get(peer)?.isEstablished ?? false
+  }
+
+  /** Whether the router has a route to `address` through this peer, even if it is stale or not selected. */
   routes(address: string, peer: string): boolean {
-    return this.#sessions.get(peer)?.routes.has(address) ?? false
+    return this.#neighbours.get(peer)?.pathTo(address) !== undefined
+  }
+
+  /** The paths in the forwarding table. They share the traffic to `address`. */
+  nextHops(address: string): readonly Path[] {
+    return this.#installed.get(address) ?? []
+  }
+
+  /** `nextHops`, and the best paths that are about to be installed. A faster router would already send traffic to those. */
+  possibleNextHops(address: string): readonly Path[] {
+    return [...this.nextHops(address), ...(this.#best.get(address) ?? [])]
   }
 
   #accept(stream: Stream): void {
     const peer = stream.remote.address
-    const [framer, routes] = [new Framer(true), new Set<string>()]
-    const send = (message: Message): boolean => stream.write(encodeMessage(message, dialect))
-    const end = (): void => {
-      routes.clear()
-      stream.destroy()
+    const neighbour =
+      this.#neighbours.get(peer) ?? new Neighbour(peer, this.#clock, addresses => this.#select(addresses))
+    this.#neighbours.set(peer, neighbour)
+    new Session(stream, this.#clock, this.#settings, neighbour)
+  }
+
+  #select(addresses: readonly string[]): void {
+    for (const address of addresses) {
+      const best = bestPaths([...this.#neighbours.values()].flatMap(peer => peer.pathTo(address) ?? []))
+      this.#best.set(address, best)
+      this.onChange(address)
+      this.#clock.after(convergenceMs, () => this.#install(address, best))
     }
-    let negotiatedMs = holdTimeMs
-    let cancelHoldTimer = this.#clock.after(holdTimeMs, end)
-    const keepAlive = (): void => {
-      if (stream.destroyed) return
-      send({ type: 'keepalive' })
-      this.#clock.after(negotiatedMs / 3, keepAlive)
-    }
-    const receive = (message: Message): void => {
-      cancelHoldTimer()
-      if (message.type === 'open') negotiatedMs = Math.min(holdTimeMs, 1000 * message.holdTime)
-      cancelHoldTimer = this.#clock.after(negotiatedMs, end)
-      if (message.type === 'open') {
-        this.#sessions.get(peer)?.end()
-        this.#sessions.set(peer, { routes, end })
-        const capabilities = [{ name: 'fourOctetAs', as: routerAs }] as const
-        send({
-          type: 'open',
-          version: 4,
-          as: routerAs,
-          holdTime: holdTimeMs / 1000,
-          routerId: this.address,
-          capabilities,
-        })
-        keepAlive()
-      } else if (message.type === 'update') {
-        for (const { address } of message.withdrawn) routes.delete(formatAddress(address))
-        for (const { address } of message.announced) routes.add(formatAddress(address))
-      } else if (message.type === 'notification') end()
-    }
-    for (const event of ['end', 'close', 'error']) stream.on(event, end)
-    stream.on('data', (chunk: Uint8Array) => {
-      framer.push(new Uint8Array(chunk))
-      for (let bytes = framer.next(); bytes; bytes = framer.next())
-        receive(decodeMessage(bytes, dialect).message)
-    })
+  }
+
+  #install(address: string, paths: readonly Path[]): void {
+    this.onChange(address)
+    this.#installed.set(address, paths)
+    this.onChange(address)
   }
 }
