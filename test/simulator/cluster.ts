@@ -10,7 +10,10 @@ import { Router } from './site/router.ts'
 import { Site } from './site/site.ts'
 import { Trace } from './trace.ts'
 
-export type ClusterNode = SiteNode<Deployment> & NodeInputs
+export interface ClusterNode extends SiteNode<Deployment>, Omit<NodeInputs, 'machine'> {
+  /** The time of the last power failure. */
+  crashedAt: number
+}
 
 /** Nodes start within this time. */
 const startMs = 1500
@@ -73,11 +76,12 @@ export class Cluster {
         stale: 0,
         list: this.store,
         roles: [],
+        crashedAt: Number.NEGATIVE_INFINITY,
       }),
     )
     this.client = site.addClient()
     this.prober = site.addClient([], 'prober')
-    this.router = new Router(this.client.machine, site.clock)
+    this.router = new Router(this.client.machine, site.clock, scenario)
     for (const vip of vips) for (const client of [this.client, this.prober]) client.watch(vip, segmentOf(vip))
     const known = [...this.nodes, ...(gateway ? [this.client] : [])].map(({ machine }) => machine)
     for (const { machine } of this.nodes) {

@@ -4,6 +4,7 @@ import { defaultTiming, type Role } from '@carillon/host/unstable'
 import { arp, bgp, defineAnnouncer, ndp, type VirtualAddress } from '@carillon/speaker'
 import { addressNames, addressResources } from '@carillon/speaker/unstable'
 import type { ExternalSystem } from './external-system.ts'
+import { nodeAsOf, routedVipsOf } from './routing.ts'
 import { extraVip, nameOf, routedVip, type Scenario } from './scenario.ts'
 import type { Environment, Instance } from './site/node.ts'
 import { type DaemonOptions, daemon, embedded } from './site/programs.ts'
@@ -49,8 +50,6 @@ interface Context {
   readonly router: Router
   readonly external: ExternalSystem
 }
-
-const asn = 65001
 
 /** The Service of `extraVip`, whose nftables rules have to load before any host accepts the VIP. */
 const limitedService = {
@@ -100,8 +99,11 @@ async function deployEmbedded(
 ): Promise<Deployment> {
   const { scenario, router, external } = context
   const { name, clock, random } = environment
+  const { gracefulRestart, bothProtocols } = scenario
+  const peer = { address: router.address, asn: routerAs, gracefulRestart, dualStack: bothProtocols }
   const instance = await embedded(environment, {
-    ...commonOptions(context, name, () => bgp({ asn, peers: [{ address: router.address, asn: routerAs }] })),
+    ...commonOptions(context, name, () => bgp({ asn: nodeAsOf(scenario), peers: [peer] })),
+    stallTimeoutMs: scenario.stallTimeoutMs,
     profile: scenario.profile,
     accept: !scenario.noDelivery,
   })
@@ -124,7 +126,7 @@ async function deployEmbedded(
     strictHealthCheck,
     nodes: scenario.revisions ? node.list.nodes : undefined,
     preferredNodes: preferredOf(scenario),
-    bgp: false,
+    bgp: routedVipsOf(scenario).includes(address) ? undefined : false,
   })
   const routed = scenario.bgp
     ? [{ address: routedVip, healthCheck, strictHealthCheck, layer2: false as const }]
@@ -149,11 +151,16 @@ function manifestsOf({ scenario, router }: Context, node: NodeInputs): readonly 
   const addresses = [...vipsOf(scenario, node), ...(scenario.bgp ? [routedVip] : [])]
   const names = addressNames(addresses)
   const layer2 = { layer2: {}, preferredNodes: preferredOf(scenario) }
+  const both = { ...layer2, bgp: {} }
+  const policyOf = (address: string) => {
+    if (address === routedVip) return { bgp: {} }
+    return routedVipsOf(scenario).includes(address) ? both : layer2
+  }
   const resources = addressResources(
     addresses.map((address, i) => ({
       address,
       name: names[i] ?? '',
-      policy: address === routedVip ? { bgp: {} } : layer2,
+      policy: policyOf(address),
       ...(scenario.syncGroup && scenario.vips.includes(address) && { syncGroup: 'all' }),
     })),
   )
@@ -162,7 +169,13 @@ function manifestsOf({ scenario, router }: Context, node: NodeInputs): readonly 
   const limited = resources.map(resource =>
     isExtra(resource) ? { ...resource, spec: limitedService } : resource,
   )
-  const spec = { myASN: asn, peerASN: routerAs, peerAddress: router.address }
+  const spec = {
+    myASN: nodeAsOf(scenario),
+    peerASN: routerAs,
+    peerAddress: router.address,
+    enableGracefulRestart: scenario.gracefulRestart ?? false,
+    dualStackAddressFamily: scenario.bothProtocols ?? false,
+  }
   const peer = { apiVersion: 'metallb.io/v1beta2', kind: 'BGPPeer', metadata: { name: 'router' }, spec }
   return scenario.bgp ? [...limited, peer] : limited
 }

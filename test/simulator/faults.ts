@@ -20,7 +20,7 @@ const all =
 /** Starts a fault, and returns the function that ends it. */
 export function inject(
   cluster: Cluster,
-  { kind, node: number, other = 0, level = 0, segment, protocol }: Fault,
+  { kind, isRestart = false, node: number, other = 0, level = 0, segment, protocol }: Fault,
 ): End {
   const { network, clock } = cluster.site
   const node = cluster.node(nameOf(number))
@@ -38,7 +38,8 @@ export function inject(
   const unplug = (): (() => void) => all(...links.map(link => machine.unplug(link)))
   const isolate = (): End => all(...links.map(link => machine.isolate(link)))
   const down = (how: 'kill' | 'stop'): End => {
-    void node[how]()
+    if (how === 'kill') node.kill()
+    else void node.stop({ restart: isRestart })
     return node.inhibit()
   }
   const count = (input: 'unhealthy' | 'drained'): End => {
@@ -55,7 +56,10 @@ export function inject(
   }
   const faults: Record<Fault['kind'], () => End> = {
     // A power failure, SIGKILL, SIGTERM, SIGSTOP, and a paused virtual machine.
-    crash: () => all(machine.crash(), down('kill')),
+    crash() {
+      node.crashedAt = clock.now()
+      return all(machine.crash(), down('kill'))
+    },
     kill: () => down('kill'),
     stop: () => down('stop'),
     pause: () => process?.pause(),

@@ -124,7 +124,32 @@ export function generate(seed: number): Scenario {
   const strictChecks = cluster.healthChecks && dice.chance(0.3)
   const revisions = embedded && dice.chance(0.3)
   const edits = revisions ? generateListFaults(dice, witness ? nodes - 1 : nodes) : []
-  return { ...cluster, strictChecks, revisions, faults: [...faults, ...edits] }
+  const scenario = { ...cluster, strictChecks, revisions, faults: [...faults, ...edits] }
+  return scenario.bgp ? withRouting(dice, scenario) : scenario
+}
+
+/** Adds the BGP options, and perhaps a planned restart. */
+function withRouting(dice: Dice, scenario: Scenario): Scenario {
+  const gracefulRestart = dice.chance(0.4)
+  const options = {
+    ibgp: dice.chance(0.4),
+    ...(dice.chance(0.4) && { holdTimeMs: 90_000 }),
+    gracefulRestart,
+    gracefulNotification: gracefulRestart && dice.chance(0.5),
+    // The route checker does not follow the `nodes` of an entry.
+    bothProtocols: !scenario.revisions && dice.chance(0.3),
+    ...(scenario.embedded && dice.chance(0.3) && { stallTimeoutMs: dice.pick([500, 3000]) }),
+  }
+  if (!dice.chance(gracefulRestart ? 0.7 : 0.2)) return { ...scenario, ...options }
+
+  const restart: Fault = {
+    kind: 'stop',
+    isRestart: true,
+    node: dice.between(1, scenario.nodes),
+    at: dice.between(0, 8000),
+    ms: dice.pick([100, 2000, 12_000]),
+  }
+  return { ...scenario, ...options, faults: [...scenario.faults, restart] }
 }
 
 function generateListFaults(dice: Dice, nodes: number): readonly Fault[] {

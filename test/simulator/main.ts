@@ -16,6 +16,7 @@ import { type Range, serveRange } from './workers.ts'
 
 const usage = `npm run simulate -- [FIRST-LAST]               run a range of seeds (default 1-300)
     --scenario SCENARIO    run this scenario with the timing of each seed
+    --bgp                  run only the seeds that have a BGP router
     --jobs N               threads (default: one per CPU)
     --replay-every N       check that every Nth seed replays identically (default 50)
     --json                 print each failure as a line of JSON
@@ -45,12 +46,12 @@ function countOf(flag: string, text: string): number {
   return Number(text)
 }
 
-function rangeOf(text: string | undefined, jobs: string): Range {
+function rangeOf(text: string | undefined, { jobs, bgp }: CommandLine['values']): Range {
   const seeds = text ?? '1-300'
   const [first = 0, last = first] = seeds.split('-').map(Number)
   if (!/^\d+(-\d+)?$/.test(seeds) || first > last)
     throw new TypeError(`${seeds}: expected seeds such as 1-300, replay, shrink or compare`)
-  return { first, last, threads: countOf('--jobs', jobs), entry: new URL(import.meta.url) }
+  return { first, last, threads: countOf('--jobs', jobs), isBgpOnly: bgp, entry: new URL(import.meta.url) }
 }
 
 const syntax = {
@@ -59,6 +60,7 @@ const syntax = {
     scenario: { type: 'string' },
     jobs: { type: 'string', default: String(availableParallelism()) },
     'replay-every': { type: 'string', default: '50' },
+    bgp: { type: 'boolean', default: false },
     json: { type: 'boolean', default: false },
     logs: { type: 'boolean', default: false },
     leased: { type: 'boolean', default: false },
@@ -74,6 +76,8 @@ function simulateFaults({ values, positionals }: CommandLine): Promise<boolean> 
   const [command, subject, invariant] = positionals
   if (values.cluster || values.vip) throw new TypeError('--cluster and --vip need --routine')
 
+  if (values.leased && values.bgp) throw new TypeError('seeds with a leased VIP have no BGP router')
+
   const generator = values.leased ? generateLeased : generate
   if (command === 'replay') return faults.replay(scenarioOf(subject, generator), values.logs)
   if (command === 'shrink') return faults.printShrunk(scenarioOf(subject, generator), invariant)
@@ -84,7 +88,7 @@ function simulateFaults({ values, positionals }: CommandLine): Promise<boolean> 
     replayEvery: countOf('--replay-every', values['replay-every']),
     isLeased: values.leased,
   }
-  return faults.run(rangeOf(command, values.jobs), job, values.json)
+  return faults.run(rangeOf(command, values), job, values.json)
 }
 
 async function simulateRoutine({ values, positionals }: CommandLine): Promise<boolean> {
@@ -108,8 +112,8 @@ async function simulateRoutine({ values, positionals }: CommandLine): Promise<bo
     scenario: values.scenario === undefined ? undefined : scenarioOf(values.scenario, generateRoutine),
     replayEvery: countOf('--replay-every', values['replay-every']),
   }
-  if (command === 'compare') return routine.compare(rangeOf(subject, values.jobs), options)
-  return routine.run(rangeOf(command, values.jobs), options, cluster, values.json)
+  if (command === 'compare') return routine.compare(rangeOf(subject, values), options)
+  return routine.run(rangeOf(command, values), options, cluster, values.json)
 }
 
 async function main(): Promise<boolean> {
@@ -127,6 +131,11 @@ function playSeed(job: FaultJob | RoutineJob, seed: number): Promise<object> {
   return job.kind === 'routine' ? playRoutineSeed(job, seed) : playFaultSeed(job, seed)
 }
 
+function hasBgp(job: FaultJob | RoutineJob, seed: number): boolean {
+  const generator = job.kind === 'routine' ? generateRoutine : generate
+  return (job.scenario ?? generator(seed)).bgp === true
+}
+
 if (isMainThread)
   process.exitCode = await main().then(
     hasPassed => (hasPassed ? 0 : 1),
@@ -135,4 +144,4 @@ if (isMainThread)
       return 2
     },
   )
-else await serveRange(playSeed)
+else await serveRange(playSeed, hasBgp)

@@ -2,22 +2,28 @@ import { Deadlines } from './checkers/deadlines.ts'
 import { addFaultTime, type FaultTime, recoveryMs } from './checkers/fault-time.ts'
 import { orderChecker } from './checkers/order-checker.ts'
 import { checkPlans } from './checkers/plan-checker.ts'
-import { routeChecker } from './checkers/route-checker.ts'
+import { RoutedVipChecker } from './checkers/routed-vip-checker.ts'
 import { Situation } from './checkers/situation.ts'
 import { VipChecker } from './checkers/vip-checker.ts'
 import { Cluster } from './cluster.ts'
 import { inject, leadMs } from './faults.ts'
 import { runLeaseFaults } from './lease-faults.ts'
+import { routedVipsOf } from './routing.ts'
 import { describeFault, type Fault, type Scenario } from './scenario.ts'
 import type { Violation } from './trace.ts'
 
-export interface Result {
+/** The lengths of the outages of the layer 2 VIPs, and of the routed VIPs. */
+interface Downtime {
+  readonly outagesMs: readonly number[]
+  readonly routedOutagesMs: readonly number[]
+}
+
+export interface Result extends Downtime {
   readonly violations: readonly Violation[]
   /** Its last line depends on every packet of the run. */
   readonly timeline: readonly string[]
   readonly exceptions: readonly string[]
   readonly states: readonly string[]
-  readonly outagesMs: readonly number[]
   readonly faultTime: FaultTime
   readonly simulatedMs: number
 }
@@ -27,14 +33,14 @@ const probeMs = 500
 const quietChecks = 80
 const maxOvertimeMs = 40_000
 
-/** Injects the faults into a cluster that has formed, and runs the checkers. Returns the outages. */
-async function runFaults(cluster: Cluster): Promise<readonly number[]> {
+/** Injects the faults into a cluster that has formed, and runs the checkers. */
+async function runFaults(cluster: Cluster): Promise<Downtime> {
   const { scenario, site, trace, nodes, client, prober } = cluster
   const { clock } = site
   const deadlines = new Deadlines(cluster)
   const checkMs = deadlines.boundMs > 10_000 ? probeMs : 100
   const vips = scenario.vips.map(address => new VipChecker(cluster, deadlines, address))
-  const routes = scenario.bgp ? nodes.map(node => routeChecker(cluster, deadlines, node)) : []
+  const routed = routedVipsOf(scenario).map(address => new RoutedVipChecker(cluster, deadlines, address))
   const order = orderChecker(cluster)
   const active = new Set<Fault>()
   const ended = new Set<Fault>()
@@ -58,7 +64,7 @@ async function runFaults(cluster: Cluster): Promise<readonly number[]> {
     overwriters = cluster.external.overwriters.join()
     for (const vip of vips) vip.check(situation)
     order.check()
-    for (const checkRoute of routes) checkRoute(situation)
+    for (const vip of routed) vip.check(situation)
   }
 
   function change(fault: Fault, edge: 'BEGIN' | 'END', apply: () => void): void {
@@ -99,6 +105,7 @@ async function runFaults(cluster: Cluster): Promise<readonly number[]> {
     if (deadlines.isPending) clock.after(3, check)
   }
   prober.onClaim = ({ address, host, isAnnouncement }) => isAnnouncement || checkerOf(address)?.onReply(host)
+  cluster.router.onChange = address => routed.find(vip => vip.address === address)?.onRouteChange(situation)
   for (const fault of scenario.faults)
     clock.after(fault.at, () =>
       change(fault, 'BEGIN', () => {
@@ -125,7 +132,17 @@ async function runFaults(cluster: Cluster): Promise<readonly number[]> {
   probe()
   await site.run(300)
   for (const vip of vips) vip.finish(situation)
-  return vips.flatMap(({ outagesMs }) => outagesMs)
+  for (const vip of routed) vip.finish()
+  return {
+    outagesMs: vips.flatMap(({ outagesMs }) => outagesMs),
+    routedOutagesMs: routed.flatMap(({ outagesMs }) => outagesMs),
+  }
+}
+
+async function run(cluster: Cluster): Promise<Downtime> {
+  await cluster.form()
+  if (!cluster.scenario.leaseMs) return runFaults(cluster)
+  return { outagesMs: await runLeaseFaults(cluster), routedOutagesMs: [] }
 }
 
 /**
@@ -136,16 +153,13 @@ async function runFaults(cluster: Cluster): Promise<readonly number[]> {
 export async function play(scenario: Scenario, hasLogs = false): Promise<Result> {
   const cluster = new Cluster(scenario, hasLogs)
   const { site, trace, nodes } = cluster
-  const failed = (error: unknown): readonly number[] => {
+  const failed = (error: unknown): Downtime => {
     trace.violate('error', String((error as Error).stack))
-    return []
+    return { outagesMs: [], routedOutagesMs: [] }
   }
   const planChecker = checkPlans(trace)
   process.on('uncaughtException', failed)
-  const outagesMs = await cluster
-    .form()
-    .then(() => (scenario.leaseMs ? runLeaseFaults : runFaults)(cluster))
-    .catch(failed)
+  const downtime = await run(cluster).catch(failed)
   process.off('uncaughtException', failed)
   planChecker[Symbol.dispose]()
   for (const { type, because } of nodes.flatMap(({ instance }) => instance?.history() ?? []))
@@ -156,7 +170,7 @@ export async function play(scenario: Scenario, hasLogs = false): Promise<Result>
     timeline: trace.lines,
     exceptions: [...trace.exceptions],
     states: [...trace.states],
-    outagesMs,
+    ...downtime,
     faultTime: trace.faultTime,
     simulatedMs: site.clock.now(),
   }

@@ -65,6 +65,7 @@ export function report(outcomes: readonly Outcome[], cpuSeconds: number): readon
     ...[...new Set(outcomes.map(profileOf))]
       .sort()
       .map(profile => `Downtime    ${profile}: ${distribution(outagesWith(profile))}`),
+    `Downtime    routed: ${distribution(outcomes.flatMap(({ routedOutagesMs }) => routedOutagesMs))}`,
     `Excused     ${excusedShare(outcomes.filter(outcome => profileOf(outcome) === 'fast'))}`,
     ...seedsByException(outcomes).map(line => `Exception   ${line}`),
     `Violations  ${tally(failed.map(({ violations }) => violations.map(({ invariant }) => invariant)))}`,

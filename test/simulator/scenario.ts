@@ -48,6 +48,8 @@ export interface Fault {
   readonly ms: number
   /** The fault never ends. `ms` is only the time for which it is observed. */
   readonly isPermanent?: boolean
+  /** With `stop`: a planned restart, which keeps the routes if the sessions have graceful restart. */
+  readonly isRestart?: boolean
   /** Limits a closed port to one protocol. */
   readonly protocol?: 'udp' | 'tcp'
   /** The share of lost packets, or the milliseconds of a delay. */
@@ -90,6 +92,17 @@ export interface Scenario {
   readonly preferredNode?: number
   /** The nodes also announce `routedVip` by BGP. */
   readonly bgp?: boolean
+  /** With `bgp`: the nodes are in the router's AS. */
+  readonly ibgp?: boolean
+  /** With `bgp`: the hold time that the router proposes. The nodes propose 90 s. @default 9000 */
+  readonly holdTimeMs?: number
+  readonly gracefulRestart?: boolean
+  /** With `gracefulRestart`: the router keeps the routes after its hold timer has expired, too (RFC 8538). */
+  readonly gracefulNotification?: boolean
+  /** With `bgp`: the nodes announce the last of `vips` by BGP as well. */
+  readonly bothProtocols?: boolean
+  /** With `embedded`: a node gives up its VIPs if its main thread is blocked for this long. */
+  readonly stallTimeoutMs?: number
   readonly customAnnouncer?: boolean
   /** A second client requests the VIPs twice a second, which changes what an isolated node does. */
   readonly busy?: boolean
@@ -121,8 +134,10 @@ export const segmentsOf = ({ vips }: Pick<Scenario, 'vips'>): readonly Segment[]
 
 export const nameOf = (node: number): string => `n${node}`
 
-export const describeFault = ({ kind, node, other, level, segment, protocol }: Fault): string =>
-  [kind, nameOf(node), other && nameOf(other), level, segment, protocol].filter(Boolean).join(' ')
+export const describeFault = ({ kind, isRestart, node, other, level, segment, protocol }: Fault): string =>
+  [isRestart ? 'restart' : kind, nameOf(node), other && nameOf(other), level, segment, protocol]
+    .filter(Boolean)
+    .join(' ')
 
 /** Omits the options that are off. */
 export const toJson = (scenario: Scenario): string =>

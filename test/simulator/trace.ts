@@ -8,6 +8,11 @@ export interface Violation {
   readonly message: string
 }
 
+interface ErrorFields {
+  readonly err?: Error & { readonly code?: string }
+  readonly stallTimeoutMs?: number
+}
+
 /** The timeline of a run, with its violations and the states that it reached. */
 export class Trace {
   readonly lines: string[] = []
@@ -46,7 +51,7 @@ export class Trace {
     this.exceptions.add(name)
   }
 
-  /** The logger of a node. An error is a violation, except that of a leader without a link. */
+  /** The logger of a node. An error is a violation, except that of a leader without a link, and the report of a stall. */
   logger(node: string): Logger {
     const write = (fields: object, message: string): void => {
       if (this.#hasLogs) this.add(`    ${node}: ${message} ${JSON.stringify(fields)}`)
@@ -57,10 +62,11 @@ export class Trace {
       debug: write,
       info: write,
       warn: write,
-      error: ({ err }: { err?: Error & { code?: string } }, message: string) =>
-        err?.code === 'CANNOT_ANNOUNCE'
-          ? this.add(`  ${node}: ${err.message}`)
-          : this.violate('error', `${node}: ${message}: ${err?.message}`),
+      error: ({ err, stallTimeoutMs }: ErrorFields, message: string): void => {
+        if (err?.code === 'CANNOT_ANNOUNCE') this.add(`  ${node}: ${err.message}`)
+        else if (stallTimeoutMs !== undefined) this.add(`  ${node}: ${message}`)
+        else this.violate('error', `${node}: ${message}: ${err?.message}`)
+      },
       child: () => log,
     }
     return log

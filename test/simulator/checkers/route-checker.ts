@@ -1,42 +1,136 @@
 import type { Cluster, ClusterNode } from '../cluster.ts'
-import { routedVip } from '../scenario.ts'
-import { holdTimeMs } from '../site/router.ts'
+import { restartTimeMs, retentionMs } from '../routing.ts'
+import { convergenceMs, defaultHoldTimeMs } from '../site/router.ts'
 import type { Deadlines } from './deadlines.ts'
+import { type Rank, RouteRank, ranks } from './route-rank.ts'
 import type { Situation } from './situation.ts'
 
-/** Allows for the hold timer, and for the back-off between connection attempts. */
+/** Allows for the back-off between connection attempts, and for flap damping. */
 const reconnectMs = 30_000
+/** A host may keep a VIP this much longer than a router could keep its route. */
+const expiryMarginMs = 10_000
 
-/** Returns a check of the router's route through one node: it must exist exactly while that node can serve. */
-export function routeChecker(
-  { scenario, router, trace }: Cluster,
-  deadlines: Deadlines,
-  node: ClusterNode,
-): (situation: Situation) => void {
-  const lasting = deadlines.for(node.name, () => `the route to ${routedVip}`)
-  let hadRoute = !node.isWitness
-  return situation => {
-    const hasRoute = router.routes(routedVip, node.address)
-    if (hasRoute !== hadRoute)
-      trace.add(`  router: ${hasRoute ? 'adds' : 'removes'} the route through ${node.name}`)
-    hadRoute = hasRoute
-    const canServe =
-      situation.running.includes(node) &&
-      situation.from('lan').reachable.includes(node) &&
-      !node.isWitness &&
-      !node.drained
-    const hasHealthyPeer =
-      situation.isConnected && situation.from('lan').eligible.some(peer => !peer.unhealthy)
-    lasting('missingRoute', !hasRoute && canServe && !node.unhealthy && !situation.isNoisy, reconnectMs)
+/** Checks the route to one VIP through one node. docs/simulation.md lists the invariants. */
+export class RouteChecker {
+  readonly node: ClusterNode
+  readonly #cluster: Cluster
+  readonly #deadlines: Deadlines
+  readonly #address: string
+  readonly #rank: RouteRank
+  readonly #lasting: ReturnType<Deadlines['for']>
+  /** Since when the node has had no main thread that runs, or has been drained. */
+  #idleSince: number | undefined
+  /** No fault has given the router a reason to drop this route so far. */
+  #isUndisturbed = true
+
+  constructor(cluster: Cluster, deadlines: Deadlines, address: string, node: ClusterNode) {
+    this.node = node
+    this.#cluster = cluster
+    this.#deadlines = deadlines
+    this.#address = address
+    this.#rank = new RouteRank(cluster, node)
+    this.#lasting = deadlines.for(`${address} through ${node.name}`, () => this.#describe())
+  }
+
+  get #hasRoute(): boolean {
+    return this.#cluster.router.routes(this.#address, this.node.address)
+  }
+
+  get isSelected(): boolean {
+    return this.#cluster.router.nextHops(this.#address).some(({ peer }) => peer === this.node.address)
+  }
+
+  get accepts(): boolean {
+    return this.#cluster.scenario.noDelivery === true || this.node.machine.accepts(this.#address)
+  }
+
+  /** The rank of the node's route. Undefined without a route, or while the router cannot know the rank yet. */
+  get offeredRank(): Rank | undefined {
+    return this.#hasRoute ? this.#rank.known : undefined
+  }
+
+  #describe(): string {
+    if (this.isSelected) return 'the route is selected'
+    return this.#hasRoute ? 'the route is not selected' : 'the router has no route'
+  }
+
+  /** Call for all nodes before `check`. */
+  update(situation: Situation): void {
+    const { node } = this
+    this.#rank.update(situation)
+    const isIdle = !node.process?.mainThread.isRunning || this.#rank.known === ranks.draining
+    this.#idleSince = isIdle ? (this.#idleSince ?? this.#cluster.site.clock.now()) : undefined
+    if (this.#isDisturbed(situation)) this.#isUndisturbed = false
+  }
+
+  get #idleMs(): number {
+    const now = this.#cluster.site.clock.now()
+    return now - (this.#idleSince ?? now)
+  }
+
+  #isDisturbed(situation: Situation): boolean {
+    const { node } = this
+    if (node.isWitness || this.#rank.actual !== ranks.healthy || !situation.reachesRouter(node)) return true
+    if (node.process && !(node.process.mainThread.isRunning && node.process.networkThread.isRunning))
+      return true
+    if (node.phase === 'ready') return false
+    // Graceful restart covers a planned restart and a killed process alike.
+    return !this.#cluster.scenario.gracefulRestart || this.#idleMs >= restartTimeMs
+  }
+
+  /** @param bestRank the highest `offeredRank` of all nodes */
+  check(situation: Situation, bestRank: number): void {
+    const { trace } = this.#cluster
+    const { node } = this
+    this.checkAcceptance(situation)
+    this.#checkPresence(situation)
+
+    const isOutranked = (this.#rank.known ?? bestRank) < bestRank
+    const invariant = this.#rank.known === ranks.draining ? 'drainingNextHop' : 'unhealthyNextHop'
+    this.#lasting(invariant, this.isSelected && isOutranked, convergenceMs, 'outranked')
+
+    if (this.#isUndisturbed && !this.isSelected)
+      trace.violate('interruptedRoute', `${this.#address} through ${node.name}: ${this.#describe()}`)
+
+    const keepsTooLong = this.#idleMs > retentionMs(this.#cluster.scenario) + expiryMarginMs
+    if (keepsTooLong && node.machine.accepts(this.#address))
+      trace.violate('outlivesRoute', `${node.name} accepts ${this.#address} long after its route has ended`)
+  }
+
+  /** Has no time limit, and applies whatever the state of the node's process is. */
+  checkAcceptance(situation: Situation): void {
+    const { router, trace } = this.#cluster
+    const { node } = this
+    if (this.accepts || !situation.from('lan').reachable.includes(node)) return
+
+    // A power failure empties lo, and nothing on the host can withdraw a route from before it.
+    const isRouted = router
+      .possibleNextHops(this.#address)
+      .some(({ peer, connectedAt }) => peer === node.address && connectedAt > node.crashedAt)
+    if (isRouted)
+      trace.violate('blackHole', `${node.name} is a next hop of ${this.#address}, but does not accept it`)
+  }
+
+  /** A healthy node must be selected, and a node that cannot serve must lose its route. */
+  #checkPresence(situation: Situation): void {
+    const { scenario } = this.#cluster
+    const { node } = this
+    const { reachable, eligible } = situation.from('lan')
+    const isActive = situation.running.includes(node) && reachable.includes(node)
+    const canServe = isActive && !node.isWitness && !node.drained
+    this.#lasting(
+      'missingRoute',
+      !this.isSelected && canServe && !node.unhealthy && !situation.isNoisy,
+      reconnectMs,
+    )
+
+    const hasHealthyPeer = situation.isConnected && eligible.some(peer => !peer.unhealthy)
     // BGP runs in the main thread, so it outlives a blocked network thread.
     const isUseless =
       (!canServe && !situation.has('blockNetworkThread')) ||
       (node.unhealthy > 0 && (hasHealthyPeer || scenario.strictChecks))
-    lasting('staleRoute', hasRoute && isUseless, holdTimeMs + deadlines.boundMs)
-    lasting(
-      'blackHole',
-      hasRoute && canServe && !scenario.noDelivery && !node.machine.accepts(routedVip),
-      holdTimeMs,
-    )
+    // Only the router's timers end the route of a speaker that cannot withdraw it.
+    const withdrawalMs = isActive && !situation.isNoisy ? defaultHoldTimeMs : retentionMs(scenario)
+    this.#lasting('staleRoute', this.#hasRoute && isUseless, withdrawalMs + this.#deadlines.boundMs)
   }
 }

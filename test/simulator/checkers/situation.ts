@@ -66,11 +66,13 @@ export class Situation {
 
   /** Whether a fault gives a reason to move this node's VIPs. */
   affects({ name }: ClusterNode): boolean {
+    const isHarmless = (kind: Fault['kind']): boolean =>
+      harmless.includes(kind) && !(kind === 'blockMainThread' && this.#cluster.scenario.stallTimeoutMs)
     return this.faults.some(
       ({ kind, node, other = node }) =>
         kind === 'switchOutage' ||
         this.doListsDiffer ||
-        (!harmless.includes(kind) && (name === nameOf(node) || name === nameOf(other))),
+        (!isHarmless(kind) && (name === nameOf(node) || name === nameOf(other))),
     )
   }
 
@@ -81,6 +83,14 @@ export class Situation {
   /** Whether two hosts exchange frames, or packets with these headers. */
   connects({ name: a }: ClusterNode, { name: b }: ClusterNode, headers?: Headers): boolean {
     return this.#passes(a, b, 'lan', headers) && this.#passes(b, a, 'lan', headers)
+  }
+
+  /** Whether the node's BGP messages arrive without loss or delay. The client is the router. */
+  reachesRouter(node: ClusterNode): boolean {
+    const isImpaired = this.faults.some(
+      fault => (fault.kind === 'loss' || fault.kind === 'delay') && nameOf(fault.node) === node.name,
+    )
+    return !isImpaired && this.from('lan').reachable.includes(node)
   }
 
   /** Whether each node reaches the other's gossip port. One protocol suffices. */

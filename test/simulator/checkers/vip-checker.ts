@@ -1,4 +1,5 @@
 import type { Cluster, ClusterNode } from '../cluster.ts'
+import { routedVipsOf } from '../routing.ts'
 import { type Fault, segmentOf } from '../scenario.ts'
 import type { Segment } from '../site/site.ts'
 import type { Deadlines } from './deadlines.ts'
@@ -202,7 +203,8 @@ export class VipChecker {
     // A program that connects to the VIP reaches its own host if the VIP is on `lo` there.
     const isMisled = (node: ClusterNode): boolean =>
       node.machine.accepts(address) && (owner ? node !== server : probed.includes(node) && !answers(node))
-    lasting('localProgram', running.some(isMisled), limitMs)
+    // Every next hop of a routed VIP serves its own programs.
+    lasting('localProgram', !routedVipsOf(scenario).includes(address) && running.some(isMisled), limitMs)
     lasting(
       'statusVsWire',
       owner &&

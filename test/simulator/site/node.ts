@@ -1,12 +1,17 @@
 import type { Clock } from '@carillon/core'
 import type { MemoryMachine, MemoryProcess, ProcessOptions } from '@carillon/core/testing'
 
+export interface StopOptions {
+  /** A planned restart: the program starts again soon. */
+  readonly restart?: boolean
+}
+
 /** A program that has been started on a node. */
 export interface Instance {
   readonly ready: Promise<void>
   /** Whether the program reports that this node holds the VIP. */
   holds(address: string): boolean
-  close(): Promise<void>
+  close(options?: StopOptions): Promise<void>
 }
 
 /** What a program knows about its host. */
@@ -28,6 +33,8 @@ export class SiteNode<Started extends Instance = Instance> {
   process: MemoryProcess | undefined
   instance: Started | undefined
   phase: 'down' | 'starting' | 'ready' | 'closing' = 'down'
+  /** Whether the last stop was a planned restart. */
+  isRestarting = false
   readonly #clock: Clock
   readonly #peers: () => readonly string[]
   #program: Program<Started> | undefined
@@ -84,12 +91,13 @@ export class SiteNode<Started extends Instance = Instance> {
   }
 
   /** SIGTERM. Resolves when the program has exited. */
-  async stop(): Promise<void> {
+  async stop(options: StopOptions = {}): Promise<void> {
     const { process, instance } = this
     if (!process || this.phase === 'closing') return
     this.phase = 'closing'
+    this.isRestarting = options.restart === true
     await new Promise<void>(process.mainThread.enter)
-    await instance?.close()
+    await instance?.close(options)
     if (this.process === process) this.kill()
   }
 }

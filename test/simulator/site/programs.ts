@@ -48,7 +48,7 @@ export async function daemon(
   }
   opened?.(node)
   const ready = node.start()
-  return { ...node, source, ready, holds, close: () => ready.then(() => node.close()) }
+  return { ...node, source, ready, holds, close: how => ready.then(() => node.close(how)) }
 }
 
 export interface Embedded extends Instance {
@@ -74,6 +74,6 @@ export async function embedded(
     speaker,
     ready: speaker.ready,
     holds: address => held.has(address),
-    close: () => speaker.close().then(() => expect(held.size === 0, 'close without released')),
+    close: how => speaker.close(how).then(() => expect(held.size === 0, 'close without released')),
   }
 }

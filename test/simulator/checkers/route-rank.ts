@@ -1,0 +1,83 @@
+import type { Cluster, ClusterNode } from '../cluster.ts'
+import type { Situation } from './situation.ts'
+
+/** How a router must rank the route through a node. Higher is better. */
+export const ranks = { draining: 0, unhealthy: 1, healthy: 2 } as const
+export type Rank = (typeof ranks)[keyof typeof ranks]
+
+/** The time for a speaker to act on a change, and for its UPDATE to arrive. */
+const reactionMs = 300
+/** A check runs every second, and changes its state after two results. */
+const detectionMs = 2000
+/** A speaker polls the drain mark at this interval. */
+const drainPollMs = 1000
+
+/**
+ * Follows the true state of one node, and determines when the router must know it.
+ *
+ * After a change, the rank is unknown until the speaker has had the time to announce it, in one piece. A rank that is known stays so,
+ * whatever happens to the process or the network: a partition or a restart is no reason to announce a dead backend again.
+ */
+export class RouteRank {
+  /** The true state. */
+  actual: Rank = ranks.healthy
+  #isKnown = true
+  #ableSince: number | undefined
+  #failures = 0
+  #wasUnhealthy = false
+  #isStopped = false
+  readonly #cluster: Cluster
+  readonly #node: ClusterNode
+
+  constructor(cluster: Cluster, node: ClusterNode) {
+    this.#cluster = cluster
+    this.#node = node
+  }
+
+  /** The rank that the router must have learned. */
+  get known(): Rank | undefined {
+    return this.#isKnown ? this.actual : undefined
+  }
+
+  update(situation: Situation): void {
+    const now = this.#cluster.site.clock.now()
+    const actual = this.#observe()
+    if (actual !== this.actual) {
+      this.actual = actual
+      this.#isKnown = false
+      this.#ableSince = undefined
+    }
+
+    this.#ableSince = this.#canAnnounce(situation) ? (this.#ableSince ?? now) : undefined
+    if (now - (this.#ableSince ?? now) >= this.#noticeMs + reactionMs) this.#isKnown = true
+  }
+
+  #observe(): Rank {
+    const { phase, isRestarting, drained, unhealthy } = this.#node
+    // A speaker that has stopped stays drained until its next start.
+    if (phase !== 'down') this.#isStopped = phase === 'closing' && !isRestarting
+    if (unhealthy > 0 && !this.#wasUnhealthy) this.#failures++
+    this.#wasUnhealthy = unhealthy > 0
+
+    if (drained > 0 || this.#isStopped) return ranks.draining
+    return unhealthy > 0 ? ranks.unhealthy : ranks.healthy
+  }
+
+  #canAnnounce(situation: Situation): boolean {
+    const node = this.#node
+    const runs = situation.alive.includes(node) && node.process?.mainThread.isRunning === true
+    // A speaker that is stopping announces nothing but its drain.
+    const isActive = node.phase === 'ready' || this.#isStopped
+    const isConnected = situation.reachesRouter(node) && this.#cluster.router.hasSession(node.address)
+    return runs && isActive && isConnected
+  }
+
+  /** The time that the speaker needs to notice its state. */
+  get #noticeMs(): number {
+    if (this.#isStopped) return 0
+    if (this.actual === ranks.draining) return drainPollMs
+    if (this.actual === ranks.unhealthy) return detectionMs
+    // Flap damping doubles the time to recover with each further failure.
+    return detectionMs * 2 ** Math.max(0, this.#failures - 1)
+  }
+}

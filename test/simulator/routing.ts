@@ -1,0 +1,28 @@
+import { routedVip, type Scenario } from './scenario.ts'
+import { defaultHoldTimeMs, routerAs } from './site/router.ts'
+
+/** The restart time that a speaker advertises. */
+export const restartTimeMs = 120_000
+
+/** The shortest hold time that BGP allows. */
+const minHoldTimeMs = 3000
+
+/** The AS of the nodes. */
+export const nodeAsOf = ({ ibgp }: Scenario): number => (ibgp ? routerAs : routerAs + 1)
+
+/** The VIPs that the nodes announce by BGP. */
+export function routedVipsOf({ bgp, bothProtocols, vips }: Scenario): readonly string[] {
+  if (!bgp) return []
+  return bothProtocols ? [routedVip, ...vips.slice(-1)] : [routedVip]
+}
+
+/** The longest time for which the router keeps the routes of a silent speaker. */
+export function retentionMs({
+  holdTimeMs = defaultHoldTimeMs,
+  stallTimeoutMs,
+  gracefulRestart,
+}: Scenario): number {
+  // With a stall timeout, the speaker proposes a hold time that is no longer.
+  const proposedMs = stallTimeoutMs ? Math.max(minHoldTimeMs, stallTimeoutMs) : holdTimeMs
+  return Math.min(holdTimeMs, proposedMs) + (gracefulRestart ? restartTimeMs : 0)
+}
