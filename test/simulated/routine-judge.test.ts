@@ -198,6 +198,35 @@ describe('the client', () => {
   })
 })
 
+describe('the router', () => {
+  const selected = ['a', 'b', 'c'].map((node): Observation => ({ at: -1000, node, kind: 'selected' }))
+  const deselect = (at: number, node: string): Observation[] => [{ at, node, kind: 'deselected' }]
+  const bgp = { bgp: true }
+
+  it('must have no next hop that drops the traffic', () => {
+    expect(verdict([], [selected], bgp)).toEqual([])
+    expect(verdict([], [selected, [{ at: 500, node: 'b', kind: 'dropsRouted' }]], bgp)).toEqual([
+      'routedBlackHole',
+    ])
+  })
+
+  it('must deselect a node whose check has failed, unless the check fails everywhere', () => {
+    expect(verdict([fail('c')], [selected, deselect(3400, 'c')], bgp)).toEqual([])
+    expect(verdict([fail('c')], [selected], bgp)).toEqual(['wrongNextHop'])
+    expect(verdict([], [selected], { ...bgp, failing: ['http@a', 'http@b', 'http@c'] })).toEqual([])
+  })
+
+  it('must deselect a draining node before its route is withdrawn', () => {
+    const drain: Step = { kind: 'drain', node: 'c' }
+    expect(verdict([drain], [selected, deselect(1400, 'c')], bgp)).toEqual([])
+    expect(verdict([drain], [selected, deselect(2900, 'c')], bgp)).toEqual(['wrongNextHop'])
+  })
+
+  it('must select every healthy node', () => {
+    expect(verdict([], [selected, deselect(500, 'c')], bgp)).toEqual(['missingNextHop'])
+  })
+})
+
 it('a seed is worse if it breaks another rule, or a rule more than twice as often', () => {
   const harm = (...rules: Rule[]): Finding[] =>
     rules.map(rule => ({ rule, address: vip, at: 0, message: '' }))

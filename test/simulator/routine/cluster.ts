@@ -40,6 +40,7 @@ export class Cluster {
     this.#formedAt = site.clock.now() + formationMs + (scenario.holdDownMs ?? 0)
     this.trace = new Trace(site.clock, this.#formedAt, hasLogs)
     this.recorder = new Recorder(site, vipsOf(scenario), () => this.now)
+    if (this.#router) this.recorder.followRouter(this.#router)
   }
 
   /** Milliseconds since the cluster has formed. */
@@ -90,14 +91,20 @@ export class Cluster {
 
   async #startController(environment: Environment): Promise<Controller> {
     const { name, clock } = environment
-    const { sticky, spread, holdDownMs, nodes } = this.#scenario
+    const { sticky, spread, holdDownMs, nodes, ebgp, dualStack, gracefulRestart } = this.#scenario
     const version = this.#nextVersion()
     this.trace.add(`  ${name} runs the ${version.name} version`)
 
     const announcers = [version.arp(), version.ndp()]
     if (this.#router) {
-      const router = { name: 'router', address: this.#router.address, asn: routerAs }
-      announcers.push(version.bgp({ asn: routerAs, peers: [router] }))
+      const router = {
+        name: 'router',
+        address: this.#router.address,
+        asn: routerAs,
+        dualStack,
+        gracefulRestart,
+      }
+      announcers.push(version.bgp({ asn: ebgp ? routerAs + 1 : routerAs, peers: [router] }))
     }
     const peers = nodes.map(node => this.site.node(node).address)
     const log = this.trace.logger(name)

@@ -21,6 +21,10 @@ export type Observation = { readonly at: number; readonly node: string } & (
   | { readonly kind: 'announces' | 'replies' }
   /** Whether the host in the client's neighbour entry accepts the VIP's traffic. Recorded when either changes. */
   | { readonly kind: 'accepts' | 'drops' }
+  /** The node enters or leaves the next hops in the router's forwarding table. */
+  | { readonly kind: 'selected' | 'deselected' }
+  /** The node has begun to be a next hop that does not accept the VIP's traffic. */
+  | { readonly kind: 'dropsRouted' }
 )
 
 /** The record of a run. Times before 0 belong to the formation of the cluster. */

@@ -1,14 +1,16 @@
 import type { VipSpeaker } from '@carillon/library'
 import { type Claim, Client } from '../site/client.ts'
+import type { Router } from '../site/router.ts'
 import type { Site } from '../site/site.ts'
 import type { Controller } from './controller.ts'
 import type { Observation } from './history.ts'
+import { NextHopRecorder } from './next-hop-recorder.ts'
 import { dmz } from './scenario.ts'
 
 /** A machine emits no event when `lo` changes, so the recorder polls it. */
 const pollMs = 20
 
-/** Records the speakers' events, and each frame that a client receives. */
+/** Records the speakers' events, each frame that a client receives, and the router's next hops. */
 export class Recorder {
   readonly observations: ReadonlyMap<string, Observation[]>
   readonly client: Client
@@ -16,6 +18,7 @@ export class Recorder {
   readonly #now: () => number
   /** By address: the last result for the host in the client's neighbour entry. */
   readonly #delivery = new Map<string, { readonly node: string; readonly accepts: boolean }>()
+  #nextHops: NextHopRecorder | undefined
 
   constructor(site: Site<Controller>, vips: readonly string[], now: () => number) {
     this.#site = site
@@ -40,6 +43,12 @@ export class Recorder {
     })
   }
 
+  followRouter(router: Router): void {
+    this.#nextHops = new NextHopRecorder(router, this.#site, (address, node, kind) =>
+      this.#record(address, { at: this.#now(), node, kind }),
+    )
+  }
+
   #nodeOf(mac: Uint8Array): string {
     for (const { name, machine } of this.#site.nodes.values())
       if (machine.host.interfaces().some(link => Buffer.compare(link.mac, mac) === 0)) return name
@@ -53,6 +62,7 @@ export class Recorder {
 
   #poll(): void {
     for (const [address, node] of this.client.cache) this.#recordDelivery(address, node)
+    this.#nextHops?.poll()
     this.#site.clock.after(pollMs, () => this.#poll())
   }
 

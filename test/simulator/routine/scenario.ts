@@ -49,6 +49,11 @@ export interface Options {
   readonly checkMs?: number | undefined
   /** The speakers have a BGP session with a router. */
   readonly bgp?: boolean | undefined
+  /** With `bgp`: the speakers are in another AS than the router. */
+  readonly ebgp?: boolean | undefined
+  /** With `bgp`: the session also carries the IPv6 VIPs. */
+  readonly dualStack?: boolean | undefined
+  readonly gracefulRestart?: boolean | undefined
 }
 
 /** A cluster, and the routine work on it. No step is a fault of a node or of the network. */

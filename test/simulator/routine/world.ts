@@ -39,13 +39,23 @@ export function fails(world: World, check: string | undefined, node: string): bo
 
 /** Follows the documentation of `VirtualAddress`. It does not order nodes of equal fitness, so it predicts no owner. */
 export function fitnessOf(world: World, address: string, node: string): number {
+  const layer2 = world.entries.get(address)?.layer2
+  const needsDmz = layer2 !== false && layer2?.interfaces?.every(name => name === dmz.link)
+  if (needsDmz && node !== dmz.node) return fitness.ineligible
+  return hostFitnessOf(world, address, node)
+}
+
+/** How well a node can serve a VIP as the router's next hop, for which it needs no particular interface. */
+export function routedFitnessOf(world: World, address: string, node: string): number {
+  if (world.entries.get(address)?.bgp === false) return fitness.ineligible
+  return hostFitnessOf(world, address, node)
+}
+
+function hostFitnessOf(world: World, address: string, node: string): number {
   const entry = world.entries.get(address)
   if (!entry || !world.running.has(node) || world.drained.has(node)) return fitness.ineligible
   if (entry.nodes && !entry.nodes.includes(node)) return fitness.ineligible
   if (entry.zone && entry.zone !== world.zones[node]) return fitness.ineligible
-
-  const needsDmz = entry.layer2 !== false && entry.layer2?.interfaces?.every(name => name === dmz.link)
-  if (needsDmz && node !== dmz.node) return fitness.ineligible
 
   if (!fails(world, entry.check, node)) return fitness.healthy
   return entry.strictHealthCheck ? fitness.ineligible : fitness.unhealthy

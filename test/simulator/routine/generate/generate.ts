@@ -53,5 +53,12 @@ export function generate(seed: number): Scenario {
   // The steps that flip a new check assume that it passes at first.
   const isFlipped = (check: string): boolean => steps.some(step => 'check' in step && step.check === check)
   const newChecks = [...generator.checks].slice(initialChecks.length).filter(check => !isFlipped(check))
-  return { ...cluster, failing: [...failing, ...newChecks.flatMap(failuresOf)], steps }
+  const scenario = { ...cluster, failing: [...failing, ...newChecks.flatMap(failuresOf)], steps }
+  if (!options.bgp) return scenario
+  return {
+    ...scenario,
+    ebgp: dice.chance(0.5),
+    dualStack: dice.chance(0.7),
+    gracefulRestart: dice.chance(0.3),
+  }
 }

@@ -7,7 +7,7 @@ import type { Allowance, Finding, Rule } from './finding.ts'
 import type { Span, VipHistory } from './vip-history.ts'
 
 /** A state that may last only for a limited time. */
-type Condition = (span: Span, vip: VipHistory) => boolean
+export type Condition = (span: Span, vip: VipHistory) => boolean
 
 function hasEligibleNode({ phase }: Span, { address }: VipHistory): boolean {
   return phase.worlds.every(world =>
@@ -79,7 +79,7 @@ const layer2Limits: readonly Limit[] = [
 ]
 
 /** The runs of consecutive spans in which a condition holds. */
-function* episodesOf(vip: VipHistory, condition: Condition): Generator<readonly Span[]> {
+export function* episodesOf(vip: VipHistory, condition: Condition): Generator<readonly Span[]> {
   let episode: Span[] = []
   for (const span of vip.spans) {
     if (condition(span, vip)) episode.push(span)

@@ -4,6 +4,7 @@ import { judgeAcquisitions, judgeFrames, judgeReplies } from './claims.ts'
 import { judgeConditions } from './conditions.ts'
 import type { Finding } from './finding.ts'
 import { judgeMoves } from './moves.ts'
+import { judgeNextHops } from './next-hops.ts'
 import { phasesOf } from './phases.ts'
 import { type Span, type VipHistory, vipHistoryOf } from './vip-history.ts'
 
@@ -27,6 +28,7 @@ const checkers: readonly Checker[] = [
   judgeFrames,
   judgeReplies,
   judgeGroup,
+  judgeNextHops,
   countRepeatedEvents,
 ]
 

@@ -8,6 +8,8 @@ interface VipState {
   readonly cached: string | undefined
   /** Whether the cached node accepts the VIP's traffic. */
   readonly isAccepted: boolean
+  /** The nodes in the router's forwarding table. */
+  readonly nextHops: readonly string[]
 }
 
 /** A period in which neither the state of a VIP nor the phase changes. */
@@ -31,6 +33,8 @@ function stateAfter(state: VipState, { kind, node }: Observation): VipState {
   if (kind === 'released') return { ...state, holders: state.holders.filter(holder => holder !== node) }
   if (kind === 'accepts' || kind === 'drops')
     return { ...state, cached: node, isAccepted: kind === 'accepts' }
+  if (kind === 'selected') return { ...state, nextHops: [...state.nextHops, node] }
+  if (kind === 'deselected') return { ...state, nextHops: state.nextHops.filter(hop => hop !== node) }
   return state
 }
 
@@ -49,10 +53,10 @@ export function vipHistoryOf(history: History, phases: readonly Phase[], address
 
   const instants = [...byTime].sort(([a], [b]) => a - b)
   const spans: Span[] = []
-  let state: VipState = { holders: [], cached: undefined, isAccepted: false }
+  let state: VipState = { holders: [], cached: undefined, isAccepted: false, nextHops: [] }
   for (const [i, [from, simultaneous]] of instants.entries()) {
-    const { holders, cached, isAccepted } = simultaneous.reduce(stateAfter, state)
-    state = { holders: inOrderOf(state.holders, holders), cached, isAccepted }
+    const next = simultaneous.reduce(stateAfter, state)
+    state = { ...next, holders: inOrderOf(state.holders, next.holders) }
     spans.push({ from, to: instants[i + 1]?.[0] ?? history.endedAt, phase: phaseAt(phases, from), ...state })
   }
 
