@@ -130,7 +130,7 @@ export class RouteChecker {
       (!canServe && !situation.has('blockNetworkThread')) ||
       (node.unhealthy > 0 && (hasHealthyPeer || scenario.strictChecks))
     // Only the router's timers end the route of a speaker that cannot withdraw it.
-    const withdrawalMs = isActive && !situation.isNoisy ? defaultHoldTimeMs : retentionMs(scenario)
+    const withdrawalMs = isActive && this.#rank.isConnected ? defaultHoldTimeMs : retentionMs(scenario)
     this.#lasting('staleRoute', this.#hasRoute && isUseless, withdrawalMs + this.#deadlines.boundMs)
   }
 }

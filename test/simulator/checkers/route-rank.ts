@@ -23,6 +23,7 @@ export class RouteRank {
   actual: Rank = ranks.healthy
   #isKnown = true
   #ableSince: number | undefined
+  #impairedAt = Number.NEGATIVE_INFINITY
   #failures = 0
   #wasUnhealthy = false
   #isStopped = false
@@ -39,8 +40,16 @@ export class RouteRank {
     return this.#isKnown ? this.actual : undefined
   }
 
+  /** Whether an UPDATE would reach the router at once. After an outage, it waits for TCP's next retransmission. */
+  get isConnected(): boolean {
+    const receivedAt = this.#cluster.router.receivedAt(this.#node.address)
+    return receivedAt !== undefined && receivedAt > this.#impairedAt
+  }
+
   update(situation: Situation): void {
     const now = this.#cluster.site.clock.now()
+    if (!situation.reachesRouter(this.#node)) this.#impairedAt = now
+
     const actual = this.#observe()
     if (actual !== this.actual) {
       this.actual = actual
@@ -68,8 +77,7 @@ export class RouteRank {
     const runs = situation.alive.includes(node) && node.process?.mainThread.isRunning === true
     // A speaker that is stopping announces nothing but its drain.
     const isActive = node.phase === 'ready' || this.#isStopped
-    const isConnected = situation.reachesRouter(node) && this.#cluster.router.hasSession(node.address)
-    return runs && isActive && isConnected
+    return runs && isActive && this.isConnected
   }
 
   /** The time that the speaker needs to notice its state. */

@@ -40,8 +40,9 @@ export class Router {
       .then(listener => listener.accept(stream => this.#accept(stream)))
   }
 
-  hasSession(peer: string): boolean {
-    return this.#neighbours.get(peer)?.isEstablished ?? false
+  /** The arrival of the peer's last message. Undefined without an established session. */
+  receivedAt(peer: string): number | undefined {
+    return this.#neighbours.get(peer)?.session?.receivedAt
   }
 
   /** Whether the router has a route to `address` through this peer, even if it is stale or not selected. */

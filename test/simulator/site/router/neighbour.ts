@@ -28,8 +28,9 @@ export class Neighbour implements SessionListener {
     this.#changed = changed
   }
 
-  get isEstablished(): boolean {
-    return this.#session !== undefined
+  /** The established session. */
+  get session(): Session | undefined {
+    return this.#session
   }
 
   pathTo(address: string): Path | undefined {

@@ -42,6 +42,8 @@ type Named<Name> = Extract<Capability, { readonly name: Name }>
 /** The passive side of one BGP connection, with its hold timer and keepalives. */
 export class Session {
   readonly connectedAt: number
+  /** The arrival of the peer's last message. */
+  receivedAt: number
   readonly #stream: Stream
   readonly #clock: Clock
   readonly #settings: SessionSettings
@@ -53,6 +55,7 @@ export class Session {
 
   constructor(stream: Stream, clock: Clock, settings: SessionSettings, listener: SessionListener) {
     this.connectedAt = clock.now()
+    this.receivedAt = clock.now()
     this.#stream = stream
     this.#clock = clock
     this.#settings = settings
@@ -100,6 +103,7 @@ export class Session {
   }
 
   #receive(message: Message): void {
+    this.receivedAt = this.#clock.now()
     if (message.type === 'notification') this.end(message)
     else if (message.type === 'open') this.#answer(message)
     else if (message.type === 'update') this.#listener.update(this, message)
