@@ -4,7 +4,7 @@ import { defaultTiming, type Role } from '@carillon/host/unstable'
 import { arp, bgp, defineAnnouncer, ndp, type VirtualAddress } from '@carillon/speaker'
 import { addressNames, addressResources } from '@carillon/speaker/unstable'
 import type { ExternalSystem } from './external-system.ts'
-import { nodeAsOf, routedVipsOf } from './routing.ts'
+import { isRouted, nodeAsOf } from './routing.ts'
 import { extraVip, nameOf, routedVip, type Scenario } from './scenario.ts'
 import type { Environment, Instance } from './site/node.ts'
 import { type DaemonOptions, daemon, embedded } from './site/programs.ts'
@@ -126,7 +126,7 @@ async function deployEmbedded(
     strictHealthCheck,
     nodes: scenario.revisions ? node.list.nodes : undefined,
     preferredNodes: preferredOf(scenario),
-    bgp: routedVipsOf(scenario).includes(address) ? undefined : false,
+    bgp: isRouted(scenario, address) ? undefined : false,
   })
   const routed = scenario.bgp
     ? [{ address: routedVip, healthCheck, strictHealthCheck, layer2: false as const }]
@@ -154,7 +154,7 @@ function manifestsOf({ scenario, router }: Context, node: NodeInputs): readonly 
   const both = { ...layer2, bgp: {} }
   const policyOf = (address: string) => {
     if (address === routedVip) return { bgp: {} }
-    return routedVipsOf(scenario).includes(address) ? both : layer2
+    return isRouted(scenario, address) ? both : layer2
   }
   const resources = addressResources(
     addresses.map((address, i) => ({

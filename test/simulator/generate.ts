@@ -128,7 +128,7 @@ export function generate(seed: number): Scenario {
   return scenario.bgp ? withRouting(dice, scenario) : scenario
 }
 
-/** Adds the BGP options, and perhaps a planned restart. */
+/** Adds the BGP options, and perhaps a planned restart and an edit. */
 function withRouting(dice: Dice, scenario: Scenario): Scenario {
   const gracefulRestart = dice.chance(0.4)
   const options = {
@@ -140,16 +140,15 @@ function withRouting(dice: Dice, scenario: Scenario): Scenario {
     bothProtocols: !scenario.revisions && dice.chance(0.3),
     ...(scenario.embedded && dice.chance(0.3) && { stallTimeoutMs: dice.pick([500, 3000]) }),
   }
-  if (!dice.chance(gracefulRestart ? 0.7 : 0.2)) return { ...scenario, ...options }
-
-  const restart: Fault = {
-    kind: 'stop',
-    isRestart: true,
+  const timing = (): Omit<Fault, 'kind'> => ({
     node: dice.between(1, scenario.nodes),
     at: dice.between(0, 8000),
     ms: dice.pick([100, 2000, 12_000]),
-  }
-  return { ...scenario, ...options, faults: [...scenario.faults, restart] }
+  })
+  const faults = [...scenario.faults]
+  if (dice.chance(gracefulRestart ? 0.7 : 0.2)) faults.push({ kind: 'stop', isRestart: true, ...timing() })
+  if (dice.chance(0.3)) faults.push({ kind: 'edit', ...timing() })
+  return { ...scenario, ...options, ignoresGracefulShutdown: !options.ibgp && dice.chance(0.5), faults }
 }
 
 function generateListFaults(dice: Dice, nodes: number): readonly Fault[] {

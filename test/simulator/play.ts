@@ -1,3 +1,4 @@
+import { checkBlackHoles } from './checkers/black-hole-checker.ts'
 import { Deadlines } from './checkers/deadlines.ts'
 import { addFaultTime, type FaultTime, recoveryMs } from './checkers/fault-time.ts'
 import { orderChecker } from './checkers/order-checker.ts'
@@ -9,7 +10,7 @@ import { Cluster } from './cluster.ts'
 import { inject, leadMs } from './faults.ts'
 import { runLeaseFaults } from './lease-faults.ts'
 import { routedVipsOf } from './routing.ts'
-import { describeFault, type Fault, type Scenario } from './scenario.ts'
+import { describeFault, extraVip, type Fault, type Scenario } from './scenario.ts'
 import type { Violation } from './trace.ts'
 
 /** The lengths of the outages of the layer 2 VIPs, and of the routed VIPs. */
@@ -65,6 +66,7 @@ async function runFaults(cluster: Cluster): Promise<Downtime> {
     for (const vip of vips) vip.check(situation)
     order.check()
     for (const vip of routed) vip.check(situation)
+    for (const address of [...routedVipsOf(scenario), extraVip]) checkBlackHoles(cluster, situation, address)
   }
 
   function change(fault: Fault, edge: 'BEGIN' | 'END', apply: () => void): void {
@@ -105,7 +107,11 @@ async function runFaults(cluster: Cluster): Promise<Downtime> {
     if (deadlines.isPending) clock.after(3, check)
   }
   prober.onClaim = ({ address, host, isAnnouncement }) => isAnnouncement || checkerOf(address)?.onReply(host)
-  cluster.router.onChange = address => routed.find(vip => vip.address === address)?.onRouteChange(situation)
+  cluster.router.onChange = address => {
+    routed.find(vip => vip.address === address)?.follow(situation)
+    // A wrong order of announcing and accepting may last only until the next packet.
+    checkBlackHoles(cluster, situation, address)
+  }
   for (const fault of scenario.faults)
     clock.after(fault.at, () =>
       change(fault, 'BEGIN', () => {

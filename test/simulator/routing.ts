@@ -1,4 +1,4 @@
-import { routedVip, type Scenario } from './scenario.ts'
+import { extraVip, routedVip, type Scenario } from './scenario.ts'
 import { defaultHoldTimeMs, routerAs } from './site/router.ts'
 
 /** The restart time that a speaker advertises. */
@@ -10,10 +10,15 @@ const minHoldTimeMs = 3000
 /** The AS of the nodes. */
 export const nodeAsOf = ({ ibgp }: Scenario): number => (ibgp ? routerAs : routerAs + 1)
 
-/** The VIPs that the nodes announce by BGP. */
+/** The VIPs that the nodes announce by BGP throughout a run. */
 export function routedVipsOf({ bgp, bothProtocols, vips }: Scenario): readonly string[] {
   if (!bgp) return []
   return bothProtocols ? [routedVip, ...vips.slice(-1)] : [routedVip]
+}
+
+/** Whether the nodes announce a VIP by BGP while it is listed. */
+export function isRouted(scenario: Scenario, address: string): boolean {
+  return address === extraVip ? scenario.bgp === true : routedVipsOf(scenario).includes(address)
 }
 
 /** The longest time for which the router keeps the routes of a silent speaker. */

@@ -99,6 +99,8 @@ export interface Scenario {
   readonly gracefulRestart?: boolean
   /** With `gracefulRestart`: the router keeps the routes after its hold timer has expired, too (RFC 8538). */
   readonly gracefulNotification?: boolean
+  /** With eBGP: the router keeps selecting a draining node until it withdraws its route. */
+  readonly ignoresGracefulShutdown?: boolean
   /** With `bgp`: the nodes announce the last of `vips` by BGP as well. */
   readonly bothProtocols?: boolean
   /** With `embedded`: a node gives up its VIPs if its main thread is blocked for this long. */
@@ -123,7 +125,7 @@ export interface Scenario {
 }
 
 export const routedVip = '192.0.2.1'
-/** The VIP that the fault `edit` adds and removes. */
+/** The VIP that the fault `edit` adds and removes. With `bgp`, it uses both protocols. */
 export const extraVip = '10.9.1.199'
 
 export const segmentOf = (vip: string): Segment =>

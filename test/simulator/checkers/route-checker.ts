@@ -40,10 +40,6 @@ export class RouteChecker {
     return this.#cluster.router.nextHops(this.#address).some(({ peer }) => peer === this.node.address)
   }
 
-  get accepts(): boolean {
-    return this.#cluster.scenario.noDelivery === true || this.node.machine.accepts(this.#address)
-  }
-
   /** The rank of the node's route. Undefined without a route, or while the router cannot know the rank yet. */
   get offeredRank(): Rank | undefined {
     return this.#hasRoute ? this.#rank.known : undefined
@@ -82,7 +78,6 @@ export class RouteChecker {
   check(situation: Situation, bestRank: number): void {
     const { trace } = this.#cluster
     const { node } = this
-    this.checkAcceptance(situation)
     this.#checkPresence(situation)
 
     const isOutranked = (this.#rank.known ?? bestRank) < bestRank
@@ -95,20 +90,6 @@ export class RouteChecker {
     const keepsTooLong = this.#idleMs > retentionMs(this.#cluster.scenario) + expiryMarginMs
     if (keepsTooLong && node.machine.accepts(this.#address))
       trace.violate('outlivesRoute', `${node.name} accepts ${this.#address} long after its route has ended`)
-  }
-
-  /** Has no time limit, and applies whatever the state of the node's process is. */
-  checkAcceptance(situation: Situation): void {
-    const { router, trace } = this.#cluster
-    const { node } = this
-    if (this.accepts || !situation.from('lan').reachable.includes(node)) return
-
-    // A power failure empties lo, and nothing on the host can withdraw a route from before it.
-    const isRouted = router
-      .possibleNextHops(this.#address)
-      .some(({ peer, connectedAt }) => peer === node.address && connectedAt > node.crashedAt)
-    if (isRouted)
-      trace.violate('blackHole', `${node.name} is a next hop of ${this.#address}, but does not accept it`)
   }
 
   /** A healthy node must be selected, and a node that cannot serve must lose its route. */

@@ -11,6 +11,8 @@ const reactionMs = 300
 const detectionMs = 2000
 /** A speaker polls the drain mark at this interval. */
 const drainPollMs = 1000
+/** A speaker withdraws its routes this long after it has marked them for graceful shutdown. */
+const drainTimeMs = 1500
 
 /**
  * Follows the true state of one node, and determines when the router must know it.
@@ -80,10 +82,12 @@ export class RouteRank {
     return runs && isActive && this.isConnected
   }
 
-  /** The time that the speaker needs to notice its state. */
+  /** The time that the speaker needs to notice its state, and to announce it in a way that the router understands. */
   get #noticeMs(): number {
-    if (this.#isStopped) return 0
-    if (this.actual === ranks.draining) return drainPollMs
+    const { ignoresGracefulShutdown, ibgp } = this.#cluster.scenario
+    const withdrawalMs = ignoresGracefulShutdown && !ibgp ? drainTimeMs : 0
+    if (this.#isStopped) return withdrawalMs
+    if (this.actual === ranks.draining) return drainPollMs + withdrawalMs
     if (this.actual === ranks.unhealthy) return detectionMs
     // Flap damping doubles the time to recover with each further failure.
     return detectionMs * 2 ** Math.max(0, this.#failures - 1)

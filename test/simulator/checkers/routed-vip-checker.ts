@@ -21,28 +21,24 @@ export class RoutedVipChecker {
 
   check(situation: Situation): void {
     for (const route of this.#routes) route.update(situation)
-    this.#follow(situation)
+    this.follow(situation)
 
     const bestRank = Math.max(...this.#routes.flatMap(({ offeredRank }) => offeredRank ?? []))
     for (const route of this.#routes) route.check(situation, bestRank)
   }
 
-  /** The router has changed its tables. A wrong order of announcing and accepting may last only until the next packet. */
-  onRouteChange(situation: Situation): void {
-    this.#follow(situation)
-    for (const route of this.#routes) route.checkAcceptance(situation)
-  }
-
-  /** Traces the next hops, and measures the downtime. */
-  #follow(situation: Situation): void {
+  /** Traces the next hops, and measures the downtime. Call when the router's tables change. */
+  follow(situation: Situation): void {
     const selected = this.#routes.filter(({ isSelected }) => isSelected)
     const nextHops = selected.map(({ node }) => node.name).join() || 'no node'
     if (nextHops !== this.#nextHops) this.#cluster.trace.add(`  router: ${this.address} is at ${nextHops}`)
     this.#nextHops = nextHops
 
     const { reachable } = situation.from('lan')
-    const serves = ({ node, accepts }: RouteChecker): boolean =>
-      accepts && reachable.includes(node) && !node.unhealthy
+    const serves = ({ node }: RouteChecker): boolean =>
+      (this.#cluster.scenario.noDelivery || node.machine.accepts(this.address)) &&
+      reachable.includes(node) &&
+      !node.unhealthy
     const hasHealthyNode = situation.running.some(
       node => reachable.includes(node) && !node.isWitness && !node.drained && !node.unhealthy,
     )

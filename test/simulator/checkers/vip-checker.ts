@@ -1,5 +1,5 @@
 import type { Cluster, ClusterNode } from '../cluster.ts'
-import { routedVipsOf } from '../routing.ts'
+import { isRouted } from '../routing.ts'
 import { type Fault, segmentOf } from '../scenario.ts'
 import type { Segment } from '../site/site.ts'
 import type { Deadlines } from './deadlines.ts'
@@ -204,7 +204,7 @@ export class VipChecker {
     const isMisled = (node: ClusterNode): boolean =>
       node.machine.accepts(address) && (owner ? node !== server : probed.includes(node) && !answers(node))
     // Every next hop of a routed VIP serves its own programs.
-    lasting('localProgram', !routedVipsOf(scenario).includes(address) && running.some(isMisled), limitMs)
+    lasting('localProgram', !isRouted(scenario, address) && running.some(isMisled), limitMs)
     lasting(
       'statusVsWire',
       owner &&

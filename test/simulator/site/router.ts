@@ -1,6 +1,6 @@
 import type { Clock, Stream } from '@carillon/core'
 import type { MemoryMachine } from '@carillon/core/testing'
-import { bestPaths, type Path } from './router/best-paths.ts'
+import { bestPaths, type ImportPolicy, type Path } from './router/best-paths.ts'
 import { Neighbour } from './router/neighbour.ts'
 import { Session, type SessionSettings } from './router/session.ts'
 
@@ -10,7 +10,7 @@ export const defaultHoldTimeMs = 9000
 /** The delay between the RIB and the forwarding table. It outlasts the 300 ms for which a released layer 2 VIP stays on `lo`. */
 export const convergenceMs = 400
 
-export interface RouterOptions {
+export interface RouterOptions extends ImportPolicy {
   /** The hold time that the router proposes. @default 9000 */
   readonly holdTimeMs?: number | undefined
   /** With graceful restart, routes also outlast a NOTIFICATION or the hold timer (RFC 8538), as on FRR. @default false, as on BIRD */
@@ -24,6 +24,7 @@ export class Router {
   onChange: (address: string) => void = () => {}
   readonly #clock: Clock
   readonly #settings: SessionSettings
+  readonly #policy: ImportPolicy
   /** By peer address. */
   readonly #neighbours = new Map<string, Neighbour>()
   /** The Loc-RIB and the forwarding table, by destination. */
@@ -34,6 +35,7 @@ export class Router {
     const { holdTimeMs = defaultHoldTimeMs, gracefulNotification = false } = options
     this.address = host.addresses[0] ?? ''
     this.#clock = clock
+    this.#policy = options
     this.#settings = { as: routerAs, routerId: this.address, holdTimeMs, gracefulNotification }
     void host
       .listen({ address: this.address, port: 179 })
@@ -70,7 +72,8 @@ export class Router {
 
   #select(addresses: readonly string[]): void {
     for (const address of addresses) {
-      const best = bestPaths([...this.#neighbours.values()].flatMap(peer => peer.pathTo(address) ?? []))
+      const paths = [...this.#neighbours.values()].flatMap(peer => peer.pathTo(address) ?? [])
+      const best = bestPaths(paths, this.#policy)
       this.#best.set(address, best)
       this.onChange(address)
       this.#clock.after(convergenceMs, () => this.#install(address, best))

@@ -14,9 +14,14 @@ export interface Path {
 const gracefulShutdown = 0xffff0000
 const defaultPreference = 100
 
-/** Only an internal peer sets LOCAL_PREF (RFC 4271 section 5.1.5). The import policy follows RFC 8326 section 4.1. */
-function preferenceOf({ isInternal, attributes }: Path): number {
-  if (attributes.communities?.includes(gracefulShutdown)) return 0
+export interface ImportPolicy {
+  /** The router lacks the policy of RFC 8326 section 4.1, as BIRD does by default. @default false */
+  readonly ignoresGracefulShutdown?: boolean | undefined
+}
+
+/** Only an internal peer sets LOCAL_PREF (RFC 4271 section 5.1.5). */
+function preferenceOf({ isInternal, attributes }: Path, policy: ImportPolicy): number {
+  if (!policy.ignoresGracefulShutdown && attributes.communities?.includes(gracefulShutdown)) return 0
   if (!isInternal) return defaultPreference
   return attributes.localPref ?? defaultPreference
 }
@@ -39,8 +44,8 @@ function withLowestMed(paths: readonly Path[]): readonly Path[] {
 }
 
 /** The decision process of RFC 4271 section 9.1.2, without its last tie-breakers: all remaining paths share the traffic (ECMP). */
-export function bestPaths(paths: readonly Path[]): readonly Path[] {
-  const preferred = withLowest(paths, path => -preferenceOf(path))
+export function bestPaths(paths: readonly Path[], policy: ImportPolicy): readonly Path[] {
+  const preferred = withLowest(paths, path => -preferenceOf(path, policy))
   const shortest = withLowest(preferred, path => asPathOf(path).length)
   return withLowest(withLowestMed(shortest), path => Number(path.isInternal))
 }

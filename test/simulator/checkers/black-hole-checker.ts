@@ -1,0 +1,19 @@
+import type { Cluster } from '../cluster.ts'
+import type { Situation } from './situation.ts'
+
+/** Checks that every reachable next hop accepts the VIP. There is no time limit, and the state of the node's process is no excuse. */
+export function checkBlackHoles(
+  { scenario, router, trace }: Cluster,
+  situation: Situation,
+  address: string,
+): void {
+  if (scenario.noDelivery) return
+
+  for (const { peer, connectedAt } of router.possibleNextHops(address)) {
+    const node = situation.from('lan').reachable.find(candidate => candidate.address === peer)
+    if (!node || node.machine.accepts(address)) continue
+    // A power failure empties lo, and nothing on the host can withdraw a route from before it.
+    if (connectedAt <= node.crashedAt) continue
+    trace.violate('blackHole', `${node.name} is a next hop of ${address}, but does not accept it`)
+  }
+}
