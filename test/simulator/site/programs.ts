@@ -74,6 +74,6 @@ export async function embedded(
     speaker,
     ready: speaker.ready,
     holds: address => held.has(address),
-    close: how => speaker.close(how).then(() => expect(held.size === 0, 'close without released')),
+    close: (how = {}) => speaker.close(how).then(() => expect(held.size === 0, 'close without released')),
   }
 }
