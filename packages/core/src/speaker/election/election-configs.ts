@@ -155,6 +155,22 @@ export class ElectionConfigs {
     return this.#divergence
   }
 
+  /**
+   * The owners that a member elects with its own config, or undefined until that config has arrived.
+   *
+   * @param outsiders the nodes that take no part in this election
+   */
+  winnersOf(
+    member: string,
+    digest: string,
+    context: ElectionContext,
+    outsiders: ReadonlySet<string>,
+  ): ReadonlyMap<string, Winner> | undefined {
+    if (!this.find(member, digest)) return undefined
+    const election = this.#electionOf(digest)
+    return election?.winners(context, outsiders, election.specsFor(context))
+  }
+
   /** The known address lists that have a revision, by node. */
   #listsOf(
     metadataByNode: ReadonlyMap<string, NodeMetadata>,

@@ -1,7 +1,7 @@
 import type { ClassOptions, Config, L2Ad, LabelMap } from '@carillon/model'
 import { matchesAny, type NodeConditions, type NodeMetadata, type PlanInputs } from '@carillon/model'
 import { dutyOf, protocolVersions, sameInability, type VipSpecs } from '@carillon/model/unstable'
-import type { Clock, Logger, Membership } from '@carillon/runtime'
+import type { Clock, Logger, Membership, Winner } from '@carillon/runtime'
 import { sameList, sleep } from '@carillon/runtime/unstable'
 import type { ListRevision } from '../../source/list-revision.ts'
 import type { SourceList } from '../../source/source.ts'
@@ -148,6 +148,27 @@ export class MetadataExchange {
   /** Removes the addresses that a newer address list has deleted or changed. Call it after `update`. */
   withoutOutdated(specs: VipSpecs): VipSpecs {
     return this.#configs.current(specs)
+  }
+
+  /**
+   * The owners that these peers elect with their newer configs. A stopping node may get no further edits, so it cannot wait for its own
+   * config to name them. Call it after `update`.
+   */
+  successorsAmong(
+    peersAhead: ReadonlySet<string>,
+    context: Omit<ElectionContext, 'inabilities' | 'rules'>,
+  ): ReadonlyMap<string, Winner> {
+    const { node, peers } = this.#options
+    const complete = { ...context, inabilities: this.#conditions, rules: peers.protocolVersion }
+    const successors = new Map<string, Winner>()
+    for (const [name, { knows }] of peers.metadataByNode()) {
+      if (!peersAhead.has(name)) continue
+      const winners = this.#configs.winnersOf(name, knows, complete, new Set([node])) ?? []
+      // A successor outranks a sticky owner too.
+      for (const [address, winner] of winners)
+        successors.set(address, { node: winner.node, score: Number.POSITIVE_INFINITY, head: -1 })
+    }
+    return successors
   }
 
   /** The revision that outdates addresses of this node, if any does. */

@@ -19,6 +19,7 @@ import type { SpeakerEvent } from '../reports/history.ts'
 import type { Messages } from '../reports/messages.ts'
 import { subnetProblems } from '../reports/subnet-problems.ts'
 import { EarlyOwners } from './early-owners.ts'
+import type { ElectionContext } from './group-election.ts'
 import { MetadataExchange } from './metadata-exchange.ts'
 import type { OutdatedList } from './newest-list.ts'
 import { SharedFlag, spreadFlag, stickyFlag, vrrpFlag } from './shared-flag.ts'
@@ -240,7 +241,8 @@ export class Reconciler implements Disposable {
       ...this.#incumbents(),
       ...(this.#spreadFlag && { spread: this.#spreadFlag.update() }),
     }
-    const fromPeers = this.#metadata.update(this.#conditions.own, { ...common, snapshot, specs })
+    const context = { ...common, snapshot, specs }
+    const fromPeers = this.#metadata.update(this.#conditions.own, context)
     this.#divergentNodes = fromPeers.apart ?? noNames
     this.#rivals = fromPeers.rivals
     // A peer that has just become divergent ends the wait for its health.
@@ -256,7 +258,7 @@ export class Reconciler implements Disposable {
       nodeAddresses,
       ...common,
       ...fromPeers,
-      ...this.#rivalsWithEarlyOwners(),
+      ...this.#rivalsWithPeersAhead(context),
       standalone,
       ignoreExcludeLb,
       isIsolated: this.#context.rejoin.policy.isIsolated,
@@ -299,9 +301,15 @@ export class Reconciler implements Disposable {
     return this.#isPlanComplete ? (this.#plan?.addresses.get(address)?.services ?? []) : undefined
   }
 
-  #rivalsWithEarlyOwners(): Pick<PlanInputs, 'rivals'> {
-    if (!this.#stickyOwners) return {}
+  /** Adds the owners among the peers that have received an edit before this node. */
+  #rivalsWithPeersAhead(context: Omit<ElectionContext, 'inabilities' | 'rules'>): Pick<PlanInputs, 'rivals'> {
+    if (!this.#stickyOwners && !this.isStopping) return {}
     const peersAhead = this.#rollout.peersAhead(this.#divergentNodes)
+    if (this.isStopping && peersAhead.size > 0) {
+      const successors = this.#metadata.successorsAmong(peersAhead, context)
+      return { rivals: new Map([...(this.#rivals ?? []), ...successors]) }
+    }
+    if (!this.#stickyOwners) return {}
     const rivals = this.#earlyOwners.addTo(this.#rivals, this.#stickyOwners.byAddress, this.#plan, peersAhead)
     return rivals ? { rivals } : {}
   }
