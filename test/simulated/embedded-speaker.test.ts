@@ -95,6 +95,22 @@ it('a custom announcer gets the key and the data, and releases what it has claim
   expect(calls).toEqual(['claim web 1', 'claim web 2', 'release web 2', 'claim www 3', 'release www 3'])
 })
 
+it('new data repeats the claim, although the old value was changed to match', async () => {
+  const claims: string[] = []
+  const dns = defineAnnouncer<{ names: string[] }>({
+    name: 'dns',
+    refreshMs: false,
+    claim: (_, { data }) => claims.push(data.names.join()),
+  })
+  const { set } = await controllers([], () => ({ announcers: [dns] }))
+  const names = ['web']
+  await set([{ ...web, data: { names } }])
+  names.push('shop')
+  await set([{ ...web, data: { names } }])
+  await set([{ ...web, data: { names: ['web', 'shop'] } }])
+  expect(claims).toEqual(['web', 'web,shop'])
+})
+
 it('setPeers opens and closes sessions, and an invalid peer changes nothing', async () => {
   const { site, speaker, router, states } = await controllers([{ ...web, layer2: false }], () => ({
     announcers: [bgp({ asn: 65001 })],

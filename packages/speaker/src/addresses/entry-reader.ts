@@ -1,7 +1,14 @@
 import { inspect, isDeepStrictEqual } from 'node:util'
 import type { Protocol } from '@carillon/model'
 import { canonicalAddress, type Family, familyOf, parseAddress } from '@carillon/runtime'
-import { checkKnownOptions, isRecord, isUnicast, redactUrlsIn, sameList } from '@carillon/runtime/unstable'
+import {
+  checkKnownOptions,
+  copyPlain,
+  isRecord,
+  isUnicast,
+  redactUrlsIn,
+  sameList,
+} from '@carillon/runtime/unstable'
 import { configErrors } from '../config-errors.ts'
 import { healthCheckError } from '../health-check.ts'
 import type {
@@ -30,6 +37,8 @@ export interface Entry {
   readonly nodes: readonly string[] | undefined
   readonly isStrict: boolean
   readonly data: unknown
+  /** `data` as it was read. The program may change the old value before it passes a new one. */
+  readonly dataCopy: unknown
   /** Updated in place, because programs create a new closure for each list. */
   healthCheck: HealthCheck | undefined
 }
@@ -119,8 +128,11 @@ export class EntryReader {
     const isSame =
       isSimilar &&
       known.isStrict === isStrict &&
-      isDeepStrictEqual([addresses, nodes, data], [known.addresses, known.nodes, known.data])
-    return isSame ? known : { key, addresses, isGroup, policies, nodes, isStrict, data, healthCheck }
+      isDeepStrictEqual([addresses, nodes], [known.addresses, known.nodes]) &&
+      hasData(known, data)
+    if (isSame) return known
+    const dataCopy = copyPlain(data)
+    return { key, addresses, isGroup, policies, nodes, isStrict, data, dataCopy, healthCheck }
   }
 
   #policiesOf({ nodeSelector, preferredNodes, layer2, bgp }: RawEntry): PolicyResult {
@@ -152,10 +164,9 @@ export class EntryReader {
  * Whether `read` would return `known`. It may err towards false. Programs pass their whole list for each change, so this is the only
  * work that an unchanged entry causes.
  */
-export function isUnchanged(
-  raw: RawEntry,
-  { addresses, isGroup, policies: { written }, nodes, isStrict, data, healthCheck }: Entry,
-): boolean {
+export function isUnchanged(raw: RawEntry, known: Entry): boolean {
+  const { addresses, isGroup, policies, nodes, isStrict, healthCheck } = known
+  const { written } = policies
   if (!written || !isRecord(raw)) return false
   for (const name in raw) if (!knownFields.has(name)) return false
   const hasSameAddresses = isGroup
@@ -172,9 +183,12 @@ export function isUnchanged(
     isSamePlain(raw.preferredNodes, written.preferredNodes) &&
     isSamePlain(raw.layer2, written.layer2) &&
     isSamePlain(raw.bgp, written.bgp) &&
-    (raw.data === data || isDeepStrictEqual(raw.data, data))
+    hasData(known, raw.data)
   )
 }
+
+const hasData = (entry: Entry, data: unknown): boolean =>
+  data === entry.data || isDeepStrictEqual(data, entry.dataCopy)
 
 function hasSameNodes(listed: unknown, nodes: Entry['nodes']): boolean {
   if (!nodes || !Array.isArray(listed)) return listed === nodes
