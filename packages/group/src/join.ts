@@ -1,8 +1,8 @@
 import { hostname } from 'node:os'
 import { Gossip, KeyFile, Keyring } from '@carillon/gossip'
 import { CarillonError, consoleLogger, type Endpoint, systemClock } from '@carillon/runtime'
-import { checkMisspelledOptions, toLogger } from '@carillon/runtime/unstable'
-import { systemNetwork } from '@carillon/sockets'
+import { checkMisspelledOptions, preloadVipModules, toLogger } from '@carillon/runtime/unstable'
+import { hasNative } from '@carillon/sockets/unstable'
 import { omitElectionOptions } from './election-options.ts'
 import { duplicateNameMessage, Group } from './group.ts'
 import type { GroupSchema } from './group-schema.ts'
@@ -70,7 +70,6 @@ export async function join<Schema extends GroupSchema = GroupSchema>(
   let memberList: MemberList | undefined
   try {
     gossip = await Gossip.create({
-      network: systemNetwork(),
       label: 'group',
       ...rest,
       // Claims are hashes and tokens, which do not compress, and LZW would be the largest CPU cost of a change.
@@ -82,9 +81,11 @@ export async function join<Schema extends GroupSchema = GroupSchema>(
       join: peers,
       meta: localMetadata.meta,
     })
+    const prepared = options.network ? undefined : prepareFailover()
     const transport = new Transport({ gossip, name, clock, log })
     memberList = new MemberList({ gossip, transport, clock, localMetadata })
     if (peers.length > 0) await waitForPeer({ gossip, memberList, clock, log })
+    if (prepared) await prepared
     await gossip.nameSettled()
     const { namesake } = gossip
     if (namesake !== undefined)
@@ -98,6 +99,12 @@ export async function join<Schema extends GroupSchema = GroupSchema>(
     await keyFile?.[Symbol.asyncDispose]()
     throw isInUse(error) ? inUse(bind, error) : error
   }
+}
+
+/** Loads what a leader needs to hold a VIP. At the failover, the files may be missing, as they are during `npm ci`. */
+function prepareFailover(): Promise<void> {
+  hasNative()
+  return preloadVipModules()
 }
 
 const isInUse = (error: unknown): boolean => error instanceof CarillonError && error.code === 'EADDRINUSE'

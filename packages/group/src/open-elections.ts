@@ -1,4 +1,3 @@
-import { preloadVipModules } from '@carillon/runtime/unstable'
 import { defaultQuorumLeaseMs, type ElectionOptions } from './election-options.ts'
 import type { Elections } from './elections.ts'
 import { GossipElections, type GossipElectionsOptions } from './gossip-elections.ts'
@@ -11,8 +10,6 @@ export async function openElections(
 ): Promise<Elections> {
   const { leases, quorum, quorumLeaseMs: leaseMs = defaultQuorumLeaseMs, quorumMarginMs: marginMs } = options
   const components = { ...parts, stopTimeoutMs: options.stopTimeoutMs }
-  // The leader of a leased term may hold a VIP.
-  if (quorum !== undefined || leases) preloadVipModules()
   if (quorum !== undefined)
     return new GossipElections({
       ...components,

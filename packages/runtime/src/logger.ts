@@ -36,16 +36,23 @@ export function consoleLogger(
 
 type ConsoleLike = Exclude<LoggerLike, Logger>
 
-/** A `Logger`, such as pino's, or `console`, which gets the messages of level `info` and above. */
+/**
+ * A `Logger`, such as pino's; or a logger that takes the message first, such as `console` or winston's, which gets the messages of
+ * level `info` and above.
+ */
 export type LoggerLike =
   | Logger
   | Record<'debug' | 'info' | 'warn' | 'error', (message: string, fields: object) => void>
 
-/** Adapts `console` to `Logger`, and returns a `Logger` unchanged. Throws a `TypeError` for anything else. */
+/** winston has `child` too, but takes the message first. It has `trace` only with custom levels. */
+const takesFieldsFirst = (log: LoggerLike): log is Logger =>
+  'child' in log && 'trace' in log && !('transports' in log)
+
+/** Adapts a logger that takes the message first, and returns a `Logger` unchanged. Throws a `TypeError` for anything else. */
 export function toLogger(log: LoggerLike): Logger {
   if (typeof log?.warn !== 'function')
-    throw new TypeError('the option log must be console, a pino logger or a Logger')
-  return 'child' in log ? log : loggerOn(log, 'info', {})
+    throw new TypeError('the option log must be console, a pino or winston logger, or a Logger')
+  return takesFieldsFirst(log) ? log : loggerOn(log, 'info', {})
 }
 
 function loggerOn(output: ConsoleLike, least: LogLevel, context: Readonly<Record<string, unknown>>): Logger {

@@ -83,7 +83,7 @@ function load(): Native {
     throw unavailable(
       existsSync(builder)
         ? `it is not built; run "node ${builder}", which needs g++`
-        : 'if this program was bundled, mark @carillon/sockets as external, and install it alongside the program',
+        : 'its files are missing; if this program was bundled, mark carillon and @carillon/* as external, and install them alongside the program',
       cause,
     )
   }
@@ -98,7 +98,7 @@ function unavailable(reason: string, cause?: unknown): CarillonError {
   )
 }
 
-let loaded: Native | CarillonError | undefined
+let loaded: Native | undefined
 
 function tryLoad(): Native | CarillonError {
   if (process.platform !== 'linux') return unavailable(`it works on Linux only, this is ${process.platform}`)
@@ -107,14 +107,14 @@ function tryLoad(): Native | CarillonError {
       `it works in Node only, this is ${unsupportedRuntime}; gossip and groups run without it, but ARP, NDP, ` +
         'addresses, routes and socket options such as TTL or TCP-MD5 need Node',
     )
-  if (loaded) return loaded
   try {
-    loaded = load()
+    // A failure is not cached: the files may return, as they do after `npm ci`.
+    loaded ??= load()
+    return loaded
   } catch (error) {
-    if (!(error instanceof CarillonError)) throw error
-    loaded = error
+    if (error instanceof CarillonError) return error
+    throw error
   }
-  return loaded
 }
 
 /** The addon, loaded on first use. Throws `SOCKETS_UNAVAILABLE`. */
@@ -124,5 +124,5 @@ export function native(): Native {
   return found
 }
 
-/** Whether the addon is available. */
+/** Loads the addon, and returns whether it is available. */
 export const hasNative = (): boolean => !(tryLoad() instanceof CarillonError)

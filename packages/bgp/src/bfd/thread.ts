@@ -1,6 +1,6 @@
 import { Worker } from 'node:worker_threads'
 import type { Clock } from '@carillon/runtime'
-import { moduleFile } from '@carillon/runtime/unstable'
+import { moduleFile, workerEnvironment } from '@carillon/runtime/unstable'
 import { initialState } from './protocol.ts'
 import type { Command, PlainError, Report, Runner, Snapshot } from './report.ts'
 import { noEcho, parametersOf } from './session-state.ts'
@@ -21,7 +21,7 @@ export interface NetworkModule {
   readonly export?: string
   /**
    * Node's command line options for the thread.
-   * @default those of this process
+   * @default those of this process that affect the loading of modules; its preloads only if a module is not plain JavaScript
    */
   readonly execArgv?: readonly string[]
 }
@@ -114,11 +114,11 @@ export class ThreadRunner implements Runner {
     const data: ThreadData = { module, export: name }
     // `.ts` when run from the sources.
     const here = moduleFile(import.meta.url)
-    const program = here.endsWith('.ts') ? './worker.ts' : './worker.js'
-    const worker = new Worker(new URL(program, here), {
+    const program = new URL(here.endsWith('.ts') ? './worker.ts' : './worker.js', here)
+    const worker = new Worker(program, {
       name: 'carillon-bfd',
       workerData: data,
-      ...(execArgv && { execArgv: [...execArgv] }),
+      ...(execArgv ? { execArgv: [...execArgv] } : workerEnvironment([program.href, module])),
     })
     this.#worker = worker
     let failure: unknown

@@ -129,7 +129,7 @@ export class RemoteMember implements GossipMember {
       resolve: async host => (await resolve?.(host)) ?? [],
     }
     return this.#openChannel<WorkerProcedures>(procedures, {
-      closed: () => void this.#restart(),
+      closed: error => void this.#restart(error),
       failed: error => this.#log.error({ err: error }, 'a call to the gossip worker failed'),
     })
   }
@@ -148,10 +148,10 @@ export class RemoteMember implements GossipMember {
   }
 
   /** Restarts the worker after it has exited. The known members stay listed until the new worker has rejoined. */
-  async #restart(): Promise<void> {
+  async #restart(reason: Error): Promise<void> {
     if (this.#closed || this.#restarting || !this.#emitter) return
     this.#restarting = true
-    this.#log.error({}, 'the gossip worker exited; restarting it')
+    this.#log.error({ err: reason }, 'the gossip worker exited; restarting it')
     const others = this.members().filter(({ name }) => name !== this.#options.name)
     const { bind, clock = systemClock } = this.#options
     // Reuse an ephemeral port, so that peers recognise this node.

@@ -137,6 +137,7 @@ export function acceptInThread(context: AnnouncerContext): OpenInThread | undefi
         await opening.ask('start', context.node, settings)
       } catch (error) {
         opening.close()
+        if (isClosed) return
         events.failed(error)
         context.clock.after(restartMs, start)
         return

@@ -1,7 +1,7 @@
 import { MessageChannel } from 'node:worker_threads'
 import { describe, expect, test } from 'vitest'
 import { CarillonError } from '../errors.ts'
-import { Channel } from './channel.ts'
+import { Channel, refuseChannel } from './channel.ts'
 
 interface Far {
   double(number: number): Promise<number>
@@ -63,5 +63,16 @@ describe('Channel', () => {
     await expect(question).rejects.toMatchObject({ code: 'THREAD_ENDED' })
     expect(closed).toBe(1)
     await expect(near.ask('double', 1)).rejects.toMatchObject({ code: 'THREAD_ENDED' })
+  })
+})
+
+test('a refused channel fails its requests with the cause', async () => {
+  const { port1, port2 } = new MessageChannel()
+  const request = new Channel<Far>(port1, {}).ask('never')
+  refuseChannel(port2, Object.assign(new Error('no such module'), { code: 'ERR_MODULE_NOT_FOUND' }))
+  await expect(request).rejects.toMatchObject({
+    code: 'THREAD_ENDED',
+    message: 'the worker thread has exited: no such module',
+    cause: { code: 'ERR_MODULE_NOT_FOUND' },
   })
 })

@@ -31,6 +31,7 @@ type Message =
   | readonly ['response', id: number, value: unknown]
   | readonly ['rejection', id: number, error: SerializedError]
   | readonly ['error', error: SerializedError]
+  | readonly ['refusal', error: SerializedError]
 
 interface PendingRequest {
   readonly resolve: (value: unknown) => void
@@ -41,14 +42,25 @@ interface PendingRequest {
 export interface ThreadPort {
   postMessage(message: unknown): void
   on(event: 'message', listener: (message: unknown) => void): unknown
-  once(event: 'close', listener: () => void): unknown
+  /** `cause` is the error that has ended the other thread, if the port knows it. */
+  once(event: 'close', listener: (cause?: unknown) => void): unknown
   close(): void
+}
+
+/** Ends the channel at the other end of a port that this thread cannot serve. Its requests fail with `error` as their cause. */
+export function refuseChannel(port: ThreadPort, error: unknown): void {
+  port.postMessage(['refusal', serializeError(error)] satisfies Message)
+}
+
+function threadEnded(cause: Error | undefined): CarillonError {
+  const reason = cause ? `: ${cause.message}` : ''
+  return new CarillonError('THREAD_ENDED', `the worker thread has exited${reason}`, {}, cause && { cause })
 }
 
 /** The event handlers of a channel. */
 export interface ChannelEvents {
-  /** The other end has closed the channel, or its thread has ended. */
-  readonly closed?: () => void
+  /** The other end has closed the channel, or its thread has ended. The error has the code `THREAD_ENDED`. */
+  readonly closed?: (error: CarillonError) => void
   /** A procedure called with `tell` threw an error. */
   readonly failed?: (error: Error) => void
 }
@@ -61,19 +73,21 @@ export class Channel<Remote extends Procedures<Remote>> {
   readonly #pending = new Map<number, PendingRequest>()
   #nextId = 0
   #open = true
+  /** Why the other thread has ended, or has refused the channel. */
+  #cause: Error | undefined
 
   constructor(port: ThreadPort, offered: object, { closed, failed }: ChannelEvents = {}) {
     this.#port = port
     this.#procedures = offered as Readonly<Record<string, (...values: readonly unknown[]) => unknown>>
     this.#failed = failed ?? (() => {})
     port.on('message', message => this.#receive(message as Message))
-    port.once('close', () => {
+    port.once('close', cause => {
       const expected = !this.#open
       this.#open = false
-      for (const { reject } of this.#pending.values())
-        reject(new CarillonError('THREAD_ENDED', 'the worker thread exited before it responded'))
+      if (cause instanceof Error) this.#cause ??= cause
+      for (const { reject } of this.#pending.values()) reject(threadEnded(this.#cause))
       this.#pending.clear()
-      if (!expected) closed?.()
+      if (!expected) closed?.(threadEnded(this.#cause))
     })
   }
 
@@ -88,7 +102,7 @@ export class Channel<Remote extends Procedures<Remote>> {
     ...values: Parameters<Remote[Name]>
   ): Promise<Awaited<ReturnType<Remote[Name]>>> {
     return new Promise((resolve, reject) => {
-      if (!this.#open) return reject(new CarillonError('THREAD_ENDED', 'the worker thread has exited'))
+      if (!this.#open) return reject(threadEnded(this.#cause))
       const id = this.#nextId++
       this.#pending.set(id, { resolve: resolve as (value: unknown) => void, reject })
       this.#port.postMessage(['request', name, values, id] satisfies Message)
@@ -100,12 +114,18 @@ export class Channel<Remote extends Procedures<Remote>> {
     if (kind === 'notify') this.#call(subject, message[2])
     else if (kind === 'request') void this.#respond(message[3], subject, message[2])
     else if (kind === 'error') this.#failed(deserializeError(subject))
+    else if (kind === 'refusal') this.#refused(deserializeError(subject))
     else {
       const request = this.#pending.get(subject)
       this.#pending.delete(subject)
       if (kind === 'response') request?.resolve(message[2])
       else request?.reject(deserializeError(message[2]))
     }
+  }
+
+  #refused(cause: Error): void {
+    this.#cause = cause
+    this.#port.close()
   }
 
   #call(name: string, values: readonly unknown[]): void {

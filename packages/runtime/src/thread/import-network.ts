@@ -27,5 +27,7 @@ export function importNetwork(module: string): Promise<Network> {
   if (known) return known
   const network = open(module)
   networks.set(module, network)
+  // The files may return, as they do after `npm ci`.
+  network.catch(() => networks.delete(module))
   return network
 }

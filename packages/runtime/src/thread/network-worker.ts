@@ -1,8 +1,9 @@
 import { existsSync } from 'node:fs'
-import { MessageChannel, SHARE_ENV, Worker } from 'node:worker_threads'
+import { MessageChannel, type MessagePort, Worker } from 'node:worker_threads'
 import { moduleFile } from '../module-file.ts'
-import { Channel, type ChannelEvents, type Procedures } from './channel.ts'
+import { Channel, type ChannelEvents, type Procedures, type ThreadPort } from './channel.ts'
 import type { OpenRequest } from './worker.ts'
+import { workerEnvironment } from './worker-environment.ts'
 
 /** Size of the young generation: enough for seconds of packets, and small enough to collect in under a millisecond. */
 const youngGenerationMb = 4
@@ -26,6 +27,8 @@ const program = threadModule('worker', import.meta.url)
 
 interface NetworkWorker {
   readonly worker: Worker
+  /** Resolves when the thread has exited, to the error that has ended it. */
+  readonly exited: Promise<Error>
   /** Open channels. */
   users: number
 }
@@ -35,20 +38,42 @@ let running: NetworkWorker | undefined
 function start(program: URL): NetworkWorker {
   const worker = new Worker(program, {
     name: 'carillon-wire',
-    env: SHARE_ENV,
-    // A worker inherits this flag of `node --eval`, and then refuses to run a file.
-    ...(process.execArgv.some(arg => arg.startsWith('--input-type')) && { execArgv: [] }),
+    ...workerEnvironment([program.href]),
     resourceLimits: { maxYoungGenerationSizeMb: youngGenerationMb, maxOldGenerationSizeMb: oldGenerationMb },
   })
-  const thread: NetworkWorker = { worker, users: 0 }
-  const ended = (): void => {
-    if (running === thread) running = undefined
-  }
-  // Users learn about the exit when their ports close.
-  worker.on('error', ended)
-  worker.on('exit', ended)
+  const exited = new Promise<Error>(resolve => {
+    const end = (cause: Error): void => {
+      if (running?.worker === worker) running = undefined
+      resolve(cause)
+    }
+    worker.on('error', error => end(error instanceof Error ? error : new Error(String(error))))
+    worker.on('exit', code => end(new Error(`exit code ${code}`)))
+  })
   worker.unref()
-  return thread
+  return { worker, exited, users: 0 }
+}
+
+/**
+ * A port whose `close` event has the cause. The worker never closes a port itself, so a port that this thread has not closed means
+ * that the worker is exiting. Node may report the worker's error only after that.
+ */
+function withCause(port: MessagePort, { worker, exited }: NetworkWorker): ThreadPort {
+  let isClosedHere = false
+  return {
+    postMessage: message => port.postMessage(message),
+    on: (event, listener) => port.on(event, listener),
+    once: (event, listener) =>
+      port.once(event, () => {
+        if (isClosedHere) return listener()
+        // The closed port no longer keeps the process alive until the exit is reported.
+        worker.ref()
+        void exited.then(listener)
+      }),
+    close() {
+      isClosedHere = true
+      port.close()
+    },
+  }
 }
 
 /** Starts the network worker early, so that its startup overlaps with other work. */
@@ -67,10 +92,16 @@ export function vipThreadModule(name: string, from: string | undefined): URL | u
 
 /**
  * Makes a running worker load each `vipThreadModule` of the imported packages. During a term, the loading would delay the VIP and
- * the lease's renewals.
+ * the lease's renewals, and the files may be missing by then. Never rejects: the user of a module gets its error.
  */
-export function preloadVipModules(): void {
-  for (const { href } of vipModules) running?.worker.postMessage({ module: href } satisfies OpenRequest)
+export async function preloadVipModules(): Promise<void> {
+  if (running) await Promise.allSettled(vipModules.map(load))
+}
+
+/** A channel answers every request, even for an unknown procedure, once its module runs. */
+async function load(module: URL): Promise<void> {
+  const channel = openWorkerChannel<{ ping(): void }>(module, {}, {})
+  await channel.ask('ping').finally(() => channel.close())
 }
 
 /**
@@ -94,5 +125,5 @@ export function openWorkerChannel<Remote extends Procedures<Remote>>(
     void thread.worker.terminate()
   })
   thread.worker.postMessage({ module: module.href, port: port2 } satisfies OpenRequest, [port2])
-  return new Channel<Remote>(port1, offered, events)
+  return new Channel<Remote>(withCause(port1, thread), offered, events)
 }

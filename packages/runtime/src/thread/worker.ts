@@ -2,6 +2,7 @@
 // `openWorkerChannel`.
 import { type MessagePort, parentPort } from 'node:worker_threads'
 import { systemClock } from '../clock.ts'
+import { refuseChannel } from './channel.ts'
 import { importNetwork } from './import-network.ts'
 import { RunQueueDelay } from './run-queue-delay.ts'
 import { createThreadHost, type NetworkWorkerModule } from './worker-module.ts'
@@ -9,8 +10,7 @@ import { createThreadHost, type NetworkWorkerModule } from './worker-module.ts'
 /** A request to run a module on a port. */
 export interface OpenRequest {
   readonly module: string
-  /** Absent: the module is only loaded. */
-  readonly port?: MessagePort
+  readonly port: MessagePort
 }
 
 const host = createThreadHost({
@@ -23,10 +23,7 @@ const host = createThreadHost({
 
 parentPort?.on('message', ({ module, port }: OpenRequest) => {
   import(module).then(
-    ({ serve }: NetworkWorkerModule) => {
-      if (port) serve(port, host)
-    },
-    // Closing the port notifies the other end of the failure.
-    () => port?.close(),
+    ({ serve }: NetworkWorkerModule) => serve(port, host),
+    (error: unknown) => refuseChannel(port, error),
   )
 })

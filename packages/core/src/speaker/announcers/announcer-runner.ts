@@ -102,6 +102,7 @@ export class AnnouncerRunner implements AsyncDisposable {
       this.#failures = 0
       this.announcer.events.emit('ability:changed')
     } catch (error) {
+      if (this.#closed) return
       this.#fail(error, 'the announcer failed to start; other announcers are not affected')
       const retryMs = backOffMs(retryBackOff, ++this.#failures)
       this.#cancel = this.#context.clock.after(retryMs, () => void this.start())
