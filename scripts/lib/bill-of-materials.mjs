@@ -4,7 +4,7 @@ import { changedAt } from './changed-at.mjs'
 import { sha256 } from './checksums.mjs'
 import { defined } from './defined.mjs'
 import { debianPackagesOf } from './image-contents.mjs'
-import { newestRelease, nodeBinary } from './node-binaries.mjs'
+import { nodeBinary, shippedRelease } from './node-binaries.mjs'
 import { published } from './pack.mjs'
 import { productionDependencies } from './production.mjs'
 import { at, manifest } from './project.mjs'
@@ -54,7 +54,7 @@ const urlOf = key => npmUrl(key.slice(0, key.lastIndexOf('@')), key.slice(key.la
 
 /** @param {string} arch */
 async function nodeComponent(arch) {
-  const release = newestRelease
+  const release = shippedRelease
   const { path, reason } = await nodeBinary(release, arch)
   if (path === undefined) throw new Stop(reason)
   const url = `pkg:generic/node@${release}?arch=${arch}`

@@ -12,7 +12,7 @@ import {
 } from 'node:fs'
 import { dirname, join } from 'node:path'
 import { changedAt } from './changed-at.mjs'
-import { newestRelease, nodeBinary } from './node-binaries.mjs'
+import { nodeBinary, shippedRelease } from './node-binaries.mjs'
 import { at, cache, manifest, readJson } from './project.mjs'
 import { run, Stop } from './run.mjs'
 
@@ -150,7 +150,7 @@ export async function debianPackage({
 } = {}) {
   const architecture = architectures[arch]
   if (architecture === undefined) throw new Stop(`Unsupported architecture ${arch}. Use x64 or arm64.`)
-  const [own, node] = [await nodeBinary(newestRelease), await nodeBinary(newestRelease, arch)]
+  const [own, node] = [await nodeBinary(shippedRelease), await nodeBinary(shippedRelease, arch)]
   if (own.path === undefined) throw new Stop(own.reason)
   if (node.path === undefined) throw new Stop(node.reason)
   const root = cache('deb')

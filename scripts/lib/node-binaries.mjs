@@ -3,10 +3,10 @@ import { cache } from './project.mjs'
 import { run } from './run.mjs'
 
 /** One release of each Node major version that `engines` supports. */
-export const releases = ['20.20.2', '22.23.3', '24.21.0']
+export const releases = ['20.20.2', '22.23.3', '24.21.0', '26.15.1']
 
 /** The release that is shipped in the Debian package. */
-export const newestRelease = releases[releases.length - 1]
+export const shippedRelease = '24.21.0'
 
 /** @param {string} version */
 const major = version => version.split('.')[0]

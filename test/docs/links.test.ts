@@ -1,15 +1,28 @@
-import { execFileSync } from 'node:child_process'
-import { existsSync, readFileSync } from 'node:fs'
+import { existsSync, readdirSync, readFileSync } from 'node:fs'
 import { dirname, join } from 'node:path'
 import { fileURLToPath } from 'node:url'
 import { expect, test } from 'vitest'
 
 const root = fileURLToPath(new URL('../..', import.meta.url))
-const files = ['ls-files', '--cached', '--others', '--exclude-standard', '*.md']
-const pages = execFileSync('git', files, { cwd: root, encoding: 'utf8' })
-  .trim()
-  .split('\n')
-  .filter(page => existsSync(join(root, page)))
+
+/** The folders in .gitignore. They hold generated files. */
+const ignored = new Set(readFileSync(join(root, '.gitignore'), 'utf8').match(/(?<=^\/?)[^/\n].*(?=\/$)/gm))
+
+/** Lists the pages without git, because a source archive has no repository. */
+function pagesIn(folder: string): readonly string[] {
+  return readdirSync(join(root, folder), { withFileTypes: true }).flatMap(entry => {
+    const path = join(folder, entry.name)
+    if (!entry.isDirectory()) return path.endsWith('.md') ? path : []
+    const isIgnored = ignored.has(path) || ['.git', 'node_modules', 'dist'].includes(entry.name)
+    return isIgnored ? [] : pagesIn(path)
+  })
+}
+
+const pages = pagesIn('')
+
+test('the pages include the manual and the READMEs of the packages', () => {
+  expect(pages).toEqual(expect.arrayContaining(['README.md', 'docs/library.md', 'packages/arp/README.md']))
+})
 
 /** Returns the heading anchors of a page, as GitHub generates them. */
 const anchorsOf = (text: string): readonly string[] =>
