@@ -116,6 +116,9 @@ importers:
       '@carillon/runtime':
         specifier: ^0.3.0
         version: link:../runtime
+      '@carillon/sockets':
+        specifier: ^0.3.0
+        version: link:../sockets
       eventemitter3:
         specifier: 5.0.4
         version: 5.0.4
@@ -128,6 +131,9 @@ importers:
       '@carillon/runtime':
         specifier: ^0.3.0
         version: link:../runtime
+      '@carillon/sockets':
+        specifier: ^0.3.0
+        version: link:../sockets
       eventemitter3:
         specifier: 5.0.4
         version: 5.0.4
@@ -240,6 +246,9 @@ importers:
       '@carillon/runtime':
         specifier: ^0.3.0
         version: link:../runtime
+      '@carillon/sockets':
+        specifier: ^0.3.0
+        version: link:../sockets
       eventemitter3:
         specifier: 5.0.4
         version: 5.0.4

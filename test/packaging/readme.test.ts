@@ -6,6 +6,7 @@ import { fileURLToPath } from 'node:url'
 import { beforeAll, describe, expect, it } from 'vitest'
 import { describeLab } from '../lab/support/needs.ts'
 import { compile, packages, readersProject, run } from './support/packed.ts'
+import { type Snippet, snippetsOf, standalone } from './support/snippets.ts'
 
 const root = fileURLToPath(new URL('../../', import.meta.url))
 const where = join(readersProject, 'pages')
@@ -48,15 +49,9 @@ ip link set eth0 up
 ip route add default via 10.0.0.254
 exec "$@"`
 
-interface Block {
+interface Block extends Snippet {
   /** Name of the example's working directory. */
   readonly folder: string
-  readonly language: string
-  /** Whether the example exits by itself (a `run` block). */
-  readonly runs: boolean
-  readonly text: string
-  /** The expected output, from the `text` block that follows directly. */
-  readonly output: string
 }
 
 interface Page {
@@ -65,16 +60,18 @@ interface Page {
 }
 
 function page(title: string, short: string, markdown: string): Page {
-  const blocks = [...markdown.matchAll(/^```(ts|sh)( run)?\n(.*?)^```$(?:\n\n^```text\n(.*?)^```$)?/gms)].map(
-    ([, language = '', run, text = '', output = ''], at) => ({
-      folder: `${short}-${at + 1}`,
-      language,
-      runs: run !== undefined,
-      text,
-      output,
-    }),
-  )
+  const blocks = snippetsOf(markdown).map((snippet, at) => ({ ...snippet, folder: `${short}-${at + 1}` }))
   return { title, blocks }
+}
+
+/** The self-contained examples of a single package's README, with the imports of the all-in-one package. */
+function forOnePackage({ title, blocks }: Page): Page {
+  const renamed = (text: string): string =>
+    text
+      .replaceAll("'@carillon/runtime/testing'", "'carillon/testing'")
+      .replaceAll("'@carillon/", "'carillon/")
+  const runnable = blocks.filter(({ runs }) => runs)
+  return { title, blocks: runnable.map(block => ({ ...block, text: renamed(block.text) })) }
 }
 
 const read = (...path: readonly string[]): string => readFileSync(join(root, ...path), 'utf8')
@@ -97,7 +94,11 @@ const pages: readonly Page[] = [
   ...['library', 'testing-your-program'].map(name =>
     page(`docs/${name}.md`, name, read('docs', `${name}.md`)),
   ),
-  ...packages.map(({ name, short, readme }) => page(`the README of ${name}`, short, readme)),
+  ...packages.map(({ name, short, readme }) => {
+    const whole = page(`the README of ${name}`, short, readme)
+    // standalone.test.ts runs the other examples.
+    return standalone.includes(short) ? forOnePackage(whole) : whole
+  }),
   ...examples.map(name =>
     page(`the README of the example ${name}`, name, read('examples', name, 'README.md')),
   ),

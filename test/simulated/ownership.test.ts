@@ -39,6 +39,13 @@ clusterTest('a node that leaves hands over all its IPs within 5 ms', { profile: 
   await left
 })
 
+clusterTest('a node that has left refuses to join again', { profile: 'fast' }, async cluster => {
+  await cluster.form(2)
+  const { gossip } = cluster.node('node-1')
+  await Promise.all([gossip.leave(), cluster.run(2000)])
+  await expect(gossip.join(cluster.node('node-0').address)).rejects.toMatchObject({ code: 'MEMBER_LEFT' })
+})
+
 clusterTest(
   'a restarted node regains its IPs, and no IP is ever without an owner',
   { profile: 'fast' },

@@ -9,6 +9,7 @@ import type {
   ClosableAnnouncer,
   VipStatus,
 } from '@carillon/model'
+import { toAdvertisement } from '@carillon/model/unstable'
 import { type Family, formatMac, type Link, type Links, type Logger } from '@carillon/runtime'
 import { describeVip, holdsVip } from '@carillon/runtime/unstable'
 import { EventEmitter } from 'eventemitter3'
@@ -230,9 +231,10 @@ export class Layer2Announcer implements ClosableAnnouncer {
     this.#updateAbility()
   }
 
-  announce(desired: readonly Advertisement[]): void {
+  announce(desired: readonly (Advertisement | string)[]): void {
     const after = new Map<string, Advertisement>()
-    for (const entry of desired) if (!after.has(entry.address)) after.set(entry.address, entry)
+    for (const entry of desired.map(toAdvertisement))
+      if (!after.has(entry.address)) after.set(entry.address, entry)
     this.change(
       after.values(),
       [...this.#desired.keys()].filter(address => !after.has(address)),

@@ -1,25 +1,11 @@
-import type { AnnouncerContext, BuiltInFactory } from '@carillon/model'
+import type { AnnouncerContext, BuiltInFactory, StandaloneAnnouncer } from '@carillon/model'
 import { Layer2Announcer } from './announcer.ts'
 import { checkOptionNames, type Layer2Options, parseOptions } from './options.ts'
 import { arpProtocol } from './protocols.ts'
+import { type Layer2StartOptions, startAlone } from './start-alone.ts'
 import { RemoteAnnouncer } from './thread/remote-announcer.ts'
 
-/**
- * Announces IPv4 addresses on the local segment: answers ARP requests, and sends gratuitous ARP after a
- * failover. Throws `BAD_OPTIONS`.
- *
- * @example
- * ```ts
- * import { arp } from 'carillon/arp'
- * import { announcerContext } from 'carillon/core'
- * import { systemNetwork } from 'carillon/sockets'
- *
- * const announcer = arp()(announcerContext({ node: 'node-a', network: systemNetwork() }))
- * await announcer.start()
- * announcer.announce([{ address: '192.168.1.240', services: ['default/web'], options: { interfaces: 'all' } }])
- * ```
- */
-export function arp(options: Layer2Options = {}): BuiltInFactory {
+function configure(options: Layer2Options): BuiltInFactory<StandaloneAnnouncer> {
   const warn = checkOptionNames('arp', options)
   const settings = parseOptions(options)
   return (context: AnnouncerContext) => {
@@ -29,4 +15,29 @@ export function arp(options: Layer2Options = {}): BuiltInFactory {
       new Layer2Announcer(arpProtocol, settings, context)
     )
   }
+}
+
+/**
+ * Announces IPv4 addresses on the local segment: answers ARP requests, and sends gratuitous ARP after a
+ * failover. Returns a factory for a speaker; `arp.start` runs the announcer alone.
+ * Throws `BAD_OPTIONS`.
+ *
+ * @example
+ * ```ts
+ * import { arp } from 'carillon/arp'
+ *
+ * const announcer = await arp.start()
+ * announcer.announce(['192.168.1.240'])
+ * ```
+ */
+export function arp(options: Layer2Options = {}): BuiltInFactory {
+  return configure(options)
+}
+
+/** Starts an announcer without a speaker. Resolves when every usable interface is open or has failed. */
+arp.start = (options: Layer2StartOptions = {}): Promise<StandaloneAnnouncer> => startAlone(configure, options)
+
+// Isolated declarations cannot infer the property.
+export declare namespace arp {
+  let start: (options?: Layer2StartOptions) => Promise<StandaloneAnnouncer>
 }

@@ -156,6 +156,7 @@ export {
   type SilentNode,
   type Snapshot,
   type SpeakerRole,
+  type StandaloneAnnouncer,
   type StandbyAddress,
   StatusAssignments,
   StatusAssignments as Adopter,

@@ -87,7 +87,7 @@ export interface GossipOptions {
   readonly clock?: Clock
   /** Returns a random number in [0, 1). */
   readonly random?: () => number
-  /** `console`, a pino logger or a `Logger`. */
+  /** `console`, pino, winston or a `Logger`. */
   readonly log?: LoggerLike
   /** A prom-client registry or a `Metrics`. */
   readonly metrics?: MetricsLike

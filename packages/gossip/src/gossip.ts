@@ -1,5 +1,7 @@
+import { hostname } from 'node:os'
 import type { Endpoint, Membership, MembershipEvents, MembershipState } from '@carillon/runtime'
 import { CarillonError, silentLogger } from '@carillon/runtime'
+import { systemNetwork } from '@carillon/sockets'
 import type { EventEmitter } from 'eventemitter3'
 import { failoverTimes } from './detector/failover-times.ts'
 import type { GossipEvents } from './gossip-events.ts'
@@ -21,15 +23,15 @@ const maxMetaBytes = 512
  * @example
  * ```ts
  * import { Gossip } from 'carillon/gossip'
- * import { systemNetwork } from 'carillon/sockets'
  *
- * const gossip = await Gossip.create({ name: 'node-a', network: systemNetwork(), join: ['10.0.0.3'] })
+ * const gossip = await Gossip.create({ name: 'node-a', join: ['10.0.0.3'] })
  * gossip.on('membership:changed', () => console.log('alive:', [...gossip.alive()]))
  * ```
  */
 export class Gossip extends GuardedEmitter<GossipEvents> implements Membership, AsyncDisposable {
   readonly #member: GossipMember
   readonly #settings: Settings
+  #hasLeft = false
 
   private constructor(options: AdaptedOptions, open: OpenMember) {
     const { log = silentLogger } = options
@@ -45,9 +47,13 @@ export class Gossip extends GuardedEmitter<GossipEvents> implements Membership, 
     return this as unknown as EventEmitter<MembershipEvents>
   }
 
-  /** Opens the sockets and starts as a cluster of one. Rejects if a socket cannot be opened or an option is misspelled. */
-  static async create(given: GossipOptions): Promise<Gossip> {
-    const options = adaptOptions(given)
+  /**
+   * Opens the sockets and starts as a cluster of one. `name` defaults to the host name, and `network` to the system's. Rejects if a
+   * socket cannot be opened or an option is misspelled.
+   */
+  static async create(given: Partial<GossipOptions> = {}): Promise<Gossip> {
+    const { name = hostname(), network = systemNetwork() } = given
+    const options = adaptOptions({ ...given, name, network })
     checkMeta(options.meta)
     const keys = options.keyring && { keyring: memberKeysOf(options.keyring) }
     const open = (await RemoteMember.open(options)) ?? (await LocalMember.open({ ...options, ...keys }))
@@ -119,8 +125,12 @@ export class Gossip extends GuardedEmitter<GossipEvents> implements Membership, 
 
   // ---- actions
 
-  /** Runs one push/pull with each target and resolves with the number that responded. Failed targets are not retried. */
+  /**
+   * Runs one push/pull with each target and resolves with the number that responded. Failed targets are not retried. Rejects with
+   * `MEMBER_LEFT` after `leave`.
+   */
   join(...targets: readonly string[]): Promise<number> {
+    if (this.#hasLeft) return Promise.reject(memberLeft())
     return this.#member.join(...targets)
   }
 
@@ -169,9 +179,10 @@ export class Gossip extends GuardedEmitter<GossipEvents> implements Membership, 
 
   /**
    * Leaves the cluster gracefully. Resolves when the leave message has reached its retransmit limit, or after
-   * `timeoutMs`. This node still answers pings until it is closed.
+   * `timeoutMs`. This node still answers pings until it is closed. Leaving is final; `takePart(false)` can be undone.
    */
   async leave(timeoutMs = 1000): Promise<void> {
+    this.#hasLeft = true
     await this.#member.leave(timeoutMs)
   }
 
@@ -187,6 +198,12 @@ export class Gossip extends GuardedEmitter<GossipEvents> implements Membership, 
     this.removeAllListeners()
   }
 }
+
+const memberLeft = (): CarillonError =>
+  new CarillonError(
+    'MEMBER_LEFT',
+    'this member has left the cluster: close it and create a new one, or use takePart(false) to leave temporarily',
+  )
 
 function checkMeta(meta: Uint8Array | undefined): void {
   if (!meta || meta.length <= maxMetaBytes) return

@@ -1,4 +1,12 @@
-import type { CarillonError, Clock, Family, Logger, Metrics, Network } from '@carillon/runtime'
+import {
+  type CarillonError,
+  type Clock,
+  canonicalAddress,
+  type Family,
+  type Logger,
+  type Metrics,
+  type Network,
+} from '@carillon/runtime'
 import type { VipStatus } from '@carillon/runtime/unstable'
 import type { EventEmitter } from 'eventemitter3'
 import type { Config, LabelMap } from './config/config.ts'
@@ -272,6 +280,19 @@ export interface Announcer extends AnnouncerRole, AsyncDisposable {
 export interface ClosableAnnouncer extends Announcer {
   /** Withdraws all addresses and closes the announcer, as `await using` does. */
   close(): Promise<void>
+}
+
+/** An announcer that also takes plain addresses, for use without a speaker. */
+export interface StandaloneAnnouncer extends ClosableAnnouncer {
+  /** Announces exactly `desired`: repeating it has no effect, and `[]` withdraws everything. Never throws. */
+  announce(desired: readonly (Advertisement | string)[]): void
+}
+
+/** A plain address has no Services, and the announcer's default options. */
+export function toAdvertisement(desired: Advertisement | string): Advertisement {
+  if (typeof desired !== 'string') return desired
+  // The announcer reports an invalid address in its status.
+  return { address: canonicalAddress(desired) ?? desired, services: [], options: {} }
 }
 
 /** `arp({ interfaces: ['eth0'] })` configures; the returned function receives the context. */

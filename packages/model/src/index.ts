@@ -23,6 +23,7 @@ export type {
   ClosableAnnouncer,
   PeerRoute,
   Shutdown,
+  StandaloneAnnouncer,
   StandbyAddress,
   VipStatus,
 } from './announcer.ts'

@@ -18,6 +18,7 @@ export {
   isStandingBy,
   roleOf,
   type StatusLookup,
+  toAdvertisement,
 } from './announcer.ts'
 export { collectFromFiles, identityOf, keyOf, listOf } from './collect.ts'
 export {

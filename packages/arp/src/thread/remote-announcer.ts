@@ -9,7 +9,7 @@ import type {
   ClosableAnnouncer,
   StandbyAddress,
 } from '@carillon/model'
-import type { AcceptsInThread, StatusLookup } from '@carillon/model/unstable'
+import { type AcceptsInThread, type StatusLookup, toAdvertisement } from '@carillon/model/unstable'
 import type { CarillonError, Family } from '@carillon/runtime'
 import {
   type Channel,
@@ -161,13 +161,14 @@ export class RemoteAnnouncer implements ForwardedAnnouncer, StatusLookup, Accept
   #restart(): void {
     this.#opening = undefined
     this.start().catch(error => {
+      if (this.#closed) return
       this.#context.log.error({ err: error }, `${this.name}: cannot restart the network worker`)
-      if (!this.#closed) this.#context.clock.after(restartMs, () => this.#restart())
+      this.#context.clock.after(restartMs, () => this.#restart())
     })
   }
 
-  announce(desired: readonly Advertisement[]): void {
-    const { change, added = [] } = this.#desired.update(desired) ?? {}
+  announce(desired: readonly (Advertisement | string)[]): void {
+    const { change, added = [] } = this.#desired.update(desired.map(toAdvertisement)) ?? {}
     if (!change) return
     this.#sendChange('announce', change)
     this.#forget(change)
@@ -254,6 +255,8 @@ export class RemoteAnnouncer implements ForwardedAnnouncer, StatusLookup, Accept
   async [Symbol.asyncDispose](): Promise<void> {
     if (this.#closed) return
     this.#closed = true
+    // A start in progress would open its sockets after the close.
+    await this.#opening?.catch(() => {})
     await this.#channel?.ask('close').catch(() => {})
     this.#channel?.close()
   }

@@ -1,5 +1,6 @@
 import type { CarillonError, Clock, Logger, Metrics, Network } from '@carillon/runtime'
 import { noMetrics, silentLogger, systemClock } from '@carillon/runtime'
+import { systemNetwork } from '@carillon/sockets'
 import { EventEmitter } from 'eventemitter3'
 import { Engine } from './engine.ts'
 import { BfdMetrics } from './metrics.ts'
@@ -40,6 +41,11 @@ export interface BfdEvents {
   'thread:failed': (error: CarillonError) => void
 }
 
+function systemNetworkModule(): Network | NetworkModule {
+  const network = systemNetwork()
+  return network.threadModule === undefined ? network : { module: network.threadModule }
+}
+
 /** Runs the BFD sessions of this host, and owns their sockets and worker thread. Create one per host: the UDP ports are fixed. */
 export class Bfd extends EventEmitter<BfdEvents> implements AsyncDisposable {
   readonly #log: Logger
@@ -54,9 +60,10 @@ export class Bfd extends EventEmitter<BfdEvents> implements AsyncDisposable {
   #failure: string | undefined
   #disposed: Promise<void> | undefined
 
-  constructor(options: BfdOptions) {
+  /** By default, BFD uses the system's network in a worker thread. */
+  constructor(options: Partial<BfdOptions> = {}) {
     super()
-    const { network, log = silentLogger, metrics = noMetrics } = options
+    const { network = systemNetworkModule(), log = silentLogger, metrics = noMetrics } = options
     this.#log = log
     this.#metrics = new BfdMetrics(metrics)
     const clock = options.clock ?? systemClock

@@ -1,9 +1,11 @@
 import { uptime } from 'node:os'
 import { isDeepStrictEqual } from 'node:util'
-import type { Shutdown } from '@carillon/model'
+import type { BfdProfile, Shutdown } from '@carillon/model'
 import { CarillonError, type Link, type Links, type Logger } from '@carillon/runtime'
-import { compareText } from '@carillon/runtime/unstable'
+import { compareText, type EnvironmentOptions, withDefaults } from '@carillon/runtime/unstable'
+import { systemNetwork } from '@carillon/sockets'
 import { EventEmitter } from 'eventemitter3'
+import { defaultBfdSettings } from '../bfd/options.ts'
 import { ImportedRoutes } from '../import/imported-routes.ts'
 import { PathAttributesPool } from '../rib/index.ts'
 import type { CloseReason } from '../session/close-reason.ts'
@@ -43,7 +45,9 @@ export class BgpSpeaker implements AsyncDisposable {
   #hostStops = false
   #closed: Promise<void> | undefined
 
-  constructor(options: BgpSpeakerOptions) {
+  /** The defaults are the system's network and clock, no metrics, and warnings on the console. */
+  constructor(given: Partial<Omit<BgpSpeakerOptions, keyof EnvironmentOptions>> & EnvironmentOptions = {}) {
+    const options = { ...given, ...withDefaults(given), network: given.network ?? systemNetwork() }
     this.#options = options
     this.#log = options.log.child({ component: 'bgp' })
     const { clock, network, random, bfd } = options
@@ -140,11 +144,13 @@ export class BgpSpeaker implements AsyncDisposable {
 
   /**
    * Declares the peers. A session continues if its peer is unchanged apart from the BFD profile. For a
-   * removed peer, the routes are withdrawn and the session ends. Throws `BAD_PEER`, and then changes nothing.
+   * removed peer, the routes are withdrawn and the session ends. Omitted fields of a BFD profile have their defaults.
+   * Throws `BAD_PEER`, and then changes nothing.
    */
-  setPeers(peers: readonly BgpPeer[]): void {
+  setPeers(peers: readonly (Omit<BgpPeer, 'bfd'> & { readonly bfd?: Partial<BfdProfile> })[]): void {
     const wanted = new Map<string, PeerSettings>()
-    for (const peer of peers) {
+    for (const { bfd, ...given } of peers) {
+      const peer = { ...given, ...(bfd && { bfd: { name: given.name, ...defaultBfdSettings, ...bfd } }) }
       const { routerId } = this.#options
       const settings = peerSettings(routerId === undefined ? peer : { routerId, ...peer })
       if (wanted.has(peer.name))

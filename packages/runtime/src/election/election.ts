@@ -24,31 +24,31 @@ const bytesOf = (digest: string): Uint8Array =>
  * The candidates for an address in order: higher score first, then smaller SHA-256 of `node#address` with the
  * address in canonical text. Every node with the same candidates gets the same order, and so does MetalLB.
  */
-export function rank(address: string, candidates: readonly Candidate[]): readonly RankedCandidate[] {
+export function rank(address: string, candidates: Iterable<Candidate | string>): readonly RankedCandidate[] {
   const text = canonicalAddress(address) ?? address
-  return candidates
+  return Array.from(candidates, (one): Candidate => (typeof one === 'string' ? { node: one } : one))
     .map(({ node, score = 0 }) => ({ node, score, digest: digestOf(node, text) }))
     .sort((a, b) => b.score - a.score || compareText(a.digest, b.digest))
     .map(({ node, score, digest }) => ({ node, score, digest: bytesOf(digest) }))
 }
 
 /** The failover order for an address: the node names from `rank`. */
-export function failoverOrder(address: string, candidates: readonly Candidate[]): readonly string[] {
+export function failoverOrder(address: string, candidates: Iterable<Candidate | string>): readonly string[] {
   return rank(address, candidates).map(({ node }) => node)
 }
 
 /**
- * The owner of an address; undefined without candidates.
+ * The owner of an address; undefined without candidates. A candidate is a node's name, or has a score too.
  *
  * @example
  * ```ts
  * import { elect } from 'carillon/core'
  *
  * // The same on every node that sees the same candidates.
- * console.log(elect('192.168.1.240', [{ node: 'node-a' }, { node: 'node-b' }]))
+ * console.log(elect('192.168.1.240', ['node-a', 'node-b']))
  * ```
  */
-export function elect(address: string, candidates: readonly Candidate[]): string | undefined {
+export function elect(address: string, candidates: Iterable<Candidate | string>): string | undefined {
   return rank(address, candidates)[0]?.node
 }
 

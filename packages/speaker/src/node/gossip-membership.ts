@@ -268,7 +268,9 @@ export class GossipMembership implements Membership, ClusterChannel, AsyncDispos
   join(addresses: readonly string[]): void {
     const members = (this.#gossip?.members() ?? []).filter(({ liveness }) => liveness === 'alive')
     const known = new Set(members.map(({ address }) => address.replace(/:\d+$/, '').replace(/^\[|\]$/g, '')))
-    void this.#gossip?.join(...addresses.filter(address => !known.has(address)))
+    const unknown = addresses.filter(address => !known.has(address))
+    // The join rejects once this node has left, or if the network thread exits. Discovery repeats it.
+    this.#gossip?.join(...unknown).catch(() => {})
   }
 
   async #waitForPeer(): Promise<void> {

@@ -1,4 +1,4 @@
-import type { Advertisement, AnnouncerRole, BuiltInFactory } from '@carillon/model'
+import type { Advertisement, AnnouncerRole, BuiltInFactory, StandaloneAnnouncer } from '@carillon/model'
 import { nearest } from '@carillon/model/unstable'
 import { CarillonError, type Family } from '@carillon/runtime'
 
@@ -25,7 +25,7 @@ export interface ReadsData<Data> {
 }
 
 /** The result of `defineAnnouncer`. */
-export interface DefinedFactory<Data> extends BuiltInFactory, ReadsData<Data> {}
+export interface DefinedFactory<Data> extends BuiltInFactory<StandaloneAnnouncer>, ReadsData<Data> {}
 
 /** The argument of `defineAnnouncer`. */
 export interface AnnouncerDefinition<Data = unknown> extends Partial<AnnouncerRole> {

@@ -5,11 +5,11 @@ import type {
   AnnouncerContext,
   AnnouncerEvents,
   AnnouncerRole,
-  ClosableAnnouncer,
+  StandaloneAnnouncer,
 } from '@carillon/model'
-import { roleOf } from '@carillon/model/unstable'
+import { roleOf, toAdvertisement } from '@carillon/model/unstable'
 import { CarillonError, canonicalAddress, type Family } from '@carillon/runtime'
-import { backOffMs, redactUrlsIn, retryBackOff } from '@carillon/runtime/unstable'
+import { backOffMs, copyPlain, redactUrlsIn, retryBackOff } from '@carillon/runtime/unstable'
 import { EventEmitter } from 'eventemitter3'
 import { type AnnouncerDefinition, checkDefinition, type DefinedFactory } from './announcer-definition.ts'
 
@@ -19,6 +19,8 @@ const refreshFactor = 4
 /** An address that is desired, or that still has to be released. */
 interface Entry {
   advertisement: Advertisement
+  /** The advertisement's `data` as it was passed. The program may change the old value before it passes a new one. */
+  dataCopy: unknown
   status: AnnouncementStatus
   /** False for an invalid address, which is never claimed. */
   readonly isValid: boolean
@@ -43,7 +45,7 @@ interface Entry {
  * kind of call is chosen when the call starts: `claim` if the address is desired, and otherwise `release`. An
  * entry is deleted once it is released.
  */
-class DefinedAnnouncer implements ClosableAnnouncer {
+class DefinedAnnouncer implements StandaloneAnnouncer {
   readonly name: string
   readonly speakers: AnnouncerRole['speakers']
   readonly advertises: 'layer2' | 'bgp'
@@ -80,20 +82,19 @@ class DefinedAnnouncer implements ClosableAnnouncer {
     this.#dispatch()
   }
 
-  announce(desired: readonly Advertisement[]): void {
+  announce(desired: readonly (Advertisement | string)[]): void {
     if (this.#closed) return
     const before = this.#desired
     const after = new Set<Entry>()
     const added: Entry[] = []
     this.#desired = after
-    for (const advertisement of desired) {
+    for (const advertisement of desired.map(toAdvertisement)) {
       const entry = this.#entryOf(advertisement)
-      const previous = entry.advertisement
       if (after.has(entry)) continue
       after.add(entry)
-      entry.advertisement = advertisement
+      const isChanged = replaceAdvertisement(entry, advertisement)
       if (!before.has(entry)) added.push(entry)
-      else if (!isDeepStrictEqual(previous, advertisement)) this.#restart(entry)
+      else if (isChanged) this.#restart(entry)
     }
     for (const entry of added)
       if (entry.isValid) entry.status = { address: entry.status.address, state: 'pending', via: [] }
@@ -167,6 +168,7 @@ class DefinedAnnouncer implements ClosableAnnouncer {
       : failed(address, new CarillonError('BAD_ADDRESS', `"${address}" is not an IP address`, { address }))
     const entry = {
       advertisement,
+      dataCopy: copyPlain(advertisement.data),
       status,
       isValid,
       failures: 0,
@@ -295,6 +297,20 @@ class DefinedAnnouncer implements ClosableAnnouncer {
       )
     }
   }
+}
+
+/** Returns whether the new advertisement differs. */
+function replaceAdvertisement(entry: Entry, advertisement: Advertisement): boolean {
+  const previous = entry.advertisement
+  entry.advertisement = advertisement
+  if (advertisement.data === previous.data) return !isDeepStrictEqual(previous, advertisement)
+
+  const isSame = isDeepStrictEqual(
+    { ...previous, data: entry.dataCopy },
+    { data: undefined, ...advertisement },
+  )
+  entry.dataCopy = copyPlain(advertisement.data)
+  return !isSame
 }
 
 function failed(address: string, error: CarillonError): AnnouncementStatus {
