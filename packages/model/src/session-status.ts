@@ -82,6 +82,8 @@ export interface SessionStatus {
    * plus a graceful restart. Counts down while the session is not established.
    */
   readonly routeRetentionMs?: number
+  /** The session is established, but TCP retransmits, so the peer may lack this node's latest messages. */
+  readonly isRetransmitting?: boolean
   /** Messages and prefixes since the peer was configured, by name. */
   readonly counters: Readonly<Record<string, number>>
   /** The BFD session with the peer; absent without one. */

@@ -5,6 +5,6 @@ export const routeConvergenceMs = 1000
 export interface RouteRetention {
   /** For how long some router keeps them if this process stops running now. */
   readonly ms: number
-  /** Some router may have routes from a session that has ended, which this node cannot withdraw. */
+  /** Some router may have routes that this node cannot withdraw now, because the session has ended or loses packets. */
   readonly hasStaleRoutes: boolean
 }

@@ -26,7 +26,7 @@ export type {
 export { globalAddress, hostOnlyInterfaces, isHostOnly, mainAddress } from './main-address.ts'
 export { moduleFile } from './module-file.ts'
 export { isOverLoopback, isOwnHost } from './own-host.ts'
-export { platformOf } from './platform.ts'
+export { platformOf, uptimeMsOf } from './platform.ts'
 export { toMetrics } from './registry-metrics.ts'
 export { type RouteRetention, routeConvergenceMs } from './route-retention.ts'
 export { type Sleep, sleep, within } from './sleep.ts'

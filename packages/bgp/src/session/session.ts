@@ -132,8 +132,12 @@ export class Session {
 
   /** Whether the session is established, but the peer has acknowledged nothing for a while. */
   get #isStuck(): boolean {
-    const retransmissions = this.#main.connection?.stream.retransmissions?.() ?? 0
-    return this.established && retransmissions >= stuckRetransmissions
+    return this.#retransmissions >= stuckRetransmissions
+  }
+
+  /** How often TCP has repeated the oldest unacknowledged message of the established session. */
+  get #retransmissions(): number {
+    return this.established ? (this.#main.connection?.stream.retransmissions?.() ?? 0) : 0
   }
 
   /**
@@ -308,6 +312,7 @@ export class Session {
       routes: this.routes.counts,
       counters: this.counters,
       routeRetentionMs: this.#retention.remainingMs(bfd),
+      isRetransmitting: this.#retransmissions > 0,
       bfd,
     })
   }

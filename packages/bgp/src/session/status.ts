@@ -53,6 +53,7 @@ interface SessionView {
   readonly routes: RibCounts
   readonly counters: SessionCounters
   readonly routeRetentionMs: number
+  readonly isRetransmitting: boolean
   readonly bfd: BfdWatchStatus | undefined
 }
 
@@ -78,6 +79,7 @@ export function sessionStatus(view: SessionView): SessionStatus {
     ...(negotiated && { negotiated }),
     routes: view.routes,
     routeRetentionMs: view.routeRetentionMs,
+    ...(view.isRetransmitting && { isRetransmitting: true }),
     counters: view.counters,
     ...(bfd && { bfd: describeBfd(bfd) }),
   }

@@ -1,8 +1,7 @@
-import { uptime } from 'node:os'
 import { isDeepStrictEqual } from 'node:util'
 import type { BfdProfile, Shutdown } from '@carillon/model'
 import { CarillonError, type Link, type Links, type Logger } from '@carillon/runtime'
-import { compareText, type EnvironmentOptions, withDefaults } from '@carillon/runtime/unstable'
+import { compareText, type EnvironmentOptions, uptimeMsOf, withDefaults } from '@carillon/runtime/unstable'
 import { systemNetwork } from '@carillon/sockets'
 import { EventEmitter } from 'eventemitter3'
 import { defaultBfdSettings } from '../bfd/options.ts'
@@ -78,7 +77,7 @@ export class BgpSpeaker implements AsyncDisposable {
       links,
       defaultLink: family => this.#links?.defaultLink?.(family),
       own: new OwnConnections(),
-      hostUptimeMs: options.hostUptimeMs ?? (() => uptime() * 1000),
+      hostUptimeMs: options.hostUptimeMs ?? (() => uptimeMsOf(network)),
       ...(bfd && { bfd }),
     }
   }

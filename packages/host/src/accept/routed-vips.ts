@@ -91,10 +91,18 @@ export class RoutedVips {
     }
 
     this.#retention = retention
-    if (retention && !retention.hasStaleRoutes) this.#converge()
+    if (retention?.hasStaleRoutes) this.#interruptConvergence()
+    else if (retention) this.#converge()
     const hasNewLifetime =
       awaitsRetention !== this.awaitsRetention || lifetimeSeconds !== this.lifetimeSeconds
     this.#context.changed(hasNewLifetime ? [...changed, ...this.#all()] : changed)
+  }
+
+  /** A router may not have received the withdrawal. */
+  #interruptConvergence(): void {
+    for (const address of this.#converging.keys())
+      if (!this.#advertised.has(address)) this.#stale.add(address)
+    this.#converging.clear()
   }
 
   #converge(): void {

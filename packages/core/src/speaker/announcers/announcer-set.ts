@@ -21,7 +21,7 @@ import { AnnouncerRunner } from './announcer-runner.ts'
 import { HeldVips } from './held-vips.ts'
 import { LastResortGate } from './last-resort-gate.ts'
 import { Layer2Acceptance, runsInThread } from './layer2-acceptance.ts'
-import { RetentionTracker } from './retention-tracker.ts'
+import { hasStaleRoutes, RetentionTracker } from './retention-tracker.ts'
 import { hasRoutes, RouteDrain } from './route-drain.ts'
 
 /** Dependencies of `AnnouncerSet` besides the speaker's options. */
@@ -269,8 +269,9 @@ export class AnnouncerSet implements AsyncDisposable {
     const { delivery } = this.#options
     this.#drain[Symbol.dispose]()
     this.#retention?.[Symbol.dispose]()
-    if (this.#drain.isRetained) delivery?.keepRouted?.()
-    else if (delivery) {
+    const hasUnreachedRouter = this.#routers.some(runner => runner.sessions().some(hasStaleRoutes))
+    if (this.#drain.isRetained || hasUnreachedRouter) delivery?.keepRouted?.()
+    if (delivery && !this.#drain.isRetained) {
       // The delivery ends with this speaker, so no peer may keep routes.
       for (const runner of this.#routers)
         if (runner.sessions().some(hasRoutes)) runner.announcer.prepareShutdown?.({ hostStops: true })

@@ -2,6 +2,7 @@ import type { Advertisement, PeerRoute, SessionStatus, Shutdown } from '@carillo
 import type { Clock, Logger } from '@carillon/runtime'
 import { routeConvergenceMs } from '@carillon/runtime/unstable'
 import type { Delivery } from './delivery.ts'
+import { hasStaleRoutes } from './retention-tracker.ts'
 
 /** With a handover, this fits the two seconds that MetalLB's DaemonSet grants a speaker to terminate. */
 const defaultDrainTimeMs = 1500
@@ -26,10 +27,6 @@ const noPeers: ReadonlySet<string> = new Set()
 /** Whether the peer has routes from this node, or is about to receive or drop some. */
 export const hasRoutes = ({ state, routes }: SessionStatus): boolean =>
   state === 'Established' && routes.announced + routes.pending > 0
-
-/** Whether the peer may still have routes from a session that has ended. */
-const hasStaleRoutes = ({ state, routeRetentionMs = 0 }: SessionStatus): boolean =>
-  state !== 'Established' && routeRetentionMs > 0
 
 /**
  * Moves traffic off this node before its BGP routes disappear (RFC 8326). A drain begins when the node is excluded from load

@@ -38,6 +38,8 @@ export class MemoryMachine {
   /** The number of `unplug` faults of each interface. */
   readonly #unplugged = new Map<string, number>()
   #loopback: MemoryLoopback
+  /** A machine that has never crashed has been running for a long time. */
+  #bootedAt = Number.NEGATIVE_INFINITY
 
   constructor(network: MachineNetwork, host: MemoryHost, id: number, random: () => number) {
     this.name = host.name
@@ -80,7 +82,7 @@ export class MemoryMachine {
   /** Starts a process. */
   spawn(): MemoryProcess {
     const random = seededRandom(this.#random() * 2 ** 32)
-    const started = new MemoryProcess(this.host, this.#loopback, this.#network.clock, random)
+    const started = new MemoryProcess(this.host, this.#loopback, this.#network.clock, random, this.#bootedAt)
     this.#processes.push(started)
     return started
   }
@@ -127,6 +129,7 @@ export class MemoryMachine {
     const boot = this.isolate()
     for (const running of this.#processes.splice(0)) running.kill()
     this.#loopback = new MemoryLoopback(this.#network.clock)
+    this.#bootedAt = this.#network.clock.now()
     return boot
   }
 }

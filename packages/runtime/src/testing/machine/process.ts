@@ -34,7 +34,13 @@ export class MemoryProcess {
   readonly #threads: readonly MemoryThread[]
   readonly #sockets = new SocketTable()
 
-  constructor(host: MemoryHost, loopback: MemoryLoopback, time: Clock, random: () => number) {
+  constructor(
+    host: MemoryHost,
+    loopback: MemoryLoopback,
+    time: Clock,
+    random: () => number,
+    bootedAt = Number.NEGATIVE_INFINITY,
+  ) {
     const thread = (): MemoryThread => new MemoryThread(time, random)
     const [main, worker, native] = [thread(), thread(), thread()]
     this.#threads = [native, worker, main]
@@ -53,6 +59,7 @@ export class MemoryProcess {
     const platform: Platform = {
       loopback,
       schedstat,
+      uptimeMs: () => time.now() - bootedAt,
       async runNft(script) {
         // Only a script that adds rules takes noticeable time.
         if (script.includes('chain ')) await sleep(main.clock, nftMs)

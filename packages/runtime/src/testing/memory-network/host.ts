@@ -42,7 +42,14 @@ function isAddressedTo({ mac }: Link, frame: Uint8Array): boolean {
 interface HostNetwork {
   readonly clock: Clock
   carry(from: string, to: string, arrive: () => void, headers?: Headers): void
-  deliverReliably(from: string, to: string, retryMs: number, arrive: () => void, headers?: Headers): void
+  deliverReliably(
+    from: string,
+    to: string,
+    retryMs: number,
+    arrive: () => void,
+    headers?: Headers,
+    retried?: () => void,
+  ): void
   isMachine?(name: string): boolean
   hostAt(address: string): MemoryHost | undefined
   hostsOn(segment: string): readonly { readonly host: MemoryHost; readonly link: MemoryLink }[]
@@ -297,8 +304,15 @@ export class MemoryHost implements Network {
         transport: { protocol: 'tcp', sourcePort, destinationPort },
       })
       const [request, reply] = [headersOf(local.port, to.port), headersOf(to.port, local.port)]
-      const carry: Carry = (from, to, retryMs, arrive) =>
-        this.#network.deliverReliably(from, to, retryMs, arrive, from === this.name ? request : reply)
+      const carry: Carry = (from, to, retryMs, arrive, retried) =>
+        this.#network.deliverReliably(
+          from,
+          to,
+          retryMs,
+          arrive,
+          from === this.name ? request : reply,
+          retried,
+        )
       carry(this.name, host.name, synRetryMs, () => {
         if (!waiting) return
         const listener = host.#listenerAt(to)

@@ -172,12 +172,22 @@ export class MemoryNetwork {
   }
 
   /** As `carry`, but repeats lost packets, as TCP does. A machine doubles `retryMs` each time. */
-  deliverReliably(from: string, to: string, retryMs: number, arrive: () => void, headers?: Headers): void {
+  deliverReliably(
+    from: string,
+    to: string,
+    retryMs: number,
+    arrive: () => void,
+    headers?: Headers,
+    retried?: () => void,
+  ): void {
     const path = this.pathOf(from, to, headers)
     const nextMs = this.isMachine(from) ? 2 * retryMs : retryMs
     if (!this.#isLost(path)) this.clock.after(path.delayMs, arrive)
     else if (retryMs <= maxRetryMs)
-      this.clock.after(retryMs, () => this.deliverReliably(from, to, nextMs, arrive, headers))
+      this.clock.after(retryMs, () => {
+        retried?.()
+        this.deliverReliably(from, to, nextMs, arrive, headers, retried)
+      })
   }
 
   #ruleOf(from: string, to: string): Path {

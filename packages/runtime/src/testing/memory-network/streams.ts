@@ -41,7 +41,20 @@ export class MemoryStreams implements Streams {
 }
 
 /** The transport for stream data. It retransmits lost packets. */
-export type Carry = (from: string, to: string, retryMs: number, arrive: () => void) => void
+export type Carry = (
+  from: string,
+  to: string,
+  retryMs: number,
+  arrive: () => void,
+  retried?: () => void,
+) => void
+
+/** One direction of a stream. */
+interface Direction {
+  send(arrive: () => void): void
+  /** See `Stream.retransmissions`. */
+  retransmissions(): number
+}
 
 interface End {
   readonly host: string
@@ -53,6 +66,7 @@ export class MemoryStream extends Duplex implements Stream {
   readonly local: Endpoint
   readonly remote: Endpoint
   readonly #carry: (arrive: () => void) => void
+  readonly retransmissions: () => number
   other: MemoryStream | undefined
   /** Runs the handling of input. A simulated thread replaces it, so that input waits while the thread is paused. */
   dispatch: (handle: () => void) => void = handle => handle()
@@ -65,11 +79,12 @@ export class MemoryStream extends Duplex implements Stream {
   /** Acknowledgements of received, unread data. */
   #unread: (() => void)[] = []
 
-  constructor(local: Endpoint, remote: Endpoint, carry: (arrive: () => void) => void) {
+  constructor(local: Endpoint, remote: Endpoint, outgoing: Direction) {
     super({ allowHalfOpen: true })
     this.local = local
     this.remote = remote
-    this.#carry = arrive => carry(() => this.other?.dispatch(arrive))
+    this.#carry = arrive => outgoing.send(() => this.other?.dispatch(arrive))
+    this.retransmissions = outgoing.retransmissions
   }
 
   override _read(): void {
@@ -117,17 +132,21 @@ export class MemoryStream extends Duplex implements Stream {
 
 /** Creates the two ends of a stream. As in TCP, lost data is retransmitted and blocks later data; a cut path blocks all data. */
 export function streamPair(carry: Carry, a: End, b: End): [MemoryStream, MemoryStream] {
-  const ordered = (from: string, to: string): ((arrive: () => void) => void) => {
+  const ordered = (from: string, to: string): Direction => {
     const waiting: (() => void)[] = []
-    const next = (): void => {
-      carry(from, to, segmentRetryMs, () => {
-        waiting.shift()?.()
-        if (waiting.length > 0) next()
-      })
+    let retransmissions = 0
+    const arrived = (): void => {
+      retransmissions = 0
+      waiting.shift()?.()
+      if (waiting.length > 0) next()
     }
-    return arrive => {
-      waiting.push(arrive)
-      if (waiting.length === 1) next()
+    const next = (): void => carry(from, to, segmentRetryMs, arrived, () => retransmissions++)
+    return {
+      send(arrive) {
+        waiting.push(arrive)
+        if (waiting.length === 1) next()
+      },
+      retransmissions: () => retransmissions,
     }
   }
   const near = new MemoryStream(a.at, b.at, ordered(a.host, b.host))

@@ -55,8 +55,11 @@ export function findingsFor(address: string, observations: Observations): VipFin
   const announcers = names.map(findingsOf)
   // A peer keeps a VIP until it has received the change that this node already has.
   const isUnannounced = names.length === 0 && !isAnnouncedByPeer(outcomeOf, observations)
-  const protocols = isRoutedOnly ? (['bgp'] as const) : first.protocols
+  const protocols: ServicePlan['protocols'] = isRoutedOnly ? ['bgp'] : first.protocols
   const usesBgp = services.some(service => service.protocols.includes('bgp'))
+  // A route proves nothing about the clients on the segment.
+  const isAnnouncedByBgp =
+    !protocols.includes('layer2') && outcomeOf(observations.node)?.state === 'announced'
   return {
     announcers,
     standby: standby === undefined ? undefined : findingsOf(standby),
@@ -66,7 +69,7 @@ export function findingsFor(address: string, observations: Observations): VipFin
       : undefined,
     impairedRoute: usesBgp ? impairedRouteTo(address, observations) : undefined,
     faults: observations.faults.get(address) ?? [],
-    isolation: isolationFor(address, owner, outcomeOf, observations),
+    isolation: isolationFor(address, owner, isAnnouncedByBgp, observations),
     advice: messages.advice,
   }
 }
@@ -122,7 +125,7 @@ function routersOf(
 function isolationFor(
   address: string,
   owner: string | undefined,
-  outcomeOf: OutcomeOf,
+  isAnnouncedByBgp: boolean,
   observations: Observations,
 ): string | undefined {
   const { node, isUnconfirmed, probeOf } = observations
@@ -130,6 +133,6 @@ function isolationFor(
   if (probe?.name === 'deferring')
     return `${node} reaches no peer, and leaves the VIP to another host that answers for it`
   if (!isUnconfirmed || probe?.cause === 'verified') return undefined
-  if (owner === undefined && outcomeOf(node)?.state === 'announced') return undefined
+  if (isAnnouncedByBgp) return undefined
   return `${node} reaches no peer, and may be cut off itself${probe ? `; its VIP is ${describeVip(probe)}` : ''}`
 }
