@@ -74,6 +74,8 @@ export interface DirectReturnOptions extends DataPlaneOptions, RefusalOptions {
  * - A node passes on the detours of a bucket for some seconds after it has withdrawn its claim.
  * - A node keeps its claim to a bucket that it has lost until the new owner claims the bucket.
  * - A node takes no new connections until it knows the claims of its peers.
+ * - A node gets new connections only while all Pods in its rules serve, by the sender's EndpointSlices. It publishes these Pods
+ *   after it has loaded the rules. If no node qualifies, kube-proxy takes the connections.
  * - A node resets a connection only if it knows the claims of all nodes whose kernels respond.
  * - A node whose kernel refuses an update takes no new connections, and its outdated rules leave them to kube-proxy.
  */
@@ -100,6 +102,8 @@ export class DirectReturn implements Disposable {
   #hasScanned = false
   /** The kernel has rules that take the claims of the peers into account. */
   #isReady = false
+  /** See `NodeClaims.pods`. */
+  #loadedPods: ReadonlyMap<string, string> = new Map()
   /** `OwnClaims.changes` as of the last update. */
   #tableChanges = 0
   #closed = false
@@ -250,6 +254,7 @@ export class DirectReturn implements Disposable {
       if (!isComplete) return await this.#apply()
     } else if (!isIdle) await this.#clear()
     this.#isReady = hasSynced
+    this.#loadedPods = services.length > 0 ? this.#routing.loadedPods() : new Map()
     this.#publish()
     if (this.#closed || isPreparing) return
     this.#paths.update((await this.#canRelay()) ? this.#relayedAddresses() : [], clientSide)
@@ -351,8 +356,10 @@ export class DirectReturn implements Disposable {
 
   #publish(): void {
     const buckets = this.#routing.claims.all()
+    // The manifests of hosts are edited one by one, so a backend that a peer does not list may well serve.
+    const pods = this.#options.isFailed ? undefined : this.#loadedPods
     if (this.#hasScanned)
-      this.#peers.publish({ isReady: this.#isReady, unroutable: this.#unroutable, buckets })
+      this.#peers.publish({ isReady: this.#isReady, unroutable: this.#unroutable, buckets, pods })
   }
 
   #hostAddresses(): ReadonlySet<string> {

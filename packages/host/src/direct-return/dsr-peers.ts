@@ -216,6 +216,12 @@ export class DsrPeers implements Disposable {
     return this.#isReady(name) && this.#isReachable(name) ? 'yes' : 'no'
   }
 
+  /** The Pods that the rules of a peer use for a port, as in `NodeClaims.pods`. Undefined if the peer does not publish them. */
+  podsOf(name: string, port: string): string | undefined {
+    const pods = this.#exchange?.peers.get(name)?.pods
+    return pods && (pods.get(port) ?? '')
+  }
+
   /** Whether a peer sends tunnelled replies on to their clients. */
   relays(name: string): boolean {
     return (

@@ -18,6 +18,8 @@ export interface DsrPort extends Target {
   /** The seed of the hash that assigns clients to buckets. */
   readonly seed: number
   readonly hasLocalPod: boolean
+  /** The Pods on all nodes that serve the port, even if they terminate; see `podIdOf`. DSR uses no other Pod. */
+  readonly serving: ReadonlySet<string>
   /**
    * With the policy Local, this node's Pods for a TCP port whose VIP another node announces. They take the connections that reach
    * this node directly, because a VIP moves faster than the rules that follow it.
@@ -63,6 +65,23 @@ const exceptions = {
     'UDP ports do not use DSR: the nodes reach each other by IPv6, where the tunnel cannot carry full-size datagrams',
 } as const
 
+/** Identifies a Pod within one port of a Service. */
+export const podIdOf = ({ address, port }: TargetEndpoint): string => `${address}:${port}`
+
+/** The Service and its slices, with every serving Pod as a ready endpoint that any node may use. */
+function withServingPods({ services, endpointSlices, ...snapshot }: Snapshot): Snapshot {
+  return {
+    ...snapshot,
+    services: services.map(one => ({ ...one, spec: { ...one.spec, externalTrafficPolicy: 'Cluster' } })),
+    endpointSlices: endpointSlices.map(slice => ({
+      ...slice,
+      endpoints: slice.endpoints
+        .filter(({ conditions }) => conditions.ready !== false || conditions.serving === true)
+        .map(endpoint => ({ ...endpoint, conditions: {} })),
+    })),
+  }
+}
+
 /** Whether a Service requests DSR. */
 export const isWanted = (service: Service, which: DsrServicesInput['which']): boolean =>
   service.spec.type === 'LoadBalancer' && (directReturnOf(service) ?? which === 'all')
@@ -102,6 +121,7 @@ function portsOf(
   // With the policy Local, only the Pods on the owner's node serve the address.
   const targets = served.flatMap(one => targetsOf(own, [one], announcers.get(one.address) ?? ''))
   const ownTargets = isLocal ? targetsOf(own, served, node) : []
+  const servingTargets = targetsOf(withServingPods(own), served, node)
   const ports = targets
     .filter(({ protocol }) => protocol !== 'sctp')
     .map((target): DsrPort => {
@@ -110,14 +130,14 @@ function portsOf(
       const endpoints = isWanted(service, which) && exceptionOf(target) === undefined ? target.endpoints : []
       const hasLocalPod = endpoints.some(endpoint => endpoint.node === node)
       const isStandby = protocol === 'tcp' && endpoints.length > 0 && !hasLocalPod
-      const standbyPods = isStandby
-        ? ownTargets.find(one => one.address === address && one.protocol === protocol && one.port === port)
-            ?.endpoints
-        : undefined
+      const isSamePort = (one: Target): boolean =>
+        one.address === address && one.protocol === protocol && one.port === port
+      const standbyPods = isStandby ? ownTargets.find(isSamePort)?.endpoints : undefined
       return {
         ...target,
         endpoints,
         hasLocalPod,
+        serving: new Set(servingTargets.find(isSamePort)?.endpoints.map(podIdOf)),
         ...(standbyPods?.length && { standbyPods }),
         key: portKeyOf(address, protocol, port),
         seed: seedOf(service, address),

@@ -1,8 +1,9 @@
 import { FakeClock } from '@carillon/runtime/testing'
-import { expect, it } from 'vitest'
+import { describe, expect, it } from 'vitest'
+import type { TargetEndpoint } from '../accept/targets.ts'
 import { type Buckets, bucketCount } from './buckets/bucket.ts'
 import { portKeyOf } from './buckets/own-claims.ts'
-import type { DsrPort } from './dsr-services.ts'
+import { type DsrPort, podIdOf } from './dsr-services.ts'
 import { type PeerView, Routing } from './routing.ts'
 import { type Mesh, meshOf } from './tunnels.ts'
 
@@ -13,7 +14,26 @@ const mesh = meshOf(new Map(Object.entries({ a: '192.168.1.1', b: '192.168.1.2' 
 
 /** Gives the port one Pod on each of the nodes. */
 function assignPods(routing: Routing, peers: PeerView, nodes: readonly string[]): void {
-  const endpoints = nodes.map((node, i) => ({ address: `10.244.${i}.5`, port: 80, node, far: node !== 'a' }))
+  assign(
+    routing,
+    peers,
+    nodes.map((node, i) => podOn(node, `10.244.${i}.5`)),
+  )
+}
+
+const podOn = (node: string, address: string): TargetEndpoint => ({
+  address,
+  port: 80,
+  node,
+  far: node !== 'a',
+})
+
+function assign(
+  routing: Routing,
+  peers: PeerView,
+  endpoints: readonly TargetEndpoint[],
+  terminating: readonly TargetEndpoint[] = [],
+): DsrPort {
   const port: DsrPort = {
     service: 'web',
     key,
@@ -23,9 +43,11 @@ function assignPods(routing: Routing, peers: PeerView, nodes: readonly string[])
     seed: 7,
     hasLocalPod: true,
     endpoints,
+    serving: new Set([...endpoints, ...terminating].map(podIdOf)),
   }
   const service = { key: 'web', isWanted: true, exception: undefined, ports: [port], announcers: new Map() }
   routing.assign({ mesh, services: [service], peers, takes: () => true, isFailed: undefined })
+  return port
 }
 
 /** Node `a`, whose Service has just been scaled up from `a` to `a` and `b`. */
@@ -37,6 +59,7 @@ async function scaledUp(exchangesClaims: boolean) {
     state: '',
     unconfirmed: [],
     takes: () => 'yes',
+    podsOf: () => undefined,
     relays: name => exchangesClaims && name === 'b',
     claimsOf: () => claims,
     counts: () => true,
@@ -91,6 +114,7 @@ it('switches the bucket table once after a node failure, and keeps the detours u
     state: 'up',
     unconfirmed: [],
     takes: () => 'yes',
+    podsOf: () => undefined,
     relays: () => true,
     claimsOf: () => claims,
     counts: () => true,
@@ -110,4 +134,52 @@ it('switches the bucket table once after a node failure, and keeps the detours u
   expect(switched?.detours).toEqual(before?.detours)
   expect(routing.switchTables(vips, proven)).toBeUndefined()
   expect(routing.rules(proven).get(address)?.detours[0]?.elements['first-hop'].size).toBe(0)
+})
+
+describe('in a rollout', () => {
+  const [old, fresh] = [podOn('b', '10.244.1.5'), podOn('b', '10.244.1.6')]
+  const peerWith = (role: 'yes' | 'lastResort', pods: string | undefined): PeerView => ({
+    state: role,
+    unconfirmed: [],
+    takes: () => role,
+    podsOf: () => pods,
+    relays: () => true,
+    claimsOf: () => undefined,
+    counts: () => true,
+  })
+
+  it.each([
+    ['the new Pod', podIdOf(fresh), [], true],
+    ['a terminating Pod that still serves', podIdOf(old), [old], true],
+    ['a deleted Pod', podIdOf(old), [], false],
+    ['a deleted Pod and the new Pod', `${podIdOf(old)} ${podIdOf(fresh)}`, [], false],
+    ['no Pod yet', '', [], false],
+  ] as const)('a peer whose rules have %s', (_, pods, terminating, isUsed) => {
+    for (const role of ['yes', 'lastResort'] as const) {
+      const routing = new Routing(new FakeClock())
+      const port = assign(routing, peerWith(role, pods), [fresh], terminating)
+      expect(routing.hasTable(port), role).toBe(isUsed)
+    }
+  })
+
+  it('an older peer without a speaker is used only while its Pods serve', () => {
+    const routing = new Routing(new FakeClock())
+    assign(routing, peerWith('yes', undefined), [old])
+    const absent = peerWith('lastResort', undefined)
+    expect(routing.hasTable(assign(routing, absent, [old]))).toBe(true)
+    expect(routing.hasTable(assign(routing, absent, [fresh]))).toBe(false)
+  })
+
+  it('this node keeps its previous Pod only while that Pod serves', () => {
+    const routing = new Routing(new FakeClock())
+    const own = podOn('a', '10.244.0.5')
+    const podsAfter = (endpoints: TargetEndpoint[], terminating: TargetEndpoint[]) => {
+      assign(routing, peerWith('yes', podIdOf(old)), endpoints, terminating)
+      routing.rules(() => [])
+      return routing.loadedPods().get(key)
+    }
+    expect(podsAfter([own, old], [])).toBe(podIdOf(own))
+    expect(podsAfter([old], [own])).toBe(podIdOf(own))
+    expect(podsAfter([old], [])).toBeUndefined()
+  })
 })

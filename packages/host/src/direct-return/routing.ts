@@ -5,7 +5,7 @@ import type { Buckets } from './buckets/bucket.ts'
 import { type BucketTable, BucketTables } from './buckets/bucket-table.ts'
 import { OwnClaims } from './buckets/own-claims.ts'
 import type { DsrPeers } from './dsr-peers.ts'
-import type { DsrPort, DsrService } from './dsr-services.ts'
+import { type DsrPort, type DsrService, podIdOf } from './dsr-services.ts'
 import { withoutCopiedClaims, withoutFailedNodes } from './failed-nodes.ts'
 import { type DetourRules, detourElements } from './rules/detour-rules.ts'
 import { DetourSlots } from './rules/detour-slots.ts'
@@ -13,7 +13,10 @@ import { type PortRouting, type VipRouting, type VipRules, vipRules } from './ru
 import type { Mesh } from './tunnels.ts'
 
 /** The part of `DsrPeers` that routing depends on. */
-export type PeerView = Pick<DsrPeers, 'state' | 'takes' | 'relays' | 'claimsOf' | 'counts' | 'unconfirmed'>
+export type PeerView = Pick<
+  DsrPeers,
+  'state' | 'takes' | 'podsOf' | 'relays' | 'claimsOf' | 'counts' | 'unconfirmed'
+>
 
 /** Inputs of `Routing.assign`. */
 export interface RoutingInput {
@@ -32,8 +35,10 @@ type ProvenFor = (address: string) => readonly string[]
 interface AssignedPort {
   readonly port: DsrPort
   readonly table: BucketTable | undefined
-  /** The Pods on this node, or its previous Pods if the node has none. */
+  /** The Pods on this node. If the node has none, its previous Pods for as long as they serve. */
   readonly lastPods: readonly TargetEndpoint[]
+  /** The Pods that the rules of each peer use, as far as this node knows. */
+  readonly podsByPeer: ReadonlyMap<string, readonly string[]>
   /** The values from which `table` was computed. */
   readonly inputs: readonly unknown[]
 }
@@ -56,6 +61,17 @@ export interface SwitchedTables {
 interface Vip {
   readonly announcer: string | undefined
   readonly ports: AssignedPort[]
+}
+
+function groupByNode(endpoints: readonly TargetEndpoint[]): ReadonlyMap<string, readonly TargetEndpoint[]> {
+  const byNode = new Map<string, TargetEndpoint[]>()
+  for (const endpoint of endpoints) {
+    const { node = '' } = endpoint
+    const others = byNode.get(node)
+    if (others) others.push(endpoint)
+    else byNode.set(node, [endpoint])
+  }
+  return byNode
 }
 
 /**
@@ -124,6 +140,15 @@ export class Routing {
   /** Whether DSR takes the new connections of a port. */
   hasTable(port: DsrPort): boolean {
     return this.#ports.get(port.key)?.table !== undefined
+  }
+
+  /** See `NodeClaims.pods`. Call it once the result of `rules` is in the kernel. */
+  loadedPods(): ReadonlyMap<string, string> {
+    const byPort = new Map<string, string>()
+    for (const { routing } of this.#rules.values())
+      for (const { port, table, pods } of routing.ports)
+        if (table && pods.length > 0) byPort.set(port.key, pods.map(podIdOf).join(' '))
+    return byPort
   }
 
   /** The peer that sends this node's replies for a VIP to clients, unless the direct path is proven. */
@@ -215,7 +240,7 @@ export class Routing {
     const { mesh } = this.#input as RoutingInput
     if (port.standbyPods && this.#isStandby(port, table))
       return { port, table, pods: port.standbyPods, isStandby: true }
-    // A node with an older table still sends connections for a removed Pod, as its kube-proxy would.
+    // A node with an older table still sends connections for a terminating Pod, as its kube-proxy would.
     const hasPods =
       this.claims.keptOf(port.key) !== 0n || port.endpoints.some(({ node }) => node === mesh.node)
     return { port, table, pods: hasPods ? lastPods : [] }
@@ -247,17 +272,30 @@ export class Routing {
     const known = this.#ports.get(key)
     const [port] = isFailed ? (withoutFailed([listed], isFailed) as readonly DsrPort[]) : [listed]
     const { endpoints } = port as DsrPort
-    const inputs = [listed, mesh, this.#peerState, takes(address), ...(port === listed ? [] : endpoints)]
+    const inputs: unknown[] = [listed, mesh, this.#peerState, takes(address)]
+    if (port !== listed) inputs.push(...endpoints)
+    for (const { node = '' } of endpoints) inputs.push(peers.podsOf(node, key))
     if (known && sameList(known.inputs, inputs)) return known
-    const weights = { yes: new Map<string, number>(), lastResort: new Map<string, number>(), no: new Map() }
-    for (const { node = '' } of endpoints) {
-      const isOwn = node === mesh.node && takes(address)
-      const counts = weights[isOwn ? 'yes' : mesh.peers.has(node) ? peers.takes(node, address) : 'no']
-      counts.set(node, (counts.get(node) ?? 0) + 1)
+
+    const isServing = (pod: string): boolean => listed.serving.has(pod)
+    const podsByNode = groupByNode(endpoints)
+    const podsByPeer = new Map<string, readonly string[]>()
+    const weights = { yes: new Map<string, number>(), lastResort: new Map<string, number>() }
+    for (const [node, pods] of podsByNode) {
+      if (node === mesh.node && takes(address)) weights.yes.set(node, pods.length)
+      const role = mesh.peers.has(node) ? peers.takes(node, address) : 'no'
+      if (role === 'no') continue
+
+      // A peer that does not publish its Pods is assumed to follow them while its speaker runs.
+      const assumed = role === 'yes' ? pods.map(podIdOf) : (known?.podsByPeer.get(node) ?? [])
+      const used = peers.podsOf(node, key)?.split(' ') ?? assumed
+      podsByPeer.set(node, used)
+      // A peer that is behind would translate to a deleted Pod, and conntrack would send each retransmission there too.
+      if (used.length > 0 && used.every(isServing)) weights[role].set(node, pods.length)
     }
+
     const table = this.#tables.of(weights.yes.size > 0 ? weights.yes : weights.lastResort)
-    const pods = endpoints.filter(({ node }) => node === mesh.node)
-    const lastPods = pods.length > 0 ? pods : (known?.lastPods ?? [])
-    return { port: port as DsrPort, table, lastPods, inputs }
+    const lastPods = podsByNode.get(mesh.node) ?? known?.lastPods.filter(pod => isServing(podIdOf(pod))) ?? []
+    return { port: port as DsrPort, table, lastPods, podsByPeer, inputs }
   }
 }

@@ -13,6 +13,11 @@ export interface NodeClaims {
   readonly unroutable: readonly string[]
   /** By port. */
   readonly buckets: ReadonlyMap<string, Buckets>
+  /**
+   * By port, the Pods to which the node's rules translate new connections, separated by spaces; see `podIdOf`. Undefined on a host
+   * outside Kubernetes, and for an older speaker.
+   */
+  readonly pods?: ReadonlyMap<string, string> | undefined
 }
 
 /** The last claims of a peer. */
@@ -32,12 +37,27 @@ export interface ClaimExchangeOptions {
 const hexBuckets = new RegExp(`^[0-9a-f]{1,${bucketCount / 4}}$`)
 const noClaims: Claims = new Map()
 
-/** The entries of `now` that differ from `before`. Removed ports have no buckets. */
-function changesOf(now: NodeClaims['buckets'], before: NodeClaims['buckets']): [string, Buckets][] {
+/** The entries of `now` that differ from `before`. A removed port has the value `none`. */
+function changesOf<Value>(
+  now: ReadonlyMap<string, Value>,
+  before: ReadonlyMap<string, Value> | undefined,
+  none: Value,
+): [string, Value][] {
   return [
-    ...[...now].filter(([port, buckets]) => before.get(port) !== buckets),
-    ...[...before.keys()].filter(port => !now.has(port)).map((port): [string, Buckets] => [port, 0n]),
+    ...[...now].filter(([port, value]) => before?.get(port) !== value),
+    ...[...(before?.keys() ?? [])]
+      .filter(port => !now.has(port))
+      .map((port): [string, Value] => [port, none]),
   ]
+}
+
+/** Applies the `pods` of a message. */
+function changedPods(changes: UnknownRecord, before: NodeClaims['pods']): NodeClaims['pods'] {
+  const pods = new Map(before)
+  for (const [port, text] of Object.entries(changes))
+    if (typeof text === 'string' && text !== '') pods.set(port, text)
+    else pods.delete(port)
+  return pods
 }
 
 /**
@@ -104,7 +124,8 @@ export class ClaimExchange implements Disposable {
     const isSame =
       before?.isReady === own.isReady &&
       before.unroutable.join() === own.unroutable.join() &&
-      sameMap(own.buckets, before.buckets)
+      sameMap(own.buckets, before.buckets) &&
+      sameMap(own.pods, before.pods)
     if (isSame) return
     this.#own = own
     this.#delivery.flush()
@@ -124,7 +145,7 @@ export class ClaimExchange implements Disposable {
     const own = this.#own
     if (!own || own === delivered) return undefined
     const isComplete = delivered === undefined
-    const changes = changesOf(own.buckets, delivered?.buckets ?? new Map())
+    const changes = changesOf(own.buckets, delivered?.buckets, 0n)
     const message = encodeMessage({
       says: 'claims',
       node: this.#options.node,
@@ -133,11 +154,12 @@ export class ClaimExchange implements Disposable {
       ready: own.isReady,
       unroutable: own.unroutable,
       buckets: Object.fromEntries(changes.map(([port, buckets]) => [port, buckets.toString(16)])),
+      pods: own.pods && Object.fromEntries(changesOf(own.pods, delivered?.pods, '')),
     })
     return { message, state: own }
   }
 
-  #receive({ node, complete, request, ready, unroutable, buckets }: UnknownRecord): void {
+  #receive({ node, complete, request, ready, unroutable, buckets, pods }: UnknownRecord): void {
     if (this.#closed || typeof node !== 'string' || !isRecord(buckets) || !Array.isArray(unroutable)) return
     const entries = Object.entries(buckets)
     if (!entries.every(([, hex]) => typeof hex === 'string' && hexBuckets.test(hex))) return
@@ -147,12 +169,13 @@ export class ClaimExchange implements Disposable {
     for (const [port, hex] of entries)
       if (hex === '0') now.delete(port)
       else now.set(port, BigInt(`0x${hex}`))
-    for (const [port, claimed] of changesOf(now, old)) this.#index(node, port, claimed)
+    for (const [port, claimed] of changesOf(now, old, 0n)) this.#index(node, port, claimed)
     this.#peers.set(node, {
       isCurrent: complete === true || before?.isCurrent === true,
       isReady: ready === true,
       unroutable: unroutable.filter(address => typeof address === 'string'),
       buckets: now,
+      ...(isRecord(pods) && { pods: changedPods(pods, complete === true ? undefined : before?.pods) }),
     })
     if (request === true) this.#restart([node])
     this.#options.changed()
