@@ -419,6 +419,12 @@ export class Layer2Announcer implements ClosableAnnouncer {
     }
   }
 
+  probeForConflicts(addresses: readonly string[]): void {
+    const owned = addresses.flatMap(address => this.#desired.get(address)?.owned ?? [])
+    for (const { entries } of this.#responders.values())
+      this.#followUps.probe(owned.flatMap(address => entries.get(address) ?? []))
+  }
+
   resolve(query: AddressQuery): Promise<readonly AddressAnswer[] | undefined> {
     return this.#addresses.resolve(query).catch(() => undefined)
   }

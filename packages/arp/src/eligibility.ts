@@ -3,12 +3,16 @@ import type { Layer2Settings } from './options.ts'
 
 type InterfaceSelection = Pick<Layer2Settings, 'interfaces' | 'excluded'>
 
+/** Carillon's tunnels for egress and DSR. They have no clients, whichever interfaces the options exclude. */
+const ownTunnels = /^carillon\d$/
+
 /** Why the options exclude an interface, as a phrase after its name; undefined when they do not. */
 export function exclusionReason(link: Link, settings: InterfaceSelection): string | undefined {
   if (settings.interfaces !== 'all' && !settings.interfaces.has(link.name))
     return "is not in the announcer's interface list"
   const match = settings.excluded.find(pattern => pattern.test(link.name))
   if (match) return `is excluded by ${match.source}`
+  if (ownTunnels.test(link.name)) return 'is a tunnel of Carillon'
   return link.loopback ? 'is the loopback' : undefined
 }
 

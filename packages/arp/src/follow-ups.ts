@@ -21,13 +21,15 @@ const once = { rounds: 1, intervalMs: 0, refreshMs: 0 }
 export class FollowUps {
   readonly #timers: Timers<object>
   readonly #announcements: BurstSender
-  readonly #probes: BurstSender | undefined
+  readonly #probes: BurstSender
+  readonly #probesAll: boolean
 
-  /** @param probe whether to probe for other hosts that use a newly announced address */
+  /** @param probe whether to probe for other hosts that use any newly announced address */
   constructor(clock: Clock, probe: boolean) {
     this.#timers = new Timers(clock)
     this.#announcements = new BurstSender(clock, once)
-    if (probe) this.#probes = new BurstSender(clock, once, ({ responder, owned }) => responder.probe(owned))
+    this.#probesAll = probe
+    this.#probes = new BurstSender(clock, once, ({ responder, owned }) => responder.probe(owned))
   }
 
   /** Schedules one more announcement of the interface's addresses for when the switch port starts forwarding. */
@@ -35,18 +37,25 @@ export class FollowUps {
     this.#timers.set(responder, portBlockedMs, () => this.#announcements.trigger(responder.entries.values()))
   }
 
-  /** Schedules conflict probes for newly announced addresses. */
+  /** Call with newly announced addresses. */
   added(added: Iterable<InterfaceAddress>): void {
-    const probes = this.#probes
-    const entries = probes ? [...added] : []
-    if (!probes || entries.length === 0) return
+    if (this.#probesAll) this.#scheduleProbes([...added])
+  }
+
+  /** Probes for other hosts that use these newly announced addresses, unless `added` has done so. */
+  probe(entries: readonly InterfaceAddress[]): void {
+    if (!this.#probesAll) this.#scheduleProbes(entries)
+  }
+
+  #scheduleProbes(entries: readonly InterfaceAddress[]): void {
+    if (entries.length === 0) return
     const kept = (entry: InterfaceAddress): boolean => entry.responder.entries.get(entry.owned) === entry
-    this.#timers.set(added, probeAfterMs, () => probes.trigger(entries.filter(kept)))
+    this.#timers.set(entries, probeAfterMs, () => this.#probes.trigger(entries.filter(kept)))
   }
 
   stop(): void {
     this.#timers.cancelAll()
     this.#announcements.stop()
-    this.#probes?.stop()
+    this.#probes.stop()
   }
 }

@@ -4,16 +4,16 @@ import { abbreviate } from './announcement-lines.ts'
 import { type Printer, paint } from './terminal.ts'
 
 type ServiceStatus = SpeakerStatus['services'][number]
-export type AddressVerdict = VipVerdict & { readonly address: string }
+export type AddressVerdict = NonNullable<ServiceStatus['verdicts']>[number]
 
-/** Each VIP once, although Services may share it. */
+/** Each VIP once, although Services may share it; and the verdicts that concern only one of those Services. */
 export function verdictsIn(
   services: readonly Pick<ServiceStatus, 'addresses' | 'verdicts'>[],
 ): readonly AddressVerdict[] {
   const all = services.flatMap(({ addresses, verdicts = [] }) =>
     verdicts.filter(({ address }) => addresses.includes(address)),
   )
-  return [...new Map(all.map(verdict => [verdict.address, verdict])).values()]
+  return [...new Map(all.map(verdict => [`${verdict.address} ${verdict.service ?? ''}`, verdict])).values()]
 }
 
 /** Undefined for a Service without an address, and in the status of an older speaker. */
@@ -48,10 +48,10 @@ export interface ProblemGroup {
 
 /** The problems, worst first. Messages that differ only in the VIP count as the same. */
 export function problemGroups(verdicts: Iterable<AddressVerdict>): readonly ProblemGroup[] {
-  const groups = new Map<string, { readonly verdict: VipVerdict; readonly addresses: string[] }>()
+  const groups = new Map<string, { readonly verdict: AddressVerdict; readonly addresses: string[] }>()
   for (const verdict of verdicts) {
     if (!isProblem(verdict)) continue
-    const key = `${verdict.state} ${verdict.message.replaceAll(verdict.address, '')}`
+    const key = `${verdict.service} ${verdict.state} ${verdict.message.replaceAll(verdict.address, '')}`
     const group = groups.get(key) ?? { verdict, addresses: [] }
     group.addresses.push(verdict.address)
     groups.set(key, group)
@@ -59,9 +59,9 @@ export function problemGroups(verdicts: Iterable<AddressVerdict>): readonly Prob
   return [...groups.values()]
     .sort((a, b) => verdictSeverity[b.verdict.state] - verdictSeverity[a.verdict.state])
     .map(({ verdict, addresses }) => {
-      const verb = addresses.length === 1 ? 'is' : 'are'
+      const verb = verdict.service || addresses.length === 1 ? 'is' : 'are'
       const state = verdict.state === 'unknown' ? 'in an unknown state' : verdict.state
-      return { verdict, addresses, subject: `${abbreviate(addresses)} ${verb} ${state}` }
+      return { verdict, addresses, subject: `${verdict.service ?? abbreviate(addresses)} ${verb} ${state}` }
     })
 }
 
@@ -82,4 +82,16 @@ export function verdictLines(
     return `${label}: ${subject}: ${message}; ${advice}`
   })
   return groups.length > maxLines ? [...lines, `and ${groups.length - maxLines} more problems`] : lines
+}
+
+/** One line for each hint, with the Services that it applies to. */
+export function hintLines(services: readonly ServiceStatus[]): readonly string[] {
+  const byHint = new Map<string, string[]>()
+  for (const { hint, namespace, name } of services) {
+    if (hint === undefined) continue
+    const names = byHint.get(hint) ?? []
+    names.push(`${namespace}/${name}`)
+    byHint.set(hint, names)
+  }
+  return Array.from(byHint, ([hint, names]) => `hint: ${abbreviate(names)}: ${hint}`)
 }

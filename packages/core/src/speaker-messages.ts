@@ -32,6 +32,9 @@ export const topics = {
   outcomes: 16 << 20,
   /** The hash buckets in which a node has connections, for direct server return. Handled in `@carillon/host`. */
   claims: 16 << 20,
+  /** Request and response for a probe of the API server or of kube-proxy. Handled in `@carillon/kubernetes`. */
+  probeRequest: 4096,
+  probeResult: 4096,
   /** Request and response for a node's state, shown on the dashboard. Handled in `@carillon/speaker`. */
   ask: 65_536,
   report: 65_536,

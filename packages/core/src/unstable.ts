@@ -24,4 +24,5 @@ export { type Outcome, type Outcomes, severity } from './speaker/reports/outcome
 export { describeFailure } from './speaker/reports/owner-failure.ts'
 export { type NodeReport, peerAddress, type SessionReport } from './speaker/reports/peer-report.ts'
 export { PoolGauges } from './speaker/reports/pool-gauges.ts'
+export { findServiceMistakes, type ServiceMistake } from './speaker/reports/verdicts/service-mistakes.ts'
 export { verdictSeverity, worstVerdict } from './speaker/reports/verdicts/verdict.ts'

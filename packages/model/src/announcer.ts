@@ -268,6 +268,11 @@ export interface Announcer extends AnnouncerRole, AsyncDisposable {
    */
   recheckConflicts?(addresses: readonly string[]): void
   /**
+   * Called in Kubernetes for addresses of the last `announce` that had no owner before. The announcer probes once for other devices
+   * that use them, and reports those as conflicts. Never throws.
+   */
+  probeForConflicts?(addresses: readonly string[]): void
+  /**
    * Probes an address as a client would, without changing the kernel's neighbour table. Resolves to every MAC
    * address that replies, or to undefined if there is no interface to probe on. Never rejects.
    */

@@ -53,6 +53,7 @@ export interface AnnouncerProcedures {
   prepareShutdown(): void
   prepare(): Promise<void>
   reannounce(): void
+  probeForConflicts(addresses: readonly string[]): void
   recheckConflicts(addresses: readonly string[]): void
   resolve(query: AddressQuery): Promise<readonly AddressAnswer[] | undefined>
   close(): Promise<void>

@@ -236,6 +236,10 @@ export class RemoteAnnouncer implements ForwardedAnnouncer, StatusLookup, Accept
     this.#channel?.tell('reannounce')
   }
 
+  probeForConflicts(addresses: readonly string[]): void {
+    this.#channel?.tell('probeForConflicts', addresses)
+  }
+
   recheckConflicts(addresses: readonly string[]): void {
     this.#channel?.tell('recheckConflicts', addresses)
   }

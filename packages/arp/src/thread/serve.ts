@@ -145,6 +145,7 @@ export function serve(port: ThreadPort, host: NetworkThreadHost): void {
     // Pending withdrawals come first, so that those addresses are not announced.
     reannounce: () => queue.whenEmpty(() => announcer?.reannounce()),
     recheckConflicts: addresses => announcer?.recheckConflicts(addresses),
+    probeForConflicts: addresses => queue.whenEmpty(() => announcer?.probeForConflicts(addresses)),
     resolve: async query => announcer?.resolve(query),
     close: async () => {
       unwatchMembers()

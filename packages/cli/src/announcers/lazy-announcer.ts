@@ -120,6 +120,10 @@ class LazyAnnouncer implements Delegated {
     this.#announcer?.reannounce?.()
   }
 
+  probeForConflicts(addresses: readonly string[]): void {
+    this.#announcer?.probeForConflicts?.(addresses)
+  }
+
   recheckConflicts(addresses: readonly string[]): void {
     this.#announcer?.recheckConflicts?.(addresses)
   }

@@ -9,6 +9,7 @@ import { faultText } from '../faults.ts'
 import { byOwner } from '../placements.ts'
 import { groupName, serviceName } from '../service-name.ts'
 import { sessionLine } from '../sessions.ts'
+import { apiOutage, apiOutageAdvice } from '../source-failure.ts'
 import { type Printer, paint } from '../terminal.ts'
 import { paintedVerdict } from '../verdict-lines.ts'
 import { findServices } from './where.ts'
@@ -47,6 +48,9 @@ export async function explain(what: string, options: QueryOptions, terminal: Pri
         : `: ${verdict.message}; ${verdict.advice}`
     line('Verdict', `${which}${paintedVerdict(verdict, terminal)}${detail}`)
   }
+  if (service.hint) line('Hint', service.hint)
+  const outage = apiOutage(status)
+  if (outage) line('API server', paint(terminal, 'yellow', `${outage}; ${apiOutageAdvice}`))
   line(
     'State',
     service.reason ? `${service.state}, ${service.reason.code}: ${service.reason.message}` : service.state,

@@ -9,9 +9,17 @@ import { membershipLines } from '../membership-lines.ts'
 import { byOwner } from '../placements.ts'
 import { groupName, serviceName } from '../service-name.ts'
 import { sessionTable } from '../sessions.ts'
+import { apiOutage, apiOutageAdvice } from '../source-failure.ts'
 import { type Printer, paint, table } from '../terminal.ts'
 import { ago, duration } from '../time.ts'
-import { isProblem, paintedVerdict, verdictLines, verdictOf, verdictsIn } from '../verdict-lines.ts'
+import {
+  hintLines,
+  isProblem,
+  paintedVerdict,
+  verdictLines,
+  verdictOf,
+  verdictsIn,
+} from '../verdict-lines.ts'
 import { problemLines } from './problems.ts'
 
 /** `carillon status`: 0 if a configuration is active, 1 otherwise. With `check`, also 1 if a VIP has a problem. */
@@ -32,7 +40,10 @@ function show(current: SpeakerStatus, terminal: Printer): void {
     `${paint(terminal, 'bold', current.node)}  carillon ${current.version}, up ${current.upMs === undefined ? ago(current.startedAt, current.now) : duration(current.upMs)}, ` +
       `configuration ${current.configuration}, ${alive} of ${current.members.length} members alive`,
   )
+  const outage = apiOutage(current)
+  if (outage) terminal.print(`${paint(terminal, 'yellow', 'warning')}: ${outage}; ${apiOutageAdvice}`)
   for (const line of verdictLines(current.services, current, terminal)) terminal.print(line)
+  for (const line of hintLines(current.services)) terminal.print(line)
   for (const line of faultLines(current, terminal)) terminal.print(line)
   for (const line of membershipLines(current, terminal)) terminal.print(line)
   for (const line of problemLines(current.problems, terminal)) terminal.print(line)

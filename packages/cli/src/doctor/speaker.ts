@@ -1,6 +1,7 @@
 import type { SpeakerStatus } from '@carillon/core'
 import { oftenRemoved } from '@carillon/host/unstable'
 import { expectedReasons } from '../eligibility-lines.ts'
+import { apiOutage, apiOutageAdvice } from '../source-failure.ts'
 import { problemGroups, verdictsIn } from '../verdict-lines.ts'
 import { type Finding, findingsOf, type Result } from './finding.ts'
 
@@ -27,7 +28,9 @@ export function checkSpeaker(status: SpeakerStatus | undefined): readonly Findin
   const problems = problemGroups(verdictsIn(status.services)).filter(
     ({ verdict }) => !local.has(verdict.message),
   )
+  const outage = apiOutage(status)
   return [
+    ...(outage ? [finding('API server', 'warning', outage, apiOutageAdvice)] : []),
     // An error would change the exit code, which is about this host. The cause of a verdict may be elsewhere.
     ...problems.map(({ subject, verdict: { message, advice } }) =>
       finding('', 'warning', `${subject}: ${message}`, advice),

@@ -128,6 +128,8 @@ export interface SpeakerOptions {
   readonly maxReportingMembers?: number
   /** Unstable: the layer 2 VIPs that this node may not hold even if it is elected, as for lack of a lease. Call `replan` after a change. */
   readonly barred?: () => ReadonlySet<string>
+  /** Unstable: owners that override the election, by VIP, while the source is known to be stale. Call `replan` after a change. */
+  readonly knownOwners?: () => ReadonlyMap<string, string> | undefined
   /** Unstable: the VIPs that use layer 2 only by default. Outside the nodes' subnets, they are judged by their BGP routes. */
   readonly impliedLayer2?: () => ImpliedLayer2
   /** Unstable: decides when `addresses:affirmed` is emitted. */

@@ -180,6 +180,12 @@ export class AnnouncerRunner implements AsyncDisposable {
     this.#attempt('check its conflicts again', () => this.announcer.recheckConflicts?.(own))
   }
 
+  /** See `Announcer.probeForConflicts`. */
+  probeForConflicts(addresses: readonly string[]): void {
+    if (addresses.length === 0) return
+    this.#attempt('probe for conflicts', () => this.announcer.probeForConflicts?.(addresses))
+  }
+
   /** See `Announcer.reannounce`. */
   reannounce(): void {
     this.#attempt('announce its addresses again', () => this.announcer.reannounce?.())

@@ -182,6 +182,7 @@ export class AnnouncerSet implements AsyncDisposable {
     const { failoverLog, changed } = this.#context
     const stopsProbing = this.#probesFirst && !probesFirst
     this.#probesFirst = probesFirst
+    const previous = this.#plan
     this.#plan = plan
     this.#options.delivery?.setPlan?.(plan)
     const barred = this.#options.barred?.() ?? noAddresses
@@ -216,6 +217,7 @@ export class AnnouncerSet implements AsyncDisposable {
       isChanged = true
       const { removed, added } = diffLists(before, runner.desired)
       failoverLog.applied(runner.announcer.name, removed.filter(isForThisNode), added.filter(isForThisNode))
+      this.#probeNewVips(runner, added, previous)
       for (const advertisement of [...removed, ...added])
         for (const address of addressesBehind(advertisement, plan)) affected.add(address)
     }
@@ -223,6 +225,13 @@ export class AnnouncerSet implements AsyncDisposable {
     // The configuration may have added or removed peers.
     this.#retention?.update()
     if (isChanged) changed([...affected])
+  }
+
+  /** In Kubernetes, a controller picks the IP, so no person has checked that it is free. A failover needs no probe. */
+  #probeNewVips(runner: AnnouncerRunner, added: readonly Advertisement[], previous: Plan | undefined): void {
+    if (!previous || this.#options.assignments !== 'adopt') return
+    const addresses = added.map(({ address }) => address)
+    runner.probeForConflicts(addresses.filter(address => previous.addresses.get(address)?.node === undefined))
   }
 
   /** The VIPs behind an address or prefix that an announcer reports on. */

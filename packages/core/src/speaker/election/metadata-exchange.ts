@@ -1,7 +1,7 @@
 import type { ClassOptions, Config, L2Ad, LabelMap } from '@carillon/model'
 import { matchesAny, type NodeConditions, type NodeMetadata, type PlanInputs } from '@carillon/model'
 import { dutyOf, protocolVersions, sameInability, type VipSpecs } from '@carillon/model/unstable'
-import type { Clock, Logger, Membership, Winner } from '@carillon/runtime'
+import type { Clock, Logger, Membership } from '@carillon/runtime'
 import { sameList, sleep } from '@carillon/runtime/unstable'
 import type { ListRevision } from '../../source/list-revision.ts'
 import type { SourceList } from '../../source/source.ts'
@@ -157,16 +157,14 @@ export class MetadataExchange {
   successorsAmong(
     peersAhead: ReadonlySet<string>,
     context: Omit<ElectionContext, 'inabilities' | 'rules'>,
-  ): ReadonlyMap<string, Winner> {
+  ): ReadonlyMap<string, string> {
     const { node, peers } = this.#options
     const complete = { ...context, inabilities: this.#conditions, rules: peers.protocolVersion }
-    const successors = new Map<string, Winner>()
+    const successors = new Map<string, string>()
     for (const [name, { knows }] of peers.metadataByNode()) {
       if (!peersAhead.has(name)) continue
       const winners = this.#configs.winnersOf(name, knows, complete, new Set([node])) ?? []
-      // A successor outranks a sticky owner too.
-      for (const [address, winner] of winners)
-        successors.set(address, { node: winner.node, score: Number.POSITIVE_INFINITY, head: -1 })
+      for (const [address, winner] of winners) successors.set(address, winner.node)
     }
     return successors
   }

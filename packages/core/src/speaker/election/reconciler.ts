@@ -301,17 +301,29 @@ export class Reconciler implements Disposable {
     return this.#isPlanComplete ? (this.#plan?.addresses.get(address)?.services ?? []) : undefined
   }
 
-  /** Adds the owners among the peers that have received an edit before this node. */
+  /** Adds the owners among the peers that have received a change before this node. */
   #rivalsWithPeersAhead(context: Omit<ElectionContext, 'inabilities' | 'rules'>): Pick<PlanInputs, 'rivals'> {
-    if (!this.#stickyOwners && !this.isStopping) return {}
-    const peersAhead = this.#rollout.peersAhead(this.#divergentNodes)
-    if (this.isStopping && peersAhead.size > 0) {
-      const successors = this.#metadata.successorsAmong(peersAhead, context)
-      return { rivals: new Map([...(this.#rivals ?? []), ...successors]) }
+    const owners = this.#options.knownOwners?.() ?? this.#successors(context)
+    if (owners) {
+      const rivals = new Map(this.#rivals)
+      // Such an owner outranks a sticky owner too.
+      for (const [address, node] of owners)
+        rivals.set(address, { node, score: Number.POSITIVE_INFINITY, head: -1 })
+      return { rivals }
     }
+
     if (!this.#stickyOwners) return {}
+    const peersAhead = this.#rollout.peersAhead(this.#divergentNodes)
     const rivals = this.#earlyOwners.addTo(this.#rivals, this.#stickyOwners.byAddress, this.#plan, peersAhead)
     return rivals ? { rivals } : {}
+  }
+
+  #successors(
+    context: Omit<ElectionContext, 'inabilities' | 'rules'>,
+  ): ReadonlyMap<string, string> | undefined {
+    if (!this.isStopping) return undefined
+    const peersAhead = this.#rollout.peersAhead(this.#divergentNodes)
+    return peersAhead.size > 0 ? this.#metadata.successorsAmong(peersAhead, context) : undefined
   }
 
   /**

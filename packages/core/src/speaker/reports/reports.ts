@@ -21,6 +21,7 @@ import { pendingReason } from './pending-reason.ts'
 import { PreferredHosts } from './preferred-hosts.ts'
 import { SpeakerMetrics } from './speaker-metrics.ts'
 import type { StatusParts } from './status.ts'
+import { findServiceMistakes, type ServiceMistake } from './verdicts/service-mistakes.ts'
 import { Verdicts } from './verdicts/verdicts.ts'
 
 interface ReportsContext {
@@ -221,12 +222,18 @@ export class Reports implements Disposable {
       faults: this.faultMonitor.faults,
       owners: this.owners,
       verdicts: () => this.verdicts.all,
+      mistakes: assignments === 'adopt' ? () => this.#mistakes() : undefined,
       isCutOff: inputs.rejoin.policy.isIsolated && !announcers.vips.isAnyVerified,
       events: journal.history.list(),
       ineligibleReasonsOf: (name, member) => this.eligibility.reasonsFor(name, member),
       whyPending: assignments === 'adopt' ? whyPending : undefined,
       of,
     }
+  }
+
+  #mistakes(): ReadonlyMap<string, ServiceMistake> {
+    const plan = this.#active?.plan
+    return plan ? findServiceMistakes(plan, this.#options.source.current()) : new Map()
   }
 
   [Symbol.dispose](): void {

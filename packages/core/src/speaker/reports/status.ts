@@ -18,7 +18,8 @@ import { type AddressFault, type FaultReport, faultReport } from './faults/fault
 import type { Faults } from './faults/faults.ts'
 import type { SpeakerEvent } from './history.ts'
 import type { OwnerTracker } from './owner-tracker.ts'
-import type { VipVerdict } from './verdicts/verdict.ts'
+import type { ServiceMistake } from './verdicts/service-mistakes.ts'
+import { type VipVerdict, verdictSeverity } from './verdicts/verdict.ts'
 
 /** The status of a speaker and its cluster; `carillon status --json`, `/api/v1/status`. Dates are ISO 8601. */
 export interface SpeakerStatus {
@@ -127,8 +128,13 @@ export interface SilentStatus extends SilentNode {
 export type ServiceStatus = Omit<PlanDocument['services'][number], 'silent'> &
   OwnerStatus & {
     readonly silent: readonly SilentStatus[]
-    /** What clients get, for each of `addresses`. Absent in the status of older speakers. */
-    readonly verdicts?: readonly (VipVerdict & { readonly address: string })[]
+    /**
+     * What clients get, for each of `addresses`. `service` is set if the cause lies in this Service, and not in its VIP. Absent in the
+     * status of older speakers.
+     */
+    readonly verdicts?: readonly (VipVerdict & { readonly address: string; readonly service?: string })[]
+    /** A probable mistake that Carillon cannot confirm, with advice. */
+    readonly hint?: string
     /** The nodes in `announcements` that did not report what they really announce. Only in the status of selected Services. */
     readonly unconfirmed?: readonly string[]
     /**
@@ -203,6 +209,8 @@ export interface StatusParts {
   readonly plan: Plan | undefined
   readonly problems: readonly Problem[]
   readonly faults: Faults
+  /** By Service. Absent outside Kubernetes. */
+  readonly mistakes?: (() => ReadonlyMap<string, ServiceMistake>) | undefined
   readonly owners: OwnerTracker
   readonly verdicts: () => ReadonlyMap<string, VipVerdict>
   readonly isCutOff: boolean
@@ -279,9 +287,14 @@ function servicesOf(parts: StatusParts): readonly ServiceStatus[] {
   const detail = detailAdder(parts)
   const selected = select(plan, of)
   const verdicts = selected.length > 0 ? parts.verdicts() : undefined
-  const verdictOf = (address: string): NonNullable<ServiceStatus['verdicts']> => {
+  const mistakes = selected.length > 0 ? parts.mistakes?.() : undefined
+  const verdictOf = (address: string, service: string): NonNullable<ServiceStatus['verdicts']> => {
     const verdict = verdicts?.get(address)
-    return verdict ? [{ address, ...verdict }] : []
+    if (!verdict) return []
+    const mistake = mistakes?.get(service)
+    if (!mistake || mistake.state === 'hint') return [{ address, ...verdict }]
+    if (verdictSeverity[verdict.state] >= verdictSeverity[mistake.state]) return [{ address, ...verdict }]
+    return [{ address, service, ...mistake, nodes: mistake.state === 'down' ? [] : verdict.nodes }]
   }
   const all = [...plan.nodes.keys()].sort(compareText)
   const complete = of !== undefined || selected.length * all.length <= maxVerdicts
@@ -301,6 +314,7 @@ function servicesOf(parts: StatusParts): readonly ServiceStatus[] {
     })
     const { addresses: _, ...first } = (placements.find(entry => entry.owner !== null) ??
       placements[0]) as (typeof placements)[number]
+    const mistake = mistakes?.get(service.key)
     const described = describeService(service, nodes)
     // `whyPending` allocates all Services, so it runs only for a query about specific Services.
     const needsReason = of !== undefined && described.reason?.code === 'noIPAllocated'
@@ -310,7 +324,8 @@ function servicesOf(parts: StatusParts): readonly ServiceStatus[] {
       ...(service.syncGroup !== undefined && { syncGroup: service.syncGroup }),
       reason,
       silent: described.silent.map(entry => detail(entry, described.addresses)),
-      verdicts: service.addresses.flatMap(verdictOf),
+      verdicts: service.addresses.flatMap(address => verdictOf(address, service.key)),
+      ...(mistake?.state === 'hint' && { hint: `${mistake.message}; ${mistake.advice}` }),
       ...first,
       ...(placements.length > 1 && { placements }),
     }

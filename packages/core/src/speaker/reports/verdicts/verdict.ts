@@ -28,6 +28,8 @@ export interface VipVerdict {
     | 'isolated'
     | 'notReported'
     | 'lastNode'
+    | 'noEndpoints'
+    | 'unknownTargetPort'
   /** The cause as a sentence. Empty with `serving`. */
   readonly message: string
   /** What to do. Empty with `serving`. */
