@@ -4,14 +4,12 @@ import { type AlertContext, findAlerts } from './alerts.ts'
 
 const nothing: AlertContext = {
   node: 'a',
-  now: new Date('2026-01-01T00:10:00Z'),
   problems: [],
   source: undefined,
   unserved: [],
   nodes: [],
   sessions: [],
   pools: [],
-  events: [],
 }
 
 const node = (name: string, fields: Partial<NodeRow> = {}): NodeRow => ({
@@ -130,7 +128,9 @@ it('reports nodes, errors first', () => {
   ])
 })
 
-it('reports the API server, problems, conflicts, sessions and full pools', () => {
+it('reports dead VIPs first, and then the API server, problems, sessions and full pools', () => {
+  const verdict = { state: 'down', cause: 'healthCheck', message: 'x', advice: 'y', nodes: [] } as const
+  const deadVip = { verdict, addresses: ['10.0.0.9'], subject: '10.0.0.9 is down' }
   const session = {
     peer: 'tor-1',
     at: '10.0.0.1',
@@ -146,20 +146,7 @@ it('reports the API server, problems, conflicts, sessions and full pools', () =>
         { severity: 'error', kind: 'IPAddressPool', name: 'p', field: 'spec.addresses', message: 'wrong' },
         { severity: 'warning', kind: 'BGPPeer', name: 'q', field: '', message: 'odd' },
       ],
-      events: [
-        {
-          at: '2026-01-01T00:09:00Z',
-          type: 'addressConflict',
-          message: 'x uses 10.0.0.9',
-          address: '10.0.0.9',
-        },
-        {
-          at: '2025-12-31T00:09:00Z',
-          type: 'addressConflict',
-          message: 'y uses 10.0.0.8',
-          address: '10.0.0.8',
-        },
-      ],
+      vipProblems: [deadVip],
       sessions: [
         { node: 'a', ...session },
         { node: 'b', ...session },
@@ -171,9 +158,9 @@ it('reports the API server, problems, conflicts, sessions and full pools', () =>
       ],
     }),
   ).toEqual([
+    ['error', '10.0.0.9 is down'],
     ['error', 'The API server is unreachable'],
     ['error', 'IPAddressPool p'],
-    ['error', 'Two devices use 10.0.0.9'],
     ['error', '2 sessions with tor-1 are down'],
     ['warning', 'BGPPeer q'],
     ['warning', 'Pool full is full'],
@@ -193,13 +180,7 @@ it('groups the addresses that a node does not answer for, and reports a conflict
       since: '',
     }) as const
   const faults = [fault('10.0.0.1', 'silent'), fault('10.0.0.2', 'silent'), fault('10.0.0.3', 'conflict')]
-  const event = {
-    type: 'addressConflict',
-    at: '2026-01-01T00:09:00Z',
-    address: '10.0.0.3',
-    message: '',
-  } as const
-  expect(found({ faults: [...faults, fault('10.0.0.4', 'unannounced')], events: [event] })).toEqual([
+  expect(found({ faults: [...faults, fault('10.0.0.4', 'unannounced')] })).toEqual([
     ['error', 'a does not answer for 2 addresses'],
     ['error', 'Another device uses 10.0.0.3'],
   ])

@@ -1,21 +1,15 @@
-import type { AddressFault, IneligibleReason, SpeakerEvent, SpeakerStatus } from '@carillon/core'
+import type { AddressFault, IneligibleReason, SpeakerStatus } from '@carillon/core'
 import { type Problem, reasonText } from '@carillon/model'
 import type { Alert, NodeRow, PoolRow, SessionRow } from '@carillon/web'
 import { abbreviate } from '../announcement-lines.ts'
+import type { SourceFailure } from '../source-failure.ts'
 import type { ProblemGroup } from '../verdict-lines.ts'
 import type { Unserved } from './address-table.ts'
-
-/** Why the source is out of date, and since when. */
-export interface SourceFailure {
-  readonly since: string
-  readonly message: string
-}
 
 /** State that is checked for problems. */
 export interface AlertContext {
   /** Name of this node. */
   readonly node: string
-  readonly now: Date
   readonly problems: readonly Problem[]
   readonly source: SourceFailure | undefined
   readonly unserved: readonly Unserved[]
@@ -26,14 +20,10 @@ export interface AlertContext {
   readonly nodes: readonly NodeRow[]
   readonly sessions: readonly SessionRow[]
   readonly pools: readonly PoolRow[]
-  readonly events: readonly SpeakerEvent[]
 }
 
 /** Maximum number of alerts of one kind to list individually; the rest are counted. */
 const maxListed = 40
-
-/** How long an address conflict is shown, in milliseconds. */
-const conflictMs = 600_000
 
 /** The highest normal health score. */
 const normalHealthScore = 2
@@ -405,41 +395,18 @@ function* faultAlerts({ faults = [] }: AlertContext): Iterable<Alert> {
   )
 }
 
-/** Recent address conflicts that have ended. */
-function* conflictAlerts({ events, now, faults = [] }: AlertContext): Iterable<Alert> {
-  const present = new Set(faults.flatMap(({ code, address }) => (code === 'conflict' ? address : [])))
-  const recent = events.filter(
-    ({ type, at, address = '' }) =>
-      type === 'addressConflict' && now.getTime() - Date.parse(at) < conflictMs && !present.has(address),
-  )
-  yield* grouped(
-    recent,
-    ({ message }) => message,
-    ([{ address = '', message }, ...more]) => ({
-      id: `conflict ${message}`,
-      severity: 'error',
-      title: `Two devices use ${address}`,
-      detail: message,
-      advice: 'If the conflict persists, "carillon status" shows the other device and what to do.',
-      search: address,
-      count: more.length + 1,
-    }),
-  )
-}
-
-/** Everything that needs attention, errors first. */
+/** Everything that needs attention: errors first, and among them the VIPs that serve no client. */
 export function findAlerts(context: AlertContext): readonly Alert[] {
   const all = [
-    sourceAlerts,
     isolationAlerts,
     verdictAlerts,
-    problemAlerts,
+    serviceAlerts,
     faultAlerts,
-    conflictAlerts,
+    sourceAlerts,
+    problemAlerts,
     nodeAlerts,
     healthCheckAlerts,
     missingSpeakerAlerts,
-    serviceAlerts,
     sessionAlerts,
     poolAlerts,
   ].flatMap(of => [...of(context)])

@@ -11,9 +11,10 @@ import type {
   Parts,
   PartsEvent,
 } from '@carillon/web'
+import type { SourceFailure } from '../source-failure.ts'
 import { problemGroups } from '../verdict-lines.ts'
 import { AddressTable } from './address-table.ts'
-import { findAlerts, type SourceFailure } from './alerts.ts'
+import { findAlerts } from './alerts.ts'
 import { EventLog, eventText } from './event-log.ts'
 import { EventStream } from './event-stream.ts'
 import { explanation, successions } from './explanation.ts'
@@ -157,8 +158,8 @@ export class Feed implements Disposable {
   }
 
   #collectParts(): Parts {
-    const { speaker, gossip, reports, timeline, trouble, clock } = this.#options
-    const { node, version, startedAt, configuration, members, pools, problems, events, faults, cutOff } =
+    const { speaker, gossip, reports, timeline, trouble } = this.#options
+    const { node, version, startedAt, configuration, members, pools, problems, faults, cutOff } =
       speaker.overview()
     const standing = gossip?.standing() ?? 'confirmed'
     const { owned, totals, unserved } = this.#table
@@ -166,7 +167,6 @@ export class Feed implements Disposable {
     const sessions = sessionRows(nodes)
     const found: readonly Alert[] = findAlerts({
       node,
-      now: clock.date(),
       problems,
       source: trouble?.(),
       unserved,
@@ -178,7 +178,6 @@ export class Feed implements Disposable {
       nodes,
       sessions,
       pools,
-      events,
     })
     const areGenerated = pools.length > 0 && pools.every(({ name }) => isGeneratedPool(name))
     return {

@@ -1,7 +1,7 @@
 import { randomBytes } from 'node:crypto'
 import { systemClock } from '@carillon/runtime'
 import type { SpeakerNode } from '@carillon/speaker/unstable'
-import type { SourceFailure } from './alerts.ts'
+import type { SourceFailure } from '../source-failure.ts'
 import { Feed } from './feed.ts'
 import type { Timeline } from './timeline.ts'
 

@@ -24,6 +24,21 @@ export class Kubectl {
     })
   }
 
+  /**
+   * Runs a command in the default container of a Pod. Exit code 1 with output is a result, as that of `doctor`. Throws `KUBECTL_FAILED`
+   * for any other failure.
+   */
+  exec(namespace: string, pod: string, command: readonly string[]): Promise<{ output: string; code: 0 | 1 }> {
+    const words = [...this.#flags, 'exec', '--namespace', namespace, pod, '--', ...command]
+    return new Promise((resolve, reject) => {
+      execFile('kubectl', words, { maxBuffer }, (error, output, stderr) => {
+        if (!error) resolve({ output, code: 0 })
+        else if (error.code === 1 && output !== '') resolve({ output, code: 1 })
+        else reject(failed(stderr || error.message))
+      })
+    })
+  }
+
   /** Streams its output until it ends or the signal is aborted. Throws `KUBECTL_FAILED` with its error message. */
   async *stream(signal: AbortSignal, ...args: readonly string[]): AsyncGenerator<Uint8Array> {
     const child = spawn('kubectl', [...this.#flags, ...args], {

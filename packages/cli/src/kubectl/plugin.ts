@@ -1,17 +1,27 @@
 import type { Command as Parser } from 'commander'
-import { type Action, addCommands } from '../command-line/command.ts'
+import { type Action, addCommands, type Command } from '../command-line/command.ts'
+import { jsonFlag } from '../command-line/flags/shared.ts'
 import { emptyCommandLine, invoke } from '../command-line/invoke.ts'
 import { queryCommands } from '../command-line/queries.ts'
 import type { Printer, Terminal } from '../terminal.ts'
-import { podEvents, podFlags, podSpeaker } from './pod-client.ts'
+import { podDoctor, podEvents, podFlags, podSpeaker } from './pod-client.ts'
 
 const queries = queryCommands({ flags: podFlags, getStatus: podSpeaker, listen: podEvents, onHost: false })
+
+const { podPort: _, ...execFlags } = podFlags
+
+const doctor: Command = {
+  name: 'doctor',
+  summary: "Check a speaker's node for common problems; needs permission to exec into its Pod",
+  flags: { ...execFlags, ...jsonFlag },
+  run: podDoctor,
+}
 
 function commandLine(terminal: Printer, act: (action: Action) => void): Parser {
   const root = emptyCommandLine('kubectl-carillon', 'kubectl carillon', terminal)
     .usage('[options] [command]')
     .description('Queries a Carillon speaker in the cluster through the API server. Read-only.')
-  addCommands(root, queries, terminal, act)
+  addCommands(root, [...queries, doctor], terminal, act)
   return root
 }
 

@@ -3,6 +3,7 @@ import { CarillonError, type Endpoint, formatEndpoint } from '@carillon/runtime'
 import { fetchStatus, type GetStatus, statusPath } from '../client.ts'
 import type { Options } from '../command-line/flags/flag.ts'
 import { eventsAt, eventsPath, type FollowEvents, readEvents } from '../follow-events.ts'
+import type { Printer } from '../terminal.ts'
 import { Kubectl } from './kubectl.ts'
 import { chooseSpeaker, openPort, type Pod } from './speaker-pod.ts'
 
@@ -75,9 +76,21 @@ export function podEvents(options: PodOptions): FollowEvents {
 /** How a speaker is reached: by a proxy path of the API server, or by a forwarded port. */
 type Route = { readonly pod: string; readonly base: string } | Endpoint
 
-/** A forwarded port stays open until the signal is aborted. */
-async function findRoute(kubectl: Kubectl, options: PodOptions, signal?: AbortSignal): Promise<Route> {
-  const { namespace, selector, node } = options
+/** Runs `carillon doctor` in a speaker Pod, because it examines the node. Throws `NO_SPEAKER` or `KUBECTL_FAILED`. */
+export async function podDoctor(
+  options: PodOptions & { readonly json?: boolean },
+  terminal: Printer,
+): Promise<number> {
+  const kubectl = new Kubectl(flagsOf(options))
+  const { metadata } = await findPod(kubectl, options)
+  const command = ['carillon', 'doctor', ...(options.json ? ['--json'] : [])]
+  const { output, code } = await kubectl.exec(options.namespace, metadata.name, command)
+  if (options.json) terminal.json(JSON.parse(output))
+  else terminal.print(output.trimEnd().split('\n'))
+  return code
+}
+
+async function findPod(kubectl: Kubectl, { namespace, selector, node }: PodOptions): Promise<Pod> {
   const text = await kubectl.run(
     'get',
     'pods',
@@ -88,7 +101,13 @@ async function findRoute(kubectl: Kubectl, options: PodOptions, signal?: AbortSi
     '--output=json',
   )
   const { items } = JSON.parse(text) as { readonly items: readonly Pod[] }
-  const chosen = chooseSpeaker(items, `namespace ${namespace}, ${selector}`, node)
+  return chooseSpeaker(items, `namespace ${namespace}, ${selector}`, node)
+}
+
+/** A forwarded port stays open until the signal is aborted. */
+async function findRoute(kubectl: Kubectl, options: PodOptions, signal?: AbortSignal): Promise<Route> {
+  const { namespace } = options
+  const chosen = await findPod(kubectl, options)
   const { name: pod } = chosen.metadata
   const port = options.podPort ?? openPort(chosen)
   if (port !== undefined) return { pod, base: `/api/v1/namespaces/${namespace}/pods/${pod}:${port}/proxy` }
