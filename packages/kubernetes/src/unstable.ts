@@ -7,4 +7,7 @@
 export { isKubeObject } from './client/object.ts'
 export { DhcpAddresses } from './controller/dhcp-addresses.ts'
 export { aboutService } from './events/event-draft.ts'
+export { ForwardingMonitor } from './forwarding/forwarding-monitor.ts'
+export { peerOwners } from './forwarding/peer-owners.ts'
+export { reachesPods } from './forwarding/pod-network.ts'
 export { ServiceLeases } from './leases/service-leases.ts'

@@ -1,15 +1,9 @@
 import { hostname } from 'node:os'
-import { type Check, HostHealth, NodePortWatch, parseHook } from '@carillon/host'
+import { type Check, parseHook } from '@carillon/host'
 import { directReturnStatus } from '@carillon/host/direct-return'
 import { egressStatus } from '@carillon/host/egress'
 import { expireDirectRules, parseReleaseHook } from '@carillon/host/unstable'
-import {
-  EventRecorder,
-  eventReasons,
-  KubernetesSource,
-  type SourceStatus,
-  SpeakerReporter,
-} from '@carillon/kubernetes'
+import { EventRecorder, eventReasons, KubernetesSource, SpeakerReporter } from '@carillon/kubernetes'
 import { ServiceLeases } from '@carillon/kubernetes/unstable'
 import { systemClock } from '@carillon/runtime'
 import { definedFields } from '@carillon/runtime/unstable'
@@ -18,7 +12,6 @@ import { openNode, type SpeakerNode } from '@carillon/speaker/unstable'
 import { announcing } from '../announcers/announcing.ts'
 import type { SpeakerOptions } from '../command-line/flags/in-cluster.ts'
 import { withAnnouncers } from '../compose.ts'
-import type { SourceFailure } from '../dashboard/alerts.ts'
 import { openFeed } from '../dashboard/open-feed.ts'
 import { Timeline } from '../dashboard/timeline.ts'
 import { servedBy } from '../http/served.ts'
@@ -27,6 +20,7 @@ import { parseClass } from '../kubernetes/classes.ts'
 import { recordEgressEvents } from '../kubernetes/egress-events.ts'
 import { excludedInterfaces } from '../kubernetes/excluded-interfaces.ts'
 import { openListeners } from '../kubernetes/listeners.ts'
+import { nodeHealth } from '../kubernetes/node-health.ts'
 import { findAccess } from '../kubernetes/pod.ts'
 import { gossipOf } from '../kubernetes/pod-gossip.ts'
 import { watchRemoval } from '../kubernetes/removal.ts'
@@ -35,6 +29,7 @@ import { makeLogger } from '../log/log.ts'
 import { HostShutdown } from '../shutdown/host-shutdown.ts'
 import { logIgnoredSignals } from '../shutdown/signals.ts'
 import { stopInTime, stopSignal } from '../shutdown/stop.ts'
+import { sourceFailure } from '../source-failure.ts'
 import { version } from '../version.ts'
 
 /** Grace period for configuration objects that are deleted and recreated, in milliseconds; as in the controller. */
@@ -71,12 +66,12 @@ export async function speaker(options: SpeakerOptions): Promise<number> {
     detail: options.directReturn ? 'clients' : options.egress ? 'full' : 'elections',
     ...(translation && { translation }),
   })
-  const health = new HostHealth({
-    clock: systemClock,
-    checks: options.check ? await checksOf(options.check, options) : [],
-    ports: changed =>
-      new NodePortWatch({ node, clock: systemClock, snapshot: () => source.current(), changed }),
-  })
+  const checks = options.check ? await checksOf(options.check, options) : []
+  const {
+    health,
+    knownOwners,
+    start: startHealth,
+  } = nodeHealth({ node, client: access.client, source, network, checks })
   let waitingForKey: string | undefined
   const waiting = (message: string | undefined): void => {
     waitingForKey = message
@@ -102,7 +97,7 @@ export async function speaker(options: SpeakerOptions): Promise<number> {
     ...(options.egress && { egress: { except: options.egressExcept ?? [] } }),
     prepare: async () => {
       leases.start()
-      await reporter?.introduce()
+      await Promise.all([reporter?.introduce(), startHealth(localSpeaker, local.cluster)])
     },
     node,
     source,
@@ -115,6 +110,7 @@ export async function speaker(options: SpeakerOptions): Promise<number> {
     sticky: options.sticky,
     spread: options.spread,
     health,
+    knownOwners,
     hooks,
     isHostStopping: () => host.begun(),
   })
@@ -198,12 +194,4 @@ async function checksOf(
   return texts
     .flatMap(text => parseChecks(text, checkPeriod, certificate))
     .map(check => ({ ...check, isStrict: checkStrict }))
-}
-
-/** Why the source is out of date; undefined while it is not. */
-function sourceFailure({ failingSince, kinds }: SourceStatus): SourceFailure | undefined {
-  if (failingSince === undefined) return undefined
-  // Report the kind that caused the failure; optional kinds may be failing harmlessly.
-  const failing = kinds.find(kind => kind.failing?.since === failingSince)?.failing
-  return { since: failingSince, message: failing?.error.message ?? 'no response' }
 }

@@ -189,12 +189,12 @@ export class KubernetesSource implements Source {
   }
 
   /**
-   * Probes the API server. Resolves to true if it serves or rejects a request within half a second. The read is consistent, so it
+   * Probes the API server. Resolves to true if it serves or rejects a request in time, by default half a second. The read is consistent, so it
    * needs etcd's quorum: an API server on an isolated host still answers other reads from its cache.
    */
-  async answers(): Promise<boolean> {
+  async answers(timeoutMs: number = probeTimeoutMs): Promise<boolean> {
     const { client } = this.#options
-    const probe = { limit: 1, timeoutMs: probeTimeoutMs }
+    const probe = { limit: 1, timeoutMs }
     return client.list(watchedKinds.nodes.type, probe).then(
       () => true,
       ({ code }: CarillonError) => causeOf(code) !== 'connection' && causeOf(code) !== 'server',

@@ -115,12 +115,15 @@ export class Transformer {
         if (this.#isForElections) {
           const { name, namespace } = metadata
           const endpoints = this.#electionEndpoints(resource.endpoints)
+          const identity = { name, namespace, labels, annotations: none }
+          if (!ports) return { apiVersion, kind, metadata: identity, addressType, endpoints }
           return {
             apiVersion,
             kind,
-            metadata: { name, namespace, labels, annotations: none },
+            metadata: identity,
             addressType,
             endpoints,
+            ports: this.#sharePorts(ports),
           }
         }
         const endpoints = resource.endpoints.map(endpoint => this.#endpoint(endpoint))
@@ -241,7 +244,8 @@ export class Transformer {
 
   #sharePorts(ports: readonly ServicePort[]): readonly ServicePort[] {
     const key = ports.map(
-      ({ name, protocol, port, targetPort }) => `${name} ${protocol} ${port} ${targetPort}`,
+      ({ name, protocol, port, targetPort, targetPortName }) =>
+        `${name} ${protocol} ${port} ${targetPort ?? targetPortName}`,
     )
     return this.#ports.of(key.join(), ports)
   }

@@ -22,6 +22,7 @@ import { AnnouncedLists } from './announced-lists.ts'
 import { AnnouncedServices } from './announced-services.ts'
 import { AssignmentReporter } from './assignment-reporter.ts'
 import { type AddressWarning, FaultEvents } from './fault-events.ts'
+import { MistakeEvents } from './mistake-events.ts'
 import { sessionState } from './session-state.ts'
 
 /** Options of a `SpeakerReporter`. */
@@ -63,6 +64,7 @@ export class SpeakerReporter implements AsyncDisposable {
   /** The failed node that previously announced each Service (`namespace/name`). Its status object must be deleted. */
   readonly #predecessors = new Map<string, string>()
   readonly #faults: FaultEvents
+  readonly #mistakes: MistakeEvents
   readonly #assigned: Readonly<Record<'layer2' | 'bgp', AssignmentReporter>>
   readonly #used: AddressesInUse
   #announcementsChanged = true
@@ -90,6 +92,7 @@ export class SpeakerReporter implements AsyncDisposable {
     this.#sessions = new BgpSessionStateWriter(objects)
     this.#state = new ConfigurationStateWriter({ ...objects, component: { type: 'speaker', node } })
     this.#recorder = new EventRecorder({ ...common, component: 'metallb-speaker', host: node })
+    this.#mistakes = new MistakeEvents(node, this.#recorder)
     this.#used = new AddressesInUse(clock)
     this.#assigned = { layer2: this.#assignments('layer2'), bgp: this.#assignments('bgp') }
     this.#faults = new FaultEvents({
@@ -282,10 +285,13 @@ export class SpeakerReporter implements AsyncDisposable {
 
   #schedulePoll(): void {
     if (this.#closed) return
-    const { clock } = this.#options
+    const { clock, speaker, source } = this.#options
     this.#cancelPoll = clock.after(msUntilAligned(pollMs, clock.now()), () => {
       this.#reportSessions()
-      if (this.#options.speaker.plan) this.#reportState()
+      if (speaker.plan) {
+        this.#reportState()
+        this.#mistakes.update(speaker.plan, source.current())
+      }
       this.#schedulePoll()
     })
   }

@@ -23,6 +23,8 @@ export interface ServicePort {
   readonly port: number
   /** The backend port. Absent if it equals `port`, or is a named port. */
   readonly targetPort?: number
+  /** The `targetPort`, if it is the name of a container port. */
+  readonly targetPortName?: string
   /** The node port. The Kubernetes source keeps it only for Services with `carillon.io/check-node-ports`. */
   readonly nodePort?: number
 }
@@ -135,6 +137,7 @@ function readPort(from: Fields): ServicePort {
   const protocol = textIn(from, 'protocol') || 'TCP'
   const read: Writable<ServicePort> = name === undefined ? { protocol, port } : { name, protocol, port }
   if (isPort(targetPort) && targetPort !== port) read.targetPort = targetPort
+  if (typeof targetPort === 'string' && /[a-z]/.test(targetPort)) read.targetPortName = targetPort
   if (isPort(nodePort)) read.nodePort = nodePort
   return read
 }

@@ -1,0 +1,103 @@
+import type { Speaker } from '@carillon/core'
+import { type Check, HostHealth, NodePortWatch } from '@carillon/host'
+import { httpProbe, tcpProbe } from '@carillon/host/unstable'
+import type { Client, KubernetesSource } from '@carillon/kubernetes'
+import { ForwardingMonitor, peerOwners, reachesPods } from '@carillon/kubernetes/unstable'
+import { type Membership, type Network, systemClock } from '@carillon/runtime'
+import { Debounce, sameMap, uptimeMsOf } from '@carillon/runtime/unstable'
+
+interface NodeHealthOptions {
+  readonly node: string
+  readonly client: Client
+  readonly source: KubernetesSource
+  readonly network: Network
+  /** Those of `--check`. */
+  readonly checks: readonly Check[]
+}
+
+/** The health of a Kubernetes node. */
+export interface NodeHealth {
+  readonly health: HostHealth
+  /** See `SpeakerOptions.knownOwners`. */
+  readonly knownOwners: () => ReadonlyMap<string, string> | undefined
+  /** Call before the speaker joins the cluster. */
+  start(speaker: Speaker, membership: Membership | undefined): Promise<void>
+}
+
+/** Long enough for a TLS handshake with an API server to which all nodes reconnect. */
+const apiServerTimeoutMs = 3000
+const localTimeoutMs = 1000
+
+/** Peers report their VIPs in batches, and each reading covers all VIPs. */
+const collectMs = 50
+
+const kubeProxy = { scheme: 'HTTP', host: '127.0.0.1', port: 10_256, path: '/healthz', headers: {} } as const
+
+/** Combines the health checks of the flags and of the Services with the signs that this node cannot forward. */
+export function nodeHealth({ node, client, source, network, checks }: NodeHealthOptions): NodeHealth {
+  const clock = systemClock
+  const snapshot = (): ReturnType<typeof source.current> => source.current()
+  const connects = async (address: string, port: number): Promise<boolean> =>
+    (await tcpProbe(address, port)(localTimeoutMs)) === undefined
+  let speaker: Speaker | undefined
+  let owners: ReadonlyMap<string, string> | undefined
+
+  /** Returns whether `owners` has changed. */
+  function readOwners(): boolean {
+    const before = owners
+    owners = speaker && forwarding.isStale ? peerOwners(speaker) : undefined
+    return !sameMap(before, owners)
+  }
+
+  const ownerUpdates = new Debounce(clock, () => {
+    const hasChanged = readOwners()
+    if (hasChanged) speaker?.replan()
+  })
+
+  const forwarding: ForwardingMonitor = new ForwardingMonitor({
+    node,
+    clock,
+    random: Math.random,
+    source,
+    probes: {
+      apiServer: () => source.answers(apiServerTimeoutMs),
+      kubeProxy: async () => (await httpProbe(kubeProxy)(localTimeoutMs)) === undefined,
+    },
+    reachesPods: () => reachesPods({ node, client, snapshot, connects }),
+    hostUptimeMs: uptimeMsOf(network),
+    changed() {
+      readOwners()
+      health.events.emit('health:changed')
+    },
+  })
+
+  const health = new HostHealth({
+    clock,
+    checks,
+    ports(changed) {
+      const nodePorts = new NodePortWatch({ node, clock, snapshot, changed })
+      return {
+        start: () => nodePorts.start(),
+        failureOf: service => forwarding.failure ?? nodePorts.failureOf(service),
+        [Symbol.dispose]() {
+          ownerUpdates.cancel()
+          nodePorts[Symbol.dispose]()
+          forwarding[Symbol.dispose]()
+        },
+      }
+    },
+  })
+
+  return {
+    health,
+    knownOwners: () => owners,
+    async start(started, membership) {
+      if (!membership) return
+      speaker = started
+      started.events.on('outcomes:changed', () => {
+        if (forwarding.isStale) ownerUpdates.within(collectMs)
+      })
+      await forwarding.start(membership)
+    },
+  }
+}

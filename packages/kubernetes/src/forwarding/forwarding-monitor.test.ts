@@ -1,0 +1,149 @@
+import type { SourceEvents } from '@carillon/core'
+import { emptySnapshot, type Node } from '@carillon/model'
+import { FakeClock, seededRandom } from '@carillon/runtime/testing'
+import { EventEmitter } from 'eventemitter3'
+import { describe, expect, it } from 'vitest'
+import { ForwardingMonitor } from './forwarding-monitor.ts'
+
+const names = ['a', 'b', 'c']
+
+/** Three nodes. A test changes their facts, and reads each failure that any of them has ever reported. */
+async function cluster({ hasKubeProxy = true, booted = '' } = {}) {
+  const clock = new FakeClock()
+  const receivers = new Map<string, (message: Uint8Array) => void>()
+  const history: string[] = []
+  const factsOf = (name: string) => ({
+    reachesApi: true,
+    isWatchFailing: false,
+    isReady: true,
+    kubeProxy: hasKubeProxy,
+    reachesPods: name !== booted,
+  })
+  const facts = { a: factsOf('a'), b: factsOf('b'), c: factsOf('c') }
+  const all = Object.values(facts)
+  const nodeOf = ([name, { isReady }]: [string, { isReady: boolean }]) =>
+    ({
+      metadata: { name },
+      status: { conditions: [{ type: 'Ready', status: isReady ? 'True' : 'Unknown' }] },
+    }) as unknown as Node
+
+  for (const [node, own] of Object.entries(facts)) {
+    const monitor: ForwardingMonitor = new ForwardingMonitor({
+      node,
+      clock,
+      random: seededRandom(1),
+      source: {
+        events: new EventEmitter<SourceEvents>(),
+        current: () => ({ ...emptySnapshot, nodes: Object.entries(facts).map(nodeOf) }),
+        status: () => ({ synced: true, kinds: [], ...(own.isWatchFailing && { failingSince: 'some time' }) }),
+        reopen: () => {},
+      },
+      probes: { apiServer: async () => own.reachesApi, kubeProxy: async () => own.kubeProxy },
+      reachesPods: async () => own.reachesPods,
+      hostUptimeMs: node === booted ? 40_000 : 86_400_000,
+      changed: () => history.push(`${node}: ${monitor.failure ?? 'forwards'}`),
+    })
+    await monitor.start({
+      alive: () => new Set(names),
+      receive: handle => void receivers.set(node, handle),
+      async send(to, message) {
+        clock.after(1, () => receivers.get(to)?.(message))
+        return true
+      },
+    })
+  }
+  const run = (seconds: number) => clock.run(1000 * seconds)
+  await run(10)
+  return { ...facts, all, history, run }
+}
+
+const lost = { reachesApi: false, isWatchFailing: true }
+
+describe('a node yields', () => {
+  it('if it alone loses the API server, until kube-proxy has had the time to reconnect', async () => {
+    const { a, history, run } = await cluster()
+    Object.assign(a, lost)
+    await run(20)
+    expect(history).toEqual(['a: it has lost the API server, which its peers still reach'])
+
+    Object.assign(a, { reachesApi: true, isWatchFailing: false })
+    await run(10)
+    expect(history).toHaveLength(1)
+    await run(15)
+    expect(history.at(-1)).toBe('a: forwards')
+  })
+
+  it.each([
+    ['isReady', 'b: its Node is not Ready'],
+    ['kubeProxy', 'b: its kube-proxy has stopped answering on port 10256'],
+  ] as const)('while %s is false', async (fact, failure) => {
+    const { b, history, run } = await cluster()
+    b[fact] = false
+    await run(22)
+    b[fact] = true
+    await run(2)
+    expect(history).toEqual([failure, 'b: forwards'])
+  })
+
+  it('after a boot until it reaches a Pod', async () => {
+    const { a, history, run } = await cluster({ booted: 'a' })
+    expect(history).toEqual(['a: its Pod network does not work yet after the boot'])
+    a.reachesPods = true
+    await run(2)
+    expect(history.at(-1)).toBe('a: forwards')
+  })
+
+  it('after a boot for at most a minute', async () => {
+    const { history, run } = await cluster({ booted: 'a' })
+    await run(52)
+    expect(history.at(-1)).toBe('a: forwards')
+  })
+})
+
+describe('no node yields', () => {
+  it('if the API server fails and returns for all nodes, and they notice that 25 s apart', async () => {
+    const { all, history, run } = await cluster()
+    const inTurn = async (change: object, seconds: number) => {
+      for (const facts of all) {
+        Object.assign(facts, change)
+        await run(seconds)
+      }
+    }
+    await inTurn({ reachesApi: false }, 0)
+    await inTurn({ isWatchFailing: true }, 25)
+    // No kubelet has renewed its Lease meanwhile.
+    await inTurn({ isReady: false }, 0)
+    await inTurn({ reachesApi: true }, 0)
+    await inTurn({ isWatchFailing: false }, 25)
+    await inTurn({ isReady: true }, 5)
+    expect(history).toEqual([])
+  })
+
+  it.each(['isReady', 'kubeProxy'] as const)(
+    'in a rolling restart that makes %s false for 12 s',
+    async fact => {
+      const { all, history, run } = await cluster()
+      for (const facts of all) {
+        facts[fact] = false
+        await run(12)
+        facts[fact] = true
+      }
+      await run(20)
+      expect(history).toEqual([])
+    },
+  )
+
+  it('without kube-proxy, also if only one node has it', async () => {
+    const { a, history, run } = await cluster({ hasKubeProxy: false })
+    a.kubeProxy = true
+    await run(60)
+    expect(history).toEqual([])
+  })
+
+  it('if kube-proxy is removed from the cluster', async () => {
+    const { all, history, run } = await cluster()
+    for (const facts of all) facts.kubeProxy = false
+    await run(60)
+    expect(history).toEqual([])
+  })
+})
