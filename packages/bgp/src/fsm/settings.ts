@@ -21,6 +21,12 @@ export interface FsmSettings {
   readonly keepaliveTimeMs?: number
   /** Limits the interval between sent KEEPALIVEs, and leaves the negotiated timers unchanged. @default no limit */
   readonly maxKeepaliveMs?: number
+  /**
+   * Milliseconds of the wall clock. KEEPALIVEs at `maxKeepaliveMs` and the attempts of `retry` are then aligned to it, instead of
+   * having jitter. All hosts thus return to a restarted router together. If their routes came one by one, the router would rehash the
+   * open connections in between.
+   */
+  readonly wallTime?: (() => number) | undefined
   /** Timeout of a connection attempt. */
   readonly connectTimeoutMs: number
   /** After a connection that failed or was lost. */

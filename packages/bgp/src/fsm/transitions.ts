@@ -1,4 +1,5 @@
 import { CarillonError, type Effect, type Step } from '@carillon/runtime'
+import { backOffMs, msUntilAligned } from '@carillon/runtime/unstable'
 import { notification } from '../wire/fault.ts'
 import { notificationCodes } from '../wire/iana.ts'
 import { describeNotification } from '../wire/index.ts'
@@ -64,7 +65,11 @@ export function listen(
   const { settings, random } = context
   const active = { name: 'Active', failures } as const
   if (settings.passive) return [active, ...disarm('connectRetry', 'delayOpen', 'idleHold')]
-  const ms = retryMs(backOff, failures, random)
+  const { wallTime } = settings
+  const isAligned = wallTime !== undefined && backOff !== settings.errorRetry
+  const ms = isAligned
+    ? msUntilAligned(backOffMs(backOff, failures), wallTime())
+    : retryMs(backOff, failures, random)
   return [active, ...disarm('delayOpen', 'idleHold'), arm('connectRetry', ms), emit({ type: 'waiting', ms })]
 }
 
@@ -216,12 +221,19 @@ export function openReceived(
   ]
 }
 
+/** RFC 4271 section 4.4. */
+const minKeepaliveMs = 1000
+
 export function armKeepalive(
   { settings, random }: Context,
   { keepaliveTimeMs }: { readonly keepaliveTimeMs: number },
 ): FsmEffect {
-  const { maxKeepaliveMs = keepaliveTimeMs } = settings
-  return arm('keepalive', jittered(Math.min(keepaliveTimeMs, maxKeepaliveMs), random))
+  const { maxKeepaliveMs = Number.POSITIVE_INFINITY, wallTime } = settings
+  if (!wallTime || keepaliveTimeMs < maxKeepaliveMs)
+    return arm('keepalive', jittered(Math.min(keepaliveTimeMs, maxKeepaliveMs), random))
+
+  const ms = msUntilAligned(maxKeepaliveMs, wallTime())
+  return arm('keepalive', ms < minKeepaliveMs ? ms + maxKeepaliveMs : ms)
 }
 
 /**

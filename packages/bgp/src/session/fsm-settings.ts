@@ -1,3 +1,4 @@
+import type { Clock } from '@carillon/runtime'
 import type { FsmSettings } from '../fsm/settings.ts'
 import type { PeerSettings } from '../speaker/peer.ts'
 
@@ -22,7 +23,12 @@ function hasOwnKeepalive({ keepaliveTimeMs, holdTimeMs }: PeerSettings): boolean
 }
 
 /** Settings of a peer's state machine. `node` is sent as the host name. */
-export function fsmSettings(peer: PeerSettings, node: string, hasBeenUp: () => boolean): FsmSettings {
+export function fsmSettings(
+  peer: PeerSettings,
+  node: string,
+  clock: Clock,
+  hasBeenUp: () => boolean,
+): FsmSettings {
   const { connectTimeMs, reconnectTimeMs, errorTimeMs, keepaliveTimeMs, restartTime, passive } = peer
   return {
     localAs: peer.localAs,
@@ -32,6 +38,10 @@ export function fsmSettings(peer: PeerSettings, node: string, hasBeenUp: () => b
     holdTimeMs: peer.holdTimeMs,
     ...(keepaliveTimeMs !== undefined && { keepaliveTimeMs }),
     ...(!hasOwnKeepalive(peer) && { maxKeepaliveMs }),
+    get wallTime() {
+      // Before the first session, the router has no connections to rehash.
+      return hasBeenUp() ? () => clock.date().getTime() : undefined
+    },
     connectTimeoutMs: Math.min(maxConnectMs, connectTimeMs),
     get retry() {
       return { firstMs: firstRetryMs, maxMs: hasBeenUp() ? reconnectTimeMs : connectTimeMs }

@@ -99,7 +99,7 @@ export class Session {
       },
     )
     this.#channelContext = this.#makeChannelContext(
-      fsmSettings(peer, context.node, () => this.#local.hasBeenUp),
+      fsmSettings(peer, context.node, context.clock, () => this.#local.hasBeenUp),
     )
     this.#main = new Channel(this.#channelContext)
   }
