@@ -271,6 +271,24 @@ a new process, so Carillon's times include the warm-up of V8's compiler.`,
     })),
   },
   {
+    title: 'Routed VIP',
+    topic: 'routed',
+    method: `Three hosts announce a VIP to FRR or BIRD, which forwards with ECMP. The hosts run \`carillon run\`, or BIRD with a health script of the same
+period and thresholds. A client behind the router makes 50 new connections a second, which fail after 0.8 s, and keeps 60 open. A change of
+the next hops also rehashes connections to healthy hosts.
+
+One speaker is killed, or stalled with SIGSTOP for 15 s. One backend dies just after a health check. The cut is silent, and BFD has three
+intervals of 300 ms. The rolling restart uses graceful restart. The router restarts without closing its connections, and then connects to
+the hosts every second.`,
+    products: ['FRR', 'BIRD'].flatMap(router => [`Carillon behind ${router}`, `BIRD behind ${router}`]),
+    rows: ['kill', 'stall', 'dead backend', 'cut with BFD', 'rolling restart', 'router restart'].flatMap(
+      event => [
+        { name: `${event}: failed`, label: `${event}: failed new connections` },
+        { name: `${event}: broken`, label: `${event}: broken open connections` },
+      ],
+    ),
+  },
+  {
     title: 'Scale',
     topic: 'fleet',
     method: `All hosts share the machine's cores, and 20 VIPs. A rack is a quarter of the hosts. serf has its LAN profile and no VIPs.
