@@ -275,11 +275,12 @@ a new process, so Carillon's times include the warm-up of V8's compiler.`,
     topic: 'routed',
     method: `Three hosts announce a VIP to FRR or BIRD, which forwards with ECMP. The hosts run \`carillon run\`, or BIRD with a health script of the same
 period and thresholds. A client behind the router makes 50 new connections a second, which fail after 0.8 s, and keeps 60 open. A change of
-the next hops also rehashes connections to healthy hosts.
+the next hops also rehashes connections to healthy hosts. FRR's order of the next hops varies between runs, and with it each host's share.
 
 One speaker is killed, or stalled with SIGSTOP for 15 s. One backend dies just after a health check. The cut is silent, and BFD has three
 intervals of 300 ms. The rolling restart uses graceful restart. The router restarts without closing its connections, and then connects to
-the hosts every second.`,
+the hosts every second. Carillon's hosts notice that one after another, and open connections that send in the meantime are rehashed: between
+none and all of them break. Other tests kept both cores busy during this run.`,
     products: ['FRR', 'BIRD'].flatMap(router => [`Carillon behind ${router}`, `BIRD behind ${router}`]),
     rows: ['kill', 'stall', 'dead backend', 'cut with BFD', 'rolling restart', 'router restart'].flatMap(
       event => [
