@@ -94,12 +94,9 @@ import { holdAddress, join } from 'carillon'
 const group = await join({ keyFile: 'gossip.key' })
 renameSync('node_modules', 'away')
 process.on('exit', () => renameSync('away', 'node_modules'))
-await new Promise((resolve, reject) =>
-  group.lead('primary', () => holdAddress('10.0.0.100').then(() => {
-    console.log(execSync('ip address').includes('10.0.0.100'))
-    resolve()
-  }, reject)),
-)
+const vip = await new Promise(resolve => group.lead('primary', () => resolve(holdAddress('10.0.0.100'))))
+console.log(execSync('ip address').includes('10.0.0.100'))
+await vip.close()
 await group.leave()`
     expect(await output(program)).toBe('true\n')
   })
