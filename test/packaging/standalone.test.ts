@@ -185,11 +185,11 @@ describeLab('with real sockets', ['arping', 'ndisc6', 'bird', 'serf', 'unshare']
       const member = examples.find(({ text }) => text.includes("'member:dead'")) as Example
       startExample('node-a', member)
       startExample('node-b', member)
-      const monitor = startExample('router', example)
       await listening('node-a').toContain(':7946')
       await listening('node-b').toContain(':7946')
+      const monitor = startExample('router', example)
       // A host that has never answered is not declared dead.
-      await eventually(() => monitor.printed().includes('dead: []')).toBe(true)
+      await eventually(() => hosts.router.run('ip', '-4', 'neighbour').match(/lladdr/g)).toHaveLength(2)
       await setTimeout(2000)
       hosts['node-b'].ip('link', 'set', 'eth0', 'down')
       await eventually(monitor.printed).toContain("dead: [ 'node-b' ]")
