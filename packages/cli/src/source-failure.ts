@@ -20,8 +20,10 @@ export const apiOutageAdvice =
   'announcements and failover continue, but changes to Services and Pods are not seen; check the API server and the path to it'
 
 /** Describes an outage of the API server, as a speaker in Kubernetes sees it. Undefined without one. */
-export function apiOutage(status: SpeakerStatus & { readonly source?: SourceStatus }): string | undefined {
-  const failure = status.source && sourceFailure(status.source)
+export function apiOutage(
+  status: SpeakerStatus & { readonly sourceFailure?: SourceFailure },
+): string | undefined {
+  const failure = status.sourceFailure
   if (!failure) return undefined
   return `${status.node} has been unable to watch the API server for ${ago(failure.since, status.now)}: ${failure.message}`
 }

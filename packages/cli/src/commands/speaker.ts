@@ -129,6 +129,7 @@ export async function speaker(options: SpeakerOptions): Promise<number> {
     directReturn: directReturnStatus(source.current(), direct),
     losses: local.reconciler.losses(),
     leases: leases.status(),
+    sourceFailure: sourceFailure(source.status()),
   }))
   // Listen from the start, so that /readyz can report what startup is waiting for.
   const servers = await openListeners(options, 'loopback', served, metrics, {

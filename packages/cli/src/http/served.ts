@@ -3,6 +3,7 @@ import type { Drift } from '@carillon/host'
 import { systemClock } from '@carillon/runtime'
 import type { RouteFailures } from '@carillon/speaker/unstable'
 import type { Feed } from '../dashboard/feed.ts'
+import type { SourceFailure } from '../source-failure.ts'
 
 /** The content that a process serves over HTTP. */
 export interface Served {
@@ -30,6 +31,8 @@ export interface HostStatus {
   readonly losses?: readonly Drift[]
   /** DHCP leases. */
   readonly leases?: readonly LeaseStatus[]
+  /** An outage of the API server. */
+  readonly sourceFailure?: SourceFailure | undefined
 }
 
 /**
@@ -56,7 +59,7 @@ export function servedBy(
       ...extraReadiness(),
     }),
     status: async of => {
-      const { egress = [], directReturn = [], losses = [], leases = [] } = host()
+      const { egress = [], directReturn = [], losses = [], leases = [], sourceFailure } = host()
       const restored = losses.map(({ at, ...loss }) => ({ ...loss, at: dateOf(at) }))
       const status = {
         ...speaker.status(of),
@@ -64,6 +67,7 @@ export function servedBy(
         ...(directReturn.length > 0 && { directReturn }),
         ...(restored.length > 0 && { restored }),
         ...(leases.length > 0 && { leases }),
+        ...(sourceFailure && { sourceFailure }),
       }
       return of === undefined || !failures
         ? status
