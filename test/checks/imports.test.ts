@@ -63,11 +63,11 @@ test('a repository that follows the import rules passes without output', () => {
 
 test('reports each violation with its file', () => {
   const cases: readonly (readonly [path: string, text: string, complaint: string])[] = [
-    ['packages/arp/src/a.ts', "import '@carillon/sockets'", 'arp may not import @carillon/sockets'],
+    ['packages/arp/src/a.ts', "import '@carillon/gossip'", 'arp may not import @carillon/gossip'],
     [
       'packages/arp/src/b.ts',
-      "export type A = import('@carillon/sockets').A",
-      'arp may not import @carillon/sockets',
+      "export type A = import('@carillon/gossip').A",
+      'arp may not import @carillon/gossip',
     ],
     ['packages/arp/src/c.ts', "import '../../runtime/src/bytes.ts'", 'leaves the package'],
     ['packages/arp/src/d.ts', "import '@carillon/runtime/testing'", 'is for tests'],

@@ -18,8 +18,6 @@ function packagesLoadedBy(path: string): readonly string[] {
 }
 
 it.each([
-  'arp/dist/thread/serve.js',
-  'gossip/dist/index.js',
   'gossip/dist/wire/index.js',
   'bgp/dist/wire/index.js',
   'dhcp/dist/index.js',
@@ -27,6 +25,13 @@ it.each([
 ])('%s loads only its own package and the runtime', path => {
   expect(packagesLoadedBy(path)).toEqual([path.split('/')[0], 'runtime'].sort())
 })
+
+it.each(['arp/dist/thread/serve.js', 'gossip/dist/index.js'])(
+  '%s also loads the sockets, its default network',
+  path => {
+    expect(packagesLoadedBy(path)).toEqual([path.split('/')[0], 'runtime', 'sockets'])
+  },
+)
 
 it('core loads the model and the runtime', () => {
   expect(packagesLoadedBy('core/dist/index.js')).toEqual(['core', 'model', 'runtime'])

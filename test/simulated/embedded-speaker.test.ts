@@ -225,7 +225,10 @@ describe('as a guest', () => {
     const resume = process?.mainThread.pause()
     await site.run(1500)
     expect(await wire()).toEqual([['a'], true, true])
-    for (const ms of [1700, 60_000]) {
+    await site.run(1700)
+    // The host accepts the VIP until the routers have converged.
+    expect(await wire()).toEqual([['b'], true, false])
+    for (const ms of [5000, 60_000]) {
       await site.run(ms)
       expect(await wire()).toEqual([['b'], false, false])
     }
