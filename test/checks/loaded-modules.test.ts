@@ -18,6 +18,7 @@ function packagesLoadedBy(path: string): readonly string[] {
 }
 
 it.each([
+  'arp/dist/thread/serve.js',
   'gossip/dist/wire/index.js',
   'bgp/dist/wire/index.js',
   'dhcp/dist/index.js',
@@ -26,12 +27,9 @@ it.each([
   expect(packagesLoadedBy(path)).toEqual([path.split('/')[0], 'runtime'].sort())
 })
 
-it.each(['arp/dist/thread/serve.js', 'gossip/dist/index.js'])(
-  '%s also loads the sockets, its default network',
-  path => {
-    expect(packagesLoadedBy(path)).toEqual([path.split('/')[0], 'runtime', 'sockets'])
-  },
-)
+it('gossip also loads the sockets, its default network', () => {
+  expect(packagesLoadedBy('gossip/dist/index.js')).toEqual(['gossip', 'runtime', 'sockets'])
+})
 
 it('core loads the model and the runtime', () => {
   expect(packagesLoadedBy('core/dist/index.js')).toEqual(['core', 'model', 'runtime'])

@@ -9,9 +9,8 @@ import type {
   ClosableAnnouncer,
   VipStatus,
 } from '@carillon/model'
-import { toAdvertisement } from '@carillon/model/unstable'
 import { type Family, formatMac, type Link, type Links, type Logger } from '@carillon/runtime'
-import { describeVip, holdsVip } from '@carillon/runtime/unstable'
+import { describeVip, holdsVip, toAdvertisement } from '@carillon/runtime/unstable'
 import { EventEmitter } from 'eventemitter3'
 import { abilityOn, sameAbility, unable, unusableReasons } from './ability.ts'
 import { announcementStatus, sameStatus } from './announcement-status.ts'

@@ -1,12 +1,4 @@
-import {
-  type CarillonError,
-  type Clock,
-  canonicalAddress,
-  type Family,
-  type Logger,
-  type Metrics,
-  type Network,
-} from '@carillon/runtime'
+import type { CarillonError, Clock, Family, Logger, Metrics, Network } from '@carillon/runtime'
 import type { VipStatus } from '@carillon/runtime/unstable'
 import type { EventEmitter } from 'eventemitter3'
 import type { Config, LabelMap } from './config/config.ts'
@@ -291,13 +283,6 @@ export interface ClosableAnnouncer extends Announcer {
 export interface StandaloneAnnouncer extends ClosableAnnouncer {
   /** Announces exactly `desired`: repeating it has no effect, and `[]` withdraws everything. Never throws. */
   announce(desired: readonly (Advertisement | string)[]): void
-}
-
-/** A plain address has no Services, and the announcer's default options. */
-export function toAdvertisement(desired: Advertisement | string): Advertisement {
-  if (typeof desired !== 'string') return desired
-  // The announcer reports an invalid address in its status.
-  return { address: canonicalAddress(desired) ?? desired, services: [], options: {} }
 }
 
 /** `arp({ interfaces: ['eth0'] })` configures; the returned function receives the context. */

@@ -18,7 +18,6 @@ export {
   isStandingBy,
   roleOf,
   type StatusLookup,
-  toAdvertisement,
 } from './announcer.ts'
 export { collectFromFiles, identityOf, keyOf, listOf } from './collect.ts'
 export {

@@ -58,6 +58,7 @@ export { type ThreadConnector, threadConnector } from './thread/thread-connector
 export { workerEnvironment } from './thread/worker-environment.ts'
 export type { NetworkThreadHost, NetworkWorkerHost } from './thread/worker-module.ts'
 export { Timers } from './timers.ts'
+export { toAdvertisement } from './to-advertisement.ts'
 export { assertNoFieldsLeft } from './util/assert-no-fields-left.ts'
 export { type BackOffOptions, backOffMs, retryBackOff } from './util/back-off.ts'
 export { basicAuthorization } from './util/basic-authorization.ts'

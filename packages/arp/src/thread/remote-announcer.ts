@@ -9,7 +9,7 @@ import type {
   ClosableAnnouncer,
   StandbyAddress,
 } from '@carillon/model'
-import { type AcceptsInThread, type StatusLookup, toAdvertisement } from '@carillon/model/unstable'
+import type { AcceptsInThread, StatusLookup } from '@carillon/model/unstable'
 import type { CarillonError, Family } from '@carillon/runtime'
 import {
   type Channel,
@@ -17,6 +17,7 @@ import {
   minLogLevel,
   type ThreadConnector,
   threadConnector,
+  toAdvertisement,
   vipThreadModule,
   writeTelemetry,
 } from '@carillon/runtime/unstable'

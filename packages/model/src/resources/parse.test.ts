@@ -275,7 +275,7 @@ describe('a Service', () => {
         externalTrafficPolicy: 'Local',
         selector: { app: 'web' },
         ports: [
-          { name: 'http', protocol: 'TCP', port: 80, nodePort: 30080 },
+          { name: 'http', protocol: 'TCP', port: 80, nodePort: 30080, targetPortName: 'web' },
           { protocol: 'UDP', port: 53 },
         ],
       },

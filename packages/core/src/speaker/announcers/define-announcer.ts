@@ -7,9 +7,9 @@ import type {
   AnnouncerRole,
   StandaloneAnnouncer,
 } from '@carillon/model'
-import { roleOf, toAdvertisement } from '@carillon/model/unstable'
+import { roleOf } from '@carillon/model/unstable'
 import { CarillonError, canonicalAddress, type Family } from '@carillon/runtime'
-import { backOffMs, copyPlain, redactUrlsIn, retryBackOff } from '@carillon/runtime/unstable'
+import { backOffMs, copyPlain, redactUrlsIn, retryBackOff, toAdvertisement } from '@carillon/runtime/unstable'
 import { EventEmitter } from 'eventemitter3'
 import { type AnnouncerDefinition, checkDefinition, type DefinedFactory } from './announcer-definition.ts'
 
