@@ -17,8 +17,10 @@ import {
   type ReconcilerEvents,
   type ReconcilerSettings,
 } from './address-reconciler.ts'
+import { usualLifetimeSeconds } from './delivery-backend.ts'
 import { kernelLoopback } from './kernel-loopback.ts'
-import type { RouteUpdate } from './routed-vips.ts'
+import { RenewalWatch } from './renewal-watch.ts'
+import { type RouteUpdate, routedLifetimeSeconds } from './routed-vips.ts'
 
 const workerModule = { url: vipThreadModule('accept-thread', import.meta.url), serve }
 
@@ -29,6 +31,7 @@ type SerializedState = readonly [address: string, state: 'pending' | 'accepted' 
 
 interface WorkerProcedures extends Omit<AcceptedAddresses, 'start'> {
   start(node: string, settings: ReconcilerSettings): Promise<void>
+  ping(): Promise<void>
 }
 
 interface MainThreadProcedures {
@@ -90,6 +93,7 @@ export function serve(port: ThreadPort, host: NetworkThreadHost): void {
 
   const procedures: WorkerProcedures = {
     start,
+    async ping() {},
     want: (...change) => addresses?.want(...change),
     route: update => addresses?.route(update),
     pin: pinned => addresses?.pin(pinned),
@@ -125,6 +129,22 @@ export function acceptInThread(context: AnnouncerContext): OpenInThread | undefi
       changed: states => events.changed(states.map(([address, state]) => [address, restoreState(state)])),
       failed: error => events.failed(deserializeError(error)),
     }
+
+    async function onBlocked(isBlocked: boolean): Promise<void> {
+      // Some VIPs may have expired.
+      if (!isBlocked) await channel?.ask('restore').catch(events.failed)
+      events.blocked?.(isBlocked)
+    }
+    const watch = new RenewalWatch({
+      clock: context.clock,
+      ping: async () => channel?.ask('ping'),
+      lifetimeSeconds: () =>
+        Math.max(
+          settings.lifetimeSeconds ?? usualLifetimeSeconds,
+          routedLifetimeSeconds(routeState.retention),
+        ),
+      changed: isBlocked => void onBlocked(isBlocked),
+    })
 
     /** Resolves after the first attempt. A failure is logged and retried. */
     const start = async (): Promise<void> => {
@@ -163,6 +183,7 @@ export function acceptInThread(context: AnnouncerContext): OpenInThread | undefi
         for (const address of added) routed.add(address)
         routeState = { ...routeState, ...replaced }
         channel?.tell('route', update)
+        watch.setActive(routed.size > 0 && !isClosed)
       },
       pin(addresses) {
         pinned = addresses
@@ -172,6 +193,7 @@ export function acceptInThread(context: AnnouncerContext): OpenInThread | undefi
       restore: async () => (await channel?.ask('restore')) ?? 0,
       async close(keepsRouted) {
         isClosed = true
+        watch.setActive(false)
         const hasKept = await channel?.ask('close', keepsRouted).catch(events.failed)
         channel?.close()
         return hasKept === true

@@ -17,6 +17,8 @@ export interface ReconcilerSettings extends StoreSettings {
 export interface ReconcilerEvents {
   changed(states: readonly (readonly [address: string, state: AddressState])[]): void
   failed(error: unknown): void
+  /** The thread that renews the VIPs has stopped running, or runs again. */
+  blocked?(isBlocked: boolean): void
 }
 
 /** What the main thread needs from an `AddressReconciler`, in whichever thread that runs. */

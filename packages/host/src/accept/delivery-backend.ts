@@ -20,6 +20,8 @@ export interface DeliveryBackend extends AsyncDisposable {
   /** Whether the backend accepts every VIP, not only those passed to `accept`. @default false */
   readonly acceptsAll?: boolean
   /** See `Delivery`. */
+  readonly isExpiring?: boolean | undefined
+  /** See `Delivery`. */
   readonly acceptanceId?: number | undefined
   /** See `Delivery`. */
   readonly unprotected?: ReadonlySet<string>

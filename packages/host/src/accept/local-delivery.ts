@@ -73,6 +73,11 @@ export class LocalDelivery implements Delivery {
   }
 
   /** Unstable; see `Delivery`. */
+  get isExpiring(): boolean | undefined {
+    return this.#backend.isExpiring
+  }
+
+  /** Unstable; see `Delivery`. */
   get unprotected(): ReadonlySet<string> | undefined {
     return this.#backend.unprotected
   }

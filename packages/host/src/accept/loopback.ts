@@ -64,6 +64,7 @@ export class LoopbackBackend implements DeliveryBackend {
   readonly via = 'lo'
   readonly acceptanceId: number | undefined
   onChange: DeliveryBackend['onChange'] = () => {}
+  isExpiring = false
   readonly #options: LoopbackOptions
   readonly #port: number
   readonly #marker: string
@@ -149,6 +150,12 @@ export class LoopbackBackend implements DeliveryBackend {
     const events: ReconcilerEvents = {
       changed: states => this.#record(states),
       failed: error => log.error({ err: error }, 'cannot update the addresses on lo'),
+      blocked: isBlocked => {
+        if (isBlocked)
+          log.warn({}, 'the network thread is blocked, so the VIPs will expire: withdrawing the BGP routes')
+        this.isExpiring = isBlocked
+        this.onChange([])
+      },
     }
     return openInThread?.(settings, events) ?? new AddressReconciler({ loopback, clock, ...events }, settings)
   }

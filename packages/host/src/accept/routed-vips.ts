@@ -22,6 +22,10 @@ interface RoutedVipsContext {
 /** Covers the time between two renewals, the routers' convergence, and the kernel's rounding. */
 const marginSeconds = 5
 
+/** The lifetime that a routed VIP needs in the kernel. */
+export const routedLifetimeSeconds = (retention: RouteRetention | undefined): number =>
+  Math.ceil((retention?.ms ?? 0) / 1000) + marginSeconds
+
 /** BFD notices a stall up to this much later than the network thread, because it has a watchdog of its own. */
 const watchdogSkewMs = 1000
 
@@ -64,9 +68,8 @@ export class RoutedVips {
     return this.#retention === undefined
   }
 
-  /** The lifetime that a routed VIP needs in the kernel. */
   get lifetimeSeconds(): number {
-    return Math.ceil((this.#retention?.ms ?? 0) / 1000) + marginSeconds
+    return routedLifetimeSeconds(this.#retention)
   }
 
   /** Adds the routed VIPs of the previous process. */

@@ -65,6 +65,10 @@ export class SourceRangeBackend implements DeliveryBackend {
     return this.#inner.acceptanceId
   }
 
+  get isExpiring(): boolean | undefined {
+    return this.#inner.isExpiring
+  }
+
   get unprotected(): ReadonlySet<string> {
     return this.#unprotected
   }

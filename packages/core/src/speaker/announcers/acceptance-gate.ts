@@ -2,12 +2,16 @@ import type { Advertisement } from '@carillon/model'
 import { diffLists } from '@carillon/runtime/unstable'
 import type { Delivery } from './delivery.ts'
 
+const none: readonly Advertisement[] = []
+
 /**
  * Holds back each new advertisement until this host is ready for its traffic. One that has passed stays for as long as it is
- * planned, so that a reload of the host's rules causes no flap.
+ * planned, so that a reload of the host's rules causes no flap. Only a delivery whose VIPs are expiring takes them all back.
  */
 export class AcceptanceGate {
   readonly #isReady: (advertisement: Advertisement) => boolean
+  readonly #delivery: Delivery
+  #wasExpiring = false
   #planned: readonly Advertisement[] = []
   #passed: readonly Advertisement[] = []
   #waiting: readonly Advertisement[] = []
@@ -15,13 +19,16 @@ export class AcceptanceGate {
   /** @param changed called when an advertisement that was held back can pass */
   constructor(delivery: Delivery, changed: () => void, isReady = delivery.accepts.bind(delivery)) {
     this.#isReady = isReady
+    this.#delivery = delivery
     delivery.events.on('acceptance:changed', () => {
-      if (this.#canPassMore()) changed()
+      if (this.#canPassMore() || this.#wasExpiring !== this.#isExpiring) changed()
     })
   }
 
   /** The planned advertisements that may be announced. An unchanged result keeps its identity. */
-  filter(planned: readonly Advertisement[]): readonly Advertisement[] {
+  filter(all: readonly Advertisement[]): readonly Advertisement[] {
+    this.#wasExpiring = this.#isExpiring
+    const planned = this.#isExpiring ? none : all
     if (planned === this.#planned && !this.#canPassMore()) return this.#passed
     const { removed, added } = diffLists(this.#planned, planned)
     const gone = new Set(removed)
@@ -34,6 +41,10 @@ export class AcceptanceGate {
     this.#passed = waiting.size === 0 ? planned : planned.filter(route => !waiting.has(route))
     this.#waiting = [...waiting]
     return this.#passed
+  }
+
+  get #isExpiring(): boolean {
+    return this.#delivery.isExpiring === true
   }
 
   #canPassMore(): boolean {

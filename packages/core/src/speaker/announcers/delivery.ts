@@ -14,9 +14,11 @@ export interface Delivery {
   readonly acceptanceId?: number | undefined
   /** Unstable. The VIPs that this host must not start to accept, because their source ranges are not enforced. A new set after each change. */
   readonly unprotected?: ReadonlySet<string> | undefined
+  /** Unstable. Nothing renews the VIPs, so this host is about to stop accepting them. */
+  readonly isExpiring?: boolean | undefined
   /** Unstable. Called with each plan, before the announcers get it. */
   setPlan?(plan: Plan): void
-  /** `acceptance:changed`: `unprotected` or the result of `accepts` may have changed. */
+  /** `acceptance:changed`: `unprotected`, `isExpiring` or the result of `accepts` may have changed. */
   readonly events: { on(event: 'acceptance:changed', listener: () => void): unknown }
   /** Whether this host accepts the traffic that a BGP route or a layer 2 announcement attracts. */
   accepts(route: Advertisement): boolean
