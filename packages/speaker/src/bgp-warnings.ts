@@ -28,7 +28,8 @@ const routersIgnoreOwnerMessage =
   'applies only to ARP and NDP: BGP announces the VIP from every healthy node, so routers also send clients to the standbys. ' +
   'Set bgp: false, or layer2: {} if that is intended'
 
-const isInternal = ({ spec }: BGPPeer): boolean => spec.peerASN === spec.myASN
+const isInternal = ({ spec }: BGPPeer): boolean =>
+  spec.peerASN === spec.myASN || spec.dynamicASN === 'internal'
 
 /** Finds the settings of an entry that have no effect with these routers. Without a router, BGP announces nothing yet. */
 export function bgpWarnings(entry: RoutedEntry, routers: Snapshot['bgpPeers']): readonly BgpWarning[] {
@@ -47,6 +48,12 @@ export function bgpWarnings(entry: RoutedEntry, routers: Snapshot['bgpPeers']): 
     warnings.push({
       field: 'bgp.localPref',
       message: 'has no effect: only a peer in the same AS receives it',
+    })
+
+  if (bgp.asPathPrepend && peers.every(isInternal))
+    warnings.push({
+      field: 'bgp.asPathPrepend',
+      message: 'has no effect: only a peer in another AS receives a path',
     })
 
   if (layer2 === 'requested' || unrouted.length === addresses.length) return warnings

@@ -2,16 +2,16 @@ import { type BgpOptions, bgp as bgpAnnouncer } from '@carillon/bgp'
 import type { AnnouncerFactory, BuiltInFactory, ClosableAnnouncer } from '@carillon/model'
 import { systemClock } from '@carillon/runtime'
 import { checkKnownOptions } from '@carillon/runtime/unstable'
-import { type BgpPeerOptions, routerResources } from './routers.ts'
+import { type AnyPeerOptions, routerResources } from './routers.ts'
 
-export type { BgpPeerOptions }
+export type { AnyPeerOptions, BgpPeerOptions, UnnumberedPeerOptions } from './routers.ts'
 
 /** Options of `bgp`. Without `asn` and `peers`, the sessions come from the BGPPeers of the speaker's `source`. */
 export interface BgpAnnouncerOptions extends Omit<BgpOptions, 'bfdNetwork'> {
   /** The local AS number. */
   readonly asn?: number | undefined
   /** The routers. */
-  readonly peers?: readonly BgpPeerOptions[] | undefined
+  readonly peers?: readonly AnyPeerOptions[] | undefined
 }
 
 /** The validated options of a `bgp` call. */
@@ -34,7 +34,7 @@ export const peerResourcesOf = (announcers: readonly AnnouncerFactory[]): readon
 /** As `peerResourcesOf`, for other peers. Throws `BAD_OPTIONS`. */
 export function withPeers(
   announcers: readonly AnnouncerFactory[],
-  peers: readonly BgpPeerOptions[],
+  peers: readonly AnyPeerOptions[],
 ): readonly object[] {
   const definition = announcers.map(definitionOf).find(Boolean)
   if (!definition)

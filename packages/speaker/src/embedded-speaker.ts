@@ -2,7 +2,6 @@ import type { SpeakerStatus } from '@carillon/core'
 import { canonicalAddress, type Logger } from '@carillon/runtime'
 import { ListInput } from './addresses/list-input.ts'
 import type { ListWarnings } from './addresses/list-warnings.ts'
-import type { BgpPeerOptions } from './bgp.ts'
 import { type AddressExplanation, explainAddress } from './explain-address.ts'
 import type { GatedSource } from './gated-source.ts'
 import { type HttpHandler, httpHandler } from './http-handler.ts'
@@ -10,6 +9,7 @@ import type { CloseOptions } from './node/lifecycle.ts'
 import type { AddressEvent } from './ownership.ts'
 import { plainStatus } from './plain-status.ts'
 import { readNodes } from './read-nodes.ts'
+import type { AnyPeerOptions } from './routers.ts'
 import { SpeakerEmitter } from './speaker-emitter.ts'
 import type { AddressState, DrainOutage } from './states/address-state.ts'
 import { Observer, type ObserverParts } from './states/observer.ts'
@@ -21,7 +21,7 @@ export interface VipSpeakerParts extends ObserverParts {
   readonly gate: GatedSource
   /** The IPs of the other nodes from `setNodes`, which gossip joins when it starts. */
   readonly discovered: string[]
-  readonly readPeers: (peers: readonly BgpPeerOptions[]) => readonly object[]
+  readonly readPeers: (peers: readonly AnyPeerOptions[]) => readonly object[]
   readonly warnings: ListWarnings
   readonly log: Logger
 }
@@ -119,7 +119,7 @@ export class EmbeddedSpeaker extends SpeakerEmitter implements VipSpeaker {
     if (!this.#closed) node.cluster?.join(others.filter(address => !before.has(address)))
   }
 
-  setPeers(peers: readonly BgpPeerOptions[]): void {
+  setPeers(peers: readonly AnyPeerOptions[]): void {
     this.#plain('setPeers').source.setPeers(this.#parts.readPeers(peers))
     this.#warn()
   }

@@ -15,7 +15,13 @@ export {
   type VipVerdict,
 } from '@carillon/core'
 export type { AnnouncerFactory } from '@carillon/model'
-export { type BgpAnnouncerOptions, type BgpPeerOptions, bgp } from './bgp.ts'
+export {
+  type AnyPeerOptions,
+  type BgpAnnouncerOptions,
+  type BgpPeerOptions,
+  bgp,
+  type UnnumberedPeerOptions,
+} from './bgp.ts'
 export { codes } from './codes.ts'
 export { type CreateSpeakerOptions, createSpeaker } from './create-speaker.ts'
 export type { AddressExplanation, NodeVerdict } from './explain-address.ts'

@@ -1,7 +1,7 @@
 import type { BFDProfileSpec } from '@carillon/model'
 import { CarillonError, canonicalAddress } from '@carillon/runtime'
 import { checkKnownOptions, definedFields } from '@carillon/runtime/unstable'
-import { addressNames } from './addresses/address-resources.ts'
+import { addressNames, hostsSelector } from './addresses/address-resources.ts'
 import { configErrors } from './config-errors.ts'
 import type { Optional } from './virtual-address.ts'
 
@@ -10,6 +10,8 @@ export interface BgpPeerOptions
   extends Optional<{
     /** For `bgp.peers` of an address. @default derived from the address */
     name: string
+    /** The only nodes that have this peer, such as those of one rack. @default all nodes */
+    nodes: readonly string[]
     /** The router's TCP port. @default 179 */
     port: number
     /** Local IP of the session. */
@@ -33,7 +35,20 @@ export interface BgpPeerOptions
   readonly asn: number
 }
 
+/** An unnumbered router: the one at the other end of an interface, which is found by its link-local IPv6 address. */
+export interface UnnumberedPeerOptions extends Omit<BgpPeerOptions, 'address' | 'asn'> {
+  readonly interface: string
+  readonly address?: undefined
+  /** The router's AS number. `external` accepts any other AS than the local one, and `internal` only that. */
+  readonly asn: number | 'external' | 'internal'
+}
+
+/** A router with an IP, or an unnumbered one. */
+export type AnyPeerOptions = BgpPeerOptions | UnnumberedPeerOptions
+
 const peerFields = {
+  interface: 'interface',
+  nodes: 'nodeSelectors',
   address: 'peerAddress',
   asn: 'peerASN',
   name: 'name',
@@ -45,12 +60,12 @@ const peerFields = {
   gracefulRestart: 'enableGracefulRestart',
   dualStack: 'dualStackAddressFamily',
   bfd: 'bfdProfile',
-} as const satisfies Record<keyof BgpPeerOptions, string>
+} as const satisfies Record<keyof UnnumberedPeerOptions, string>
 
 /** The BGPPeers and BFDProfiles of these routers. Throws `BAD_OPTIONS`. */
 export function routerResources(
   asn: number | undefined,
-  peers: readonly BgpPeerOptions[],
+  peers: readonly AnyPeerOptions[],
 ): readonly object[] {
   const objects = peers.flatMap((peer, index) => peerResources(asn, peer, `peers[${index}]`))
   const [conflict] = configErrors(objects)
@@ -59,19 +74,56 @@ export function routerResources(
 }
 
 const badOptions = (field: string, message: string): CarillonError =>
-  new CarillonError('BAD_OPTIONS', `bgp: ${field}: ${message}`, { field })
+  new CarillonError('BAD_OPTIONS', `bgp: ${field}: ${message}`, { field, reason: message })
 
-function peerResources(myASN: number | undefined, peer: BgpPeerOptions, path: string): readonly object[] {
+/** The name of a valid peer's BGPPeer. */
+export function peerNameOf(peer: AnyPeerOptions): string {
+  if (peer.name !== undefined) return peer.name
+  if (peer.address !== undefined) return `peer-${addressNames([canonicalAddress(peer.address) ?? ''])[0]}`
+  return `peer-${peer.interface
+    .toLowerCase()
+    .replace(/[^a-z\d]+/g, '-')
+    .replace(/-$/, '')}`
+}
+
+const isNames = (value: unknown): boolean =>
+  Array.isArray(value) && value.length > 0 && value.every(name => typeof name === 'string')
+
+/** Checks the options that have no field of the same form in a BGPPeer. */
+function checkPeer(peer: AnyPeerOptions, path: string): void {
+  const {
+    address,
+    interface: name,
+    nodes,
+  } = peer as Partial<BgpPeerOptions> & { readonly interface?: unknown }
+  if (name !== undefined && address !== undefined)
+    throw badOptions(`${path}.interface`, 'a peer has either an address or an interface')
+  if (name !== undefined && typeof name !== 'string')
+    throw badOptions(`${path}.interface`, 'expected the name of an interface')
+  if (name === undefined && address === undefined)
+    throw badOptions(
+      `${path}.address`,
+      'is missing: a peer needs an address, or an interface if it is unnumbered',
+    )
+  if (address !== undefined && canonicalAddress(String(address)) === undefined)
+    throw badOptions(`${path}.address`, `"${address}" is not an IP address`)
+  if (nodes !== undefined && !isNames(nodes))
+    throw badOptions(`${path}.nodes`, 'expected a list of at least one node name')
+}
+
+function peerResources(myASN: number | undefined, peer: AnyPeerOptions, path: string): readonly object[] {
   const aliases = Object.fromEntries(Object.entries(peerFields).map(([option, field]) => [field, option]))
   checkKnownOptions(`bgp: ${path}`, peer, Object.keys(peerFields), aliases)
-  const address = canonicalAddress(String(peer.address))
-  if (address === undefined) throw badOptions(`${path}.address`, `"${peer.address}" is not an IP address`)
-  const { name = `peer-${addressNames([address])[0]}`, bfd, holdTimeSeconds, ...rest } = peer
+  checkPeer(peer, path)
+  const { name = peerNameOf(peer), bfd, holdTimeSeconds, nodes, ...rest } = peer
+  const isDynamic = peer.asn === 'external' || peer.asn === 'internal'
   const spec = definedFields({
     myASN,
     ...Object.fromEntries(
       Object.entries(rest).map(([option, value]) => [peerFields[option as keyof typeof rest], value]),
     ),
+    ...(isDynamic && { peerASN: undefined, dynamicASN: peer.asn }),
+    nodeSelectors: nodes && [hostsSelector(nodes)],
     holdTime: holdTimeSeconds === undefined ? undefined : `${holdTimeSeconds}s`,
     bfdProfile: bfd ? name : undefined,
   })

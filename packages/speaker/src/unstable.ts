@@ -4,7 +4,7 @@
  * @packageDocumentation
  */
 
-export { addressNames, addressResources } from './addresses/address-resources.ts'
+export { addressNames, addressResources, hostsSelector } from './addresses/address-resources.ts'
 export { bgpWarnings, noOwnerMessage } from './bgp-warnings.ts'
 export { configErrors } from './config-errors.ts'
 export type { GossipMembership } from './node/gossip-membership.ts'
@@ -17,5 +17,5 @@ export type { GossipHealth } from './queries/own-report.ts'
 export { encodeReportMessage } from './queries/report-message.ts'
 export { type Received, Reports } from './queries/reports.ts'
 export type { RouteFailures } from './queries/route-failures.ts'
-export { routerResources } from './routers.ts'
+export { peerNameOf, routerResources } from './routers.ts'
 export type { BgpAnnouncing } from './virtual-address.ts'

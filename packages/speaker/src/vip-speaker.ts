@@ -1,10 +1,10 @@
 import type { EventEmitter as NodeEventEmitter } from 'node:events'
 import type { SpeakerStatus } from '@carillon/core'
 import type { EventEmitter } from '@carillon/runtime'
-import type { BgpPeerOptions } from './bgp.ts'
 import type { AddressExplanation } from './explain-address.ts'
 import type { HttpHandler } from './http-handler.ts'
 import type { AddressEvent, OwnershipEvents } from './ownership.ts'
+import type { AnyPeerOptions } from './routers.ts'
 import type { AddressState, DrainOutage } from './states/address-state.ts'
 import type { AddressEntry, InvalidAddress, ListOptions, NodeDescription } from './virtual-address.ts'
 
@@ -63,7 +63,7 @@ export interface VipSpeaker<Data = unknown> extends AsyncDisposable, NodeEventEm
   /** Replaces the labels of all nodes, for `nodeSelector`. Nodes with an IP are also used as `peers`. Call it before `setAddresses`. */
   setNodes(nodes: Iterable<NodeDescription>): void
   /** Replaces the `peers` of `bgp({ asn })`. Unchanged sessions stay up. Throws `BAD_OPTIONS`, and then changes nothing. */
-  setPeers(peers: readonly BgpPeerOptions[]): void
+  setPeers(peers: readonly AnyPeerOptions[]): void
   /** Whether a key or an address is really announced, and why not. Undefined if it is not in the list. */
   state(keyOrAddress: string): AddressState | undefined
   /** The node that is elected for a key or an address. */

@@ -30,6 +30,8 @@ export type BgpAnnouncing = Optional<{
   communities: readonly string[]
   /** LOCAL_PREF, for peers in the same AS. */
   localPref: number
+  /** AS path prepending: how many extra times, from 1 to 10, routers in another AS see the local AS. */
+  asPathPrepend: number
   /** The peers, by `name`. @default all peers */
   peers: readonly string[]
 }>

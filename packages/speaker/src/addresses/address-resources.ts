@@ -21,11 +21,18 @@ export interface NamedAddress {
   readonly policy: AddressPolicy
   /** Addresses with the same sync group have one owner. */
   readonly syncGroup?: string | undefined
+  /** Replaces `syncGroup` once all speakers support it. */
+  readonly syncGroupName?: string | undefined
   /** See `entryLabel`. */
   readonly entryHash?: string | undefined
 }
 
 const poolPrefix = 'host-addresses'
+
+/** Selects the nodes with these host names. */
+export const hostsSelector = (names: readonly string[]): NodeSelector => ({
+  matchExpressions: [{ key: 'kubernetes.io/hostname', operator: 'In', values: names.toSorted() }],
+})
 
 /** An address with preferred nodes has a pool of its own. */
 export const ownPoolName = (name: string): string => `${poolPrefix}-${name}`
@@ -113,6 +120,7 @@ export const serviceResource = ({
   address,
   name,
   syncGroup,
+  syncGroupName,
   entryHash,
 }: Omit<NamedAddress, 'policy'>): GeneratedService => ({
   apiVersion: 'v1',
@@ -123,6 +131,7 @@ export const serviceResource = ({
     annotations: {
       'metallb.io/loadBalancerIPs': address,
       ...(syncGroup !== undefined && { 'carillon.io/sync-group': syncGroup }),
+      ...(syncGroupName !== undefined && { 'carillon.io/sync-group-name': syncGroupName }),
     },
   },
   spec: { type: 'LoadBalancer' },

@@ -75,7 +75,7 @@ const aliases = {
   prefer: 'preferredNodes',
   check: 'healthCheck',
 }
-const protocolFields = { layer2: ['interfaces'], bgp: ['communities', 'localPref', 'peers'] }
+const protocolFields = { layer2: ['interfaces'], bgp: ['communities', 'localPref', 'asPathPrepend', 'peers'] }
 
 /** The field of a `VirtualAddress` behind each field of the generated advertisements. */
 const sourceFields: Readonly<Record<string, string>> = {
@@ -84,6 +84,7 @@ const sourceFields: Readonly<Record<string, string>> = {
   interfaces: 'layer2.interfaces',
   communities: 'bgp.communities',
   localPref: 'bgp.localPref',
+  asPathPrepend: 'bgp.asPathPrepend',
   peers: 'bgp.peers',
 }
 
