@@ -106,7 +106,15 @@ export class ServicePlan {
   get displayName(): string {
     const { key, entry, assignment } = this.#record
     if (entry) return entry.key
-    return (isGeneratedPool(assignment.pool) && assignment.addresses[0]) || key
+    return (isGeneratedPool(assignment.pool) && assignment.addresses[0]) || this.refusedVip || key
+  }
+
+  /** Unstable: the IP of a host's VIP that could not be assigned. Its Service then has no pool, but is named after that IP. */
+  get refusedVip(): string | undefined {
+    const { service, assignment } = this.#record
+    if (!service || assignment.pool !== undefined) return undefined
+    const address = service.metadata.annotations['metallb.io/loadBalancerIPs']
+    return service.metadata.name === `address-${address?.replace(/[.:]+/g, '-')}` ? address : undefined
   }
 
   /** The prefixes in which nodes announce an address of the Service by BGP. */

@@ -43,6 +43,8 @@ export const protocolVersions = {
   exactConditions: 10,
   /** Address lists are compared for each informer, and a lasting difference between configs counts even while both keep changing. */
   informerRevisions: 10,
+  /** A sync group of a configuration file is identified by its name, instead of its first address. */
+  namedSyncGroups: 10,
 } as const
 
 /** The highest election protocol version that this release supports. */

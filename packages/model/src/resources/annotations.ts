@@ -43,6 +43,11 @@ export const annotations = {
         'The name of a sync group. On layer 2, the IPs of all Services in the namespace with this name have one owner.',
       decides: true,
     },
+    'carillon.io/sync-group-name': {
+      about:
+        'Replaces the name in `carillon.io/sync-group` on hosts, once no speaker is older than 0.4.0. `--print-manifests` writes it.',
+      decides: false,
+    },
     'carillon.io/check-node-ports': {
       about:
         "Health-checks the Service's node ports. The IP fails over from a node that refuses connections.",

@@ -29,6 +29,7 @@ import { EndpointDelay } from './endpoint-delay.ts'
 import { KnownMembers } from './known-members.ts'
 import type { Peers } from './peers.ts'
 import type { HostPrefixes } from './prefixes/host-prefixes.ts'
+import { withGroupNames } from './sync-group-names.ts'
 
 /** The configuration, as far as it differs between MetalLB's resources and an address list. */
 interface Configuration {
@@ -167,8 +168,10 @@ export class VipInputs implements Disposable {
   #compile(snapshot: Snapshot, config: Config, nodeAddresses: NodeAddresses): Pick<Vips, 'specs' | 'pools'> {
     const { hostPrefixes, peers } = this.#context
     const { standalone = false } = this.#options
-    const { services, namespaces, usedAddresses } = snapshot
+    const { namespaces, usedAddresses } = snapshot
     const rules = peers.protocolVersion
+    const hasGroupNames = standalone && rules >= protocolVersions.namedSyncGroups
+    const services = hasGroupNames ? withGroupNames(snapshot.services) : snapshot.services
     hostPrefixes.setPools(config.pools)
     const allocation = this.#allocator.update({
       services,

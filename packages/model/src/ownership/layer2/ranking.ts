@@ -71,7 +71,8 @@ export function rankNode(scope: ElectionScope | SyncScope, facts: NodeFacts): nu
 
   const traits = eligibleFor.map(member => traitsOf(member, facts))
   const priority = fitnessOf(traits, missing) * precedenceLevels + levelOf(precedenceRows, traits)
-  return priority * preferenceLevels + totalPreference(eligibleFor, facts)
+  const scale = isSyncGroup ? preferenceScaleOf(scope) : 1
+  return priority * preferenceLevels + preferenceFor(eligibleFor, facts, scale)
 }
 
 /** The unit of the priority in the scores of `rankNode`. The remainder of a score is the preference. */
@@ -110,12 +111,26 @@ function fitnessOf(members: readonly NodeTraits[], missing: number): number {
   return lowest * fitnessLevels * meanResolution + mean
 }
 
-function totalPreference(members: readonly ElectionScope[], { name, labels }: NodeFacts): number {
+function preferenceFor(
+  members: readonly ElectionScope[],
+  { name, labels }: NodeFacts,
+  scale: number,
+): number {
+  let weights = 0
   let total = 0
   for (const { ads, servingAll } of members) {
-    total += preferenceOf(ads, labels)
+    weights += preferenceOf(ads, labels)
     // Local endpoints for every Service on a shared address outweigh the weights of the advertisements.
     if (servingAll?.has(name)) total += preferenceLevels / 2
   }
-  return Math.min(total, preferenceLevels - 1)
+  return Math.min(total + Math.round(weights * scale), preferenceLevels - 1)
+}
+
+/**
+ * A sync group has the mean preference of the members that have one. While a member is added, some nodes know it and others do not,
+ * and their scores must still be comparable.
+ */
+function preferenceScaleOf({ members }: SyncScope): number {
+  const preferring = members.filter(({ ads }) => ads.some(({ ad }) => ad.preferences.length > 0))
+  return meanResolution / Math.max(1, preferring.length)
 }
