@@ -40,6 +40,15 @@ export function runCommand(command: readonly string[], options: SubprocessOption
   return run(command, options).catch(error => ({ failure: spawnFailure(error), stdout: '', stderr: '' }))
 }
 
+/**
+ * Runs a line of shell, as `runCommand` does. The line reaches the shell in its environment: as an argument, it would make the shell
+ * itself a match for a `pgrep -f` or `pkill -f` in the line.
+ */
+export function runShell(line: string, options: SubprocessOptions): Promise<CommandResult> {
+  const env = { ...(options.env ?? process.env), CARILLON_COMMAND: line }
+  return runCommand(['/bin/sh', '-c', 'eval "$CARILLON_COMMAND"'], { ...options, env })
+}
+
 async function run(
   [file = '', ...args]: readonly string[],
   { timeoutMs, env, signal }: SubprocessOptions,

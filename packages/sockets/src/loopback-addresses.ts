@@ -47,13 +47,16 @@ export function readMarkedAddress({ body }: NetlinkMessage, link: number): Marke
   }
 }
 
+/** The addresses of the loopback interface that have a metric. */
+export const loopbackAddresses = (): Promise<readonly MarkedAddress[]> => markedAddressesOf('lo')
+
 /**
- * The addresses of the loopback interface that have a metric. A dump that a concurrent change interrupts can skip entries, so
+ * The addresses of an interface that have a metric. A dump that a concurrent change interrupts can skip entries, so
  * it is repeated. If every attempt is interrupted, the result has all addresses that any attempt returned.
  */
-export async function loopbackAddresses(): Promise<readonly MarkedAddress[]> {
+export async function markedAddressesOf(name: string): Promise<readonly MarkedAddress[]> {
   const sockets = native()
-  const link = sockets.interfaceIndex('lo')
+  const link = sockets.interfaceIndex(name)
   const seen = new Map<string, MarkedAddress>()
   for (let dumps = 0; dumps < maxDumps; dumps++) {
     const found: MarkedAddress[] = []

@@ -8,6 +8,12 @@ export { watchClosedListeners } from './connections/closed-listeners.ts'
 export { listeningSockets } from './connections/listening-sockets.ts'
 export { forgetConnections } from './connections/tracked-connections.ts'
 export { KernelFence } from './fence/kernel-fence.ts'
+export {
+  type InterfaceVip,
+  interfaceVipSeconds,
+  removeInterfaceVips,
+  setInterfaceVip,
+} from './interface-vips.ts'
 export { setLinkArp } from './link-arp.ts'
 export { KernelLocalRoutes } from './local-routes.ts'
 export {

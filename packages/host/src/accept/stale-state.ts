@@ -1,4 +1,5 @@
 import { type Logger, systemClock } from '@carillon/runtime'
+import { removeInterfaceVips } from '@carillon/sockets/unstable'
 import { removeDirectReturn } from '../direct-return/remove-direct-return.ts'
 import { runNft } from '../nft/run-nft.ts'
 import { decodeMark, markedPort } from './arp-settings.ts'
@@ -26,6 +27,7 @@ export async function removeStaleState(
 ): Promise<void> {
   using _lock = await lockHostState(gossipPort)
   const common = { clock: systemClock, log, gossipPort }
+  await removeInterfaceVips(gossipPort)
   const loopback = kernelLoopback()
   const marked = await loopback.list()
   if (marked.some(({ metric }) => decodeMark(metric)?.port === markedPort(gossipPort))) {

@@ -236,3 +236,11 @@ describe('parseChecks', () => {
     expect(parseChecks('http://127.0.0.1/?a=b')[0]?.service).toBeUndefined()
   })
 })
+
+it('does not let pgrep -f match the shell of the check, or the same check of another VIP', async () => {
+  const checks = ['10.0.0.1', '10.0.0.2', '10.0.0.3'].flatMap(vip =>
+    parseChecks(`${vip}=/usr/bin/pgrep -f absent-${process.pid}; exit $?`),
+  )
+  const failures = await Promise.all(checks.map(({ ask }) => ask(20_000)))
+  expect(failures).toEqual(checks.map(() => expect.stringContaining('exited with code 1')))
+})

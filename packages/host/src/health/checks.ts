@@ -1,11 +1,9 @@
-import { existsSync, readFileSync } from 'node:fs'
 import { CarillonError } from '@carillon/runtime'
-import { basicAuthorization, definedFields, redactUrl } from '@carillon/runtime/unstable'
+import { redactUrl } from '@carillon/runtime/unstable'
 import { splitSelector } from '../vip-selector.ts'
-import { type Check, defaultTiming } from './check.ts'
-import { addressesIn } from './check-targets.ts'
-import { type ClientCertificate, commandProbe, type HealthProbe, httpProbe, tcpProbe } from './probe.ts'
-import { readProbes } from './probe-file.ts'
+import type { Check } from './check.ts'
+import { checksOf } from './checks-of.ts'
+import type { ClientCertificate } from './probe.ts'
 
 export { clientCertificate } from './probe.ts'
 
@@ -20,44 +18,5 @@ export function parseChecks(text: string, periodMs = 1000, client?: ClientCertif
   const refuse = (why: string): CarillonError =>
     new CarillonError('USAGE', `--check ${redactUrl(text)}: ${why}`)
   const [selector, target] = splitSelector(text)
-  const common = { ...defaultTiming(periodMs / 1000), ...selector, targets: addressesIn(target) }
-  if (/^(?:https?|tcp):/.test(target)) return [{ ...common, ask: urlProbe(target, client, refuse) }]
-  // A command can have such a file as its last argument.
-  if (/\.(?:ya?ml|json)$/i.test(target) && (!/\s/.test(target) || existsSync(target))) {
-    try {
-      const probes = readFileSync(target, 'utf8')
-      return readProbes(probes).map(probe => ({ ...common, targets: addressesIn(probes), ...probe }))
-    } catch (error) {
-      // A mistyped URL that ends in .json is taken for a file, and the error repeats its name.
-      throw refuse((error as Error).message.replaceAll(target, () => redactUrl(target)))
-    }
-  }
-  if (target.startsWith('/')) return [{ ...common, ask: commandProbe(['/bin/sh', '-c', target], target) }]
-  throw refuse(
-    'give a URL such as http://127.0.0.1/healthz or tcp://127.0.0.1:5432, the full path of a command, or a .yaml file with probes',
-  )
-}
-
-function urlProbe(
-  url: string,
-  client: ClientCertificate | undefined,
-  refuse: (why: string) => CarillonError,
-): HealthProbe {
-  if (!URL.canParse(url)) throw refuse('not a valid URL')
-  const parsed = new URL(url)
-  const { protocol, hostname, port, pathname, search } = parsed
-  const host = hostname.replace(/^\[|\]$/g, '')
-  if (protocol === 'tcp:') {
-    if (port === '') throw refuse('give a port, such as tcp://127.0.0.1:5432')
-    return tcpProbe(host, Number(port))
-  }
-  const [scheme, usualPort] = protocol === 'https:' ? (['HTTPS', 443] as const) : (['HTTP', 80] as const)
-  return httpProbe({
-    scheme,
-    host,
-    port: Number(port || usualPort),
-    path: `${pathname}${search}`,
-    headers: definedFields({ authorization: basicAuthorization(parsed) }),
-    ...(client && { client }),
-  })
+  return checksOf(target, { selector, periodMs, client, refuse })
 }

@@ -3,7 +3,7 @@ import { connect } from 'node:net'
 import type { TlsOptions } from 'node:tls'
 import { CarillonError } from '@carillon/runtime'
 import { redactUrl, redactUrlsIn } from '@carillon/runtime/unstable'
-import { runCommand } from '../subprocess.ts'
+import { type CommandResult, runCommand, runShell } from '../subprocess.ts'
 
 /** Runs one health probe. Resolves to the failure reason, or to undefined on success. Never rejects. */
 export type HealthProbe = (timeoutMs: number) => Promise<string | undefined>
@@ -131,8 +131,30 @@ const advice =
 
 /** Passes if the command exits with code 0. The command is killed on timeout. */
 export function commandProbe(command: readonly string[], name: string = command[0] ?? ''): HealthProbe {
+  return probeOfRuns(name, timeoutMs => runCommand(command, { timeoutMs }))
+}
+
+/** The running lines of `shellProbe`. */
+const runningLines = new Map<string, Promise<CommandResult>>()
+
+/**
+ * As `commandProbe`, for a line of shell.
+ *
+ * @param isShared probes with the same line use one run if they overlap. Two runs of `pgrep -f` would match each other.
+ */
+export function shellProbe(line: string, isShared: boolean): HealthProbe {
+  return probeOfRuns(line, timeoutMs => {
+    if (!isShared) return runShell(line, { timeoutMs })
+    const run =
+      runningLines.get(line) ?? runShell(line, { timeoutMs }).finally(() => runningLines.delete(line))
+    runningLines.set(line, run)
+    return run
+  })
+}
+
+function probeOfRuns(name: string, run: (timeoutMs: number) => Promise<CommandResult>): HealthProbe {
   return async timeoutMs => {
-    const { failure, stdout, stderr } = await runCommand(command, { timeoutMs })
+    const { failure, stdout, stderr } = await run(timeoutMs)
     if (failure === undefined) return undefined
     const output = stdout || stderr
     const isRefused = refused.test(output) && process.getuid?.() !== 0

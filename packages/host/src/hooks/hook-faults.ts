@@ -6,6 +6,8 @@ interface HookFaultsContext {
   readonly node: string
   readonly clock: Clock
   readonly log: Logger
+  /** The flag or field that sets the hook. */
+  readonly setting: string
   readonly faults: Pick<Faults, 'report' | 'resolve'> | undefined
 }
 
@@ -30,7 +32,7 @@ export class HookFaults implements Disposable {
     const why = problem?.()
     if (why === undefined) return
     this.#problem = problem
-    context.log.error({}, `--on-${kind}: ${why}`)
+    context.log.error({}, `${context.setting}: ${why}`)
   }
 
   /** A fault belongs to a VIP, so a missing script is reported for this one until the script exists. */
@@ -50,9 +52,9 @@ export class HookFaults implements Disposable {
     this.#set(address, this, failure && `fails for ${address}: ${failure}`)
 
   #set(address: string, detector: object, what: string | undefined): void {
-    const { node, faults } = this.#context
+    const { node, faults, setting } = this.#context
     const message = `the ${this.#kind} hook on ${node} ${what}`
-    const advice = `check --on-${this.#kind} on that node`
+    const advice = `check ${setting} on that node`
     this.#reported.set(`${address} ${detector === this}`, () => faults?.resolve(address, 'hook', detector))
     if (what === undefined) faults?.resolve(address, 'hook', detector)
     else faults?.report({ address, code: 'hook', node, message, advice }, detector)

@@ -84,6 +84,17 @@ export class MoveHook implements Disposable {
     this.#owners = owners
   }
 
+  /** Another VIP now stands for the sync group of `from`. A pending call starts again for that VIP. */
+  rename(from: string, to: string): void {
+    const owned = this.#owners.get(from)
+    this.#owners.delete(from)
+    if (!owned || this.#owners.has(to)) return
+    this.#owners.set(to, owned)
+    const pending = this.#calls.pendingFor(from)
+    this.#calls.cancel(address => address === from)
+    if (pending) void this.#calls.start({ ...pending, address: to }, settleMs)
+  }
+
   /** Notifies again for all VIPs of this host, because another host may have claimed them meanwhile. */
   affirm(addresses?: ReadonlySet<string>): void {
     const { node } = this.#options

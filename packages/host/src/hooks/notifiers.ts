@@ -1,7 +1,7 @@
 import { accessSync, constants } from 'node:fs'
 import { CarillonError, type Clock, systemClock } from '@carillon/runtime'
 import { basicAuthorization, definedFields, redactUrl, redactUrlsIn } from '@carillon/runtime/unstable'
-import { runCommand } from '../subprocess.ts'
+import { runShell } from '../subprocess.ts'
 import { splitSelector } from '../vip-selector.ts'
 import type { Move, MoveNotifier } from './move-hook.ts'
 import type { Release, ReleaseNotifier } from './release-hook.ts'
@@ -71,7 +71,7 @@ const run =
       CARILLON_TO: to ?? '',
       CARILLON_AGAIN: 'again' in event ? '1' : '',
     }
-    const { failure, stderr } = await runCommand(['/bin/sh', '-c', command], { env, signal, timeoutMs })
+    const { failure, stderr } = await runShell(command, { env, signal, timeoutMs })
     if (failure !== undefined)
       throw new Error(`${command.split(/\s/)[0]} ${failure}${stderr === '' ? '' : `: ${stderr}`}`)
   }
@@ -99,12 +99,21 @@ function commandProblem(command: string): string | undefined {
 
 function parseNotifier(flag: string, text: string): Notifier {
   const [selector, target] = splitSelector(text)
-  const details: HookDetails = { id: text, selector }
+  const refuse = (why: string): CarillonError =>
+    new CarillonError('USAGE', `${flag} ${redactUrl(text)}: ${why}`)
+  return hookOf(target, { selector, setting: flag }, refuse)
+}
+
+/** The hook of a URL, or of a command with an absolute path. */
+export function hookOf(
+  target: string,
+  { selector, setting }: Required<Pick<HookDetails, 'selector' | 'setting'>>,
+  refuse: (why: string) => CarillonError,
+): Notifier & HookDetails {
+  const id = JSON.stringify([selector.address, selector.service, target])
+  const details: HookDetails = { id, selector, setting }
   if (/^https?:\/\//.test(target) && URL.canParse(target)) return Object.assign(urlHook(target), details)
   if (target.startsWith('/'))
     return Object.assign(run(target), details, { problem: () => commandProblem(target) })
-  throw new CarillonError(
-    'USAGE',
-    `${flag} ${redactUrl(text)}: give a URL such as http://192.168.1.5/moved, or the full path of a command`,
-  )
+  throw refuse('give a URL such as http://192.168.1.5/moved, or the full path of a command')
 }

@@ -34,10 +34,10 @@ export class ReleaseHook implements Disposable {
   readonly #running = new Set<AbortController>()
   readonly #pending = new Set<Promise<void>>()
   /** The first Service on each VIP that this host holds. */
-  #held: ReadonlyMap<string, string>
+  #held: Map<string, string>
 
   constructor({ node, tell, held = new Map(), ...options }: ReleaseHookOptions) {
-    this.#held = held
+    this.#held = new Map(held)
     this.#node = node
     this.#calls = new HookCalls('release', {
       ...options,
@@ -66,6 +66,18 @@ export class ReleaseHook implements Disposable {
       this.#pending.add(done)
     }
     this.#held = held
+  }
+
+  /** Another VIP now stands for the sync group of `from`. */
+  rename(from: string, to: string): void {
+    const service = this.#held.get(from)
+    this.#held.delete(from)
+    if (service !== undefined) this.#held.set(to, service)
+  }
+
+  /** Forgets the VIPs that match, without a call. */
+  forget(matches: (address: string) => boolean): void {
+    for (const address of this.#held.keys()) if (matches(address)) this.#held.delete(address)
   }
 
   isPending(address: string): boolean {

@@ -49,6 +49,15 @@ export class RoleLog {
     this.#save()
   }
 
+  /** Another VIP now stands for the sync group of `from`. */
+  rename(from: string, to: string): void {
+    const role = this.#roles.get(from)
+    if (!role) return
+    const needsRelease = role.needsRelease || this.#roles.get(to)?.needsRelease === true
+    this.set(to, { ...role, address: to, needsRelease })
+    this.delete(from)
+  }
+
   delete(address: string): void {
     this.#roles.delete(address)
     this.#save()

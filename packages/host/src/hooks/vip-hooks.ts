@@ -16,6 +16,8 @@ export interface HookDetails {
   readonly id?: string
   readonly selector?: VipSelector
   readonly problem?: HookProblem
+  /** The flag or field that sets the hook, for messages. @default '--on-move' or '--on-release' */
+  readonly setting?: string
 }
 
 /** The hooks of `--on-move` and `--on-release`. */
@@ -63,7 +65,7 @@ export class VipHooks implements Disposable {
   readonly #speaker: HookedSpeaker
   readonly #context: HookContext
   readonly #order = new HookOrder()
-  readonly #groups = new HookGroups()
+  readonly #groups: HookGroups
   readonly #roles: RoleLog
   #notifiers: Notifiers
   #moves: readonly Running<MoveHook>[]
@@ -79,6 +81,10 @@ export class VipHooks implements Disposable {
     this.#context = context
     this.#notifiers = notifiers
     this.#roles = new RoleLog(context.roles, context.log)
+    this.#groups = new HookGroups(
+      speaker.node,
+      this.#roles.all().map(({ address }) => address),
+    )
     this.#moves = notifiers.onMove.map(notify => this.#startMove(notify))
     this.#releases = notifiers.onRelease.map(notify => this.#startRelease(notify))
     speaker.events.on('plan:changed', plan => this.#update(plan))
@@ -102,7 +108,8 @@ export class VipHooks implements Disposable {
   ) {
     const { clock, log } = this.#context
     const { node } = this.#speaker
-    const faults = new HookFaults(kind, notify.problem, { node, clock, log, faults: this.#speaker.faults })
+    const { problem, setting = `--on-${kind}` } = notify
+    const faults = new HookFaults(kind, problem, { node, clock, log, setting, faults: this.#speaker.faults })
     const tell: typeof notify = (event, signal) =>
       notify(
         this.#notifiers.perGroup ? { ...event, addresses: this.#groups.membersOf(event.address) } : event,
@@ -162,8 +169,13 @@ export class VipHooks implements Disposable {
 
   /** The part of the plan that a hook is called for. A selector of any VIP of a sync group selects the group. */
   #planFor({ selector = {} }: HookDetails): Pick<Plan, 'addresses'> {
-    const addresses = this.#plan?.addresses ?? new Map()
+    const addresses: Plan['addresses'] = this.#plan?.addresses ?? new Map()
     if (selector.address === undefined && selector.service === undefined) return { addresses }
+    if (selector.address !== undefined && selector.service === undefined) {
+      // Each VIP may have hooks of its own, so a search would take quadratic time.
+      const first = addresses.get(this.#groups.firstOf(selector.address))
+      return { addresses: new Map(first ? [[first.address, first]] : []) }
+    }
     const isSelected = (address: string): boolean =>
       selects(selector, this.#allAddresses.get(address) ?? { address, services: [] })
     return {
@@ -176,17 +188,30 @@ export class VipHooks implements Disposable {
   #update(plan: Plan): void {
     if (this.#state !== 'running') return
     this.#allAddresses = plan.addresses
-    this.#plan = this.#notifiers.perGroup ? this.#groups.reduce(plan) : plan
+    this.#plan = this.#notifiers.perGroup ? this.#reduce(plan) : plan
     const running = [...this.#moves, ...this.#releases]
     if (running.length === 0) return
     this.#noteHeld(this.#plan)
     for (const { details, hook, faults } of running) {
       const own = this.#planFor(details)
+      // The hook may belong to a VIP that has left the group. The other VIPs stay, and so does the role.
+      if (this.#notifiers.perGroup && hook instanceof ReleaseHook)
+        hook.forget(address => this.#held.has(address))
       hook.update(own, this.#isWithheld)
       const [first] = own.addresses.keys()
       if (first !== undefined) faults.check(first)
     }
     for (const { address } of this.#roles.all()) this.#noteReleased(address)
+  }
+
+  /** A sync group keeps its role when its first VIP changes. */
+  #reduce(plan: Plan): Pick<Plan, 'addresses'> {
+    const reduced = this.#groups.reduce(plan)
+    for (const [from, to] of reduced.successors) {
+      this.#roles.rename(from, to)
+      for (const { hook } of [...this.#moves, ...this.#releases]) hook.rename(from, to)
+    }
+    return reduced
   }
 
   #noteHeld({ addresses }: Pick<Plan, 'addresses'>): void {

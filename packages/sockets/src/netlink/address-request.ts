@@ -15,26 +15,31 @@ export interface AddressChange {
   readonly lifetimeSeconds?: number
   /** Updates an existing address instead of failing with `EEXIST`. */
   readonly replace?: boolean
+  /** The host may choose the address as a source, as `masquerade` does. */
+  readonly isSource?: boolean
 }
 
 /** IFA_* attributes (linux/if_addr.h). */
 const attribute = { address: 1, local: 2, cacheInfo: 6, metric: 9 } as const
 
 const SCOPE_HOST = 254
+const IFA_F_NODAD = 2
 const FOREVER = 0xffffffff
 
 /**
- * RTM_NEWADDR or RTM_DELADDR: `struct nlmsghdr` (16 bytes), `struct ifaddrmsg` (8), attributes. The host does
- * not use a new address as the source of its own connections: IPv4 has scope "host", IPv6 is deprecated.
+ * RTM_NEWADDR or RTM_DELADDR: `struct nlmsghdr` (16 bytes), `struct ifaddrmsg` (8), attributes. Without `isSource`,
+ * the host does not use a new address as the source of its own connections: IPv4 has scope "host", IPv6 is deprecated.
  */
 export function addressRequest(change: AddressChange, sequence: number): Uint8Array {
-  const { add, address, link, metric, lifetimeSeconds, replace } = change
+  const { add, address, link, metric, lifetimeSeconds, replace, isSource } = change
   const isIPv4 = address.length === 4
   const head = new Uint8Array(8)
-  head.set([isIPv4 ? linux.AF_INET : linux.AF_INET6, address.length * 8, 0, isIPv4 ? SCOPE_HOST : 0])
+  const addressFlags = isSource && !isIPv4 ? IFA_F_NODAD : 0
+  const scope = isIPv4 && !isSource ? SCOPE_HOST : 0
+  head.set([isIPv4 ? linux.AF_INET : linux.AF_INET6, address.length * 8, addressFlags, scope])
   new DataView(head.buffer).setInt32(4, link, littleEndian)
   const valid = lifetimeSeconds ?? FOREVER
-  const preferred = isIPv4 ? valid : 0
+  const preferred = isIPv4 || isSource ? valid : 0
   const attributes: AttributeList = [
     [attribute.local, address],
     [attribute.address, address],

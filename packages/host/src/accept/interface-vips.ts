@@ -1,0 +1,100 @@
+import type { Speaker } from '@carillon/core'
+import type { Clock } from '@carillon/runtime'
+import { type InterfaceVip, interfaceVipSeconds, setInterfaceVip } from '@carillon/sockets/unstable'
+import type { KernelRefusal, ReportRefusals } from '../refusals/kernel-refusal.ts'
+
+interface InterfaceVipsOptions {
+  readonly clock: Clock
+  readonly speaker: Pick<Speaker, 'events' | 'links' | 'announcers' | 'announcementFinder'>
+  readonly gossipPort: number
+  readonly report: ReportRefusals
+}
+
+type Wanted = Omit<InterfaceVip, 'gossipPort'>
+
+const lifetimeMs = 1000 * interfaceVipSeconds
+/** The kernel looks for expired addresses about once a second. */
+const expirySlackMs = 2000
+
+const keyOf = (vip: Wanted): string => `${vip.address}%${vip.interface}`
+
+/**
+ * Adds VIPs to their interfaces as well as to lo. The kernel answers ARP and NDP for such an address, so it exists only while this
+ * host announces the VIP.
+ */
+export class InterfaceVips implements AsyncDisposable {
+  readonly #options: InterfaceVipsOptions
+  #vips: readonly Wanted[] = []
+  #added: ReadonlyMap<string, InterfaceVip> = new Map()
+  #passes: Promise<void> = Promise.resolve()
+  #isQueued = false
+  #cancelRenewal: (() => void) | undefined
+  #cancelRepeat: (() => void) | undefined
+
+  constructor(options: InterfaceVipsOptions) {
+    this.#options = options
+    const changed = (): void => {
+      if (this.#vips.length > 0) this.#queuePass()
+    }
+    options.speaker.events.on('announcements:changed', changed)
+    options.speaker.events.on('plan:changed', changed)
+  }
+
+  set(vips: readonly Wanted[]): void {
+    this.#vips = vips
+    this.#queuePass()
+  }
+
+  #queuePass(): void {
+    if (this.#isQueued) return
+    this.#isQueued = true
+    this.#passes = this.#passes.then(() => this.#pass())
+  }
+
+  #wanted(): ReadonlyMap<string, InterfaceVip> {
+    const { speaker, gossipPort } = this.#options
+    const announcementsOf = speaker.announcementFinder('layer2')
+    const isAnnounced = ({ address, interface: name }: Wanted): boolean =>
+      announcementsOf(address).some(({ status }) => status.via.includes(name))
+    // The links list only the addresses of other programs, which must be neither replaced nor removed.
+    const isForeign = ({ address, interface: name }: Wanted): boolean =>
+      speaker.links.some(link => link.name === name && link.addresses.some(own => own.address === address))
+    const vips = this.#vips.filter(vip => isAnnounced(vip) && !isForeign(vip))
+    return new Map(vips.map(vip => [keyOf(vip), { ...vip, gossipPort }]))
+  }
+
+  async #pass(): Promise<void> {
+    this.#isQueued = false
+    this.#cancelRenewal?.()
+    const { clock, report } = this.#options
+    const before = this.#added
+    const wanted = this.#vips.length === 0 ? new Map<string, InterfaceVip>() : this.#wanted()
+    this.#added = wanted
+    if ([...wanted.keys()].some(key => !before.has(key))) this.#repeatAfterExpiry()
+
+    // An address that cannot be removed expires.
+    for (const [key, vip] of before) if (!wanted.has(key)) await setInterfaceVip(vip, false).catch(() => {})
+    const refusals: KernelRefusal[] = []
+    for (const vip of wanted.values())
+      await setInterfaceVip(vip, true).catch(({ message }: Error) =>
+        refusals.push({ feature: 'onInterface', cause: message, addresses: [vip.address] }),
+      )
+    report(refusals)
+    if (wanted.size > 0) this.#cancelRenewal = clock.after(lifetimeMs / 3, () => this.#queuePass())
+    else this.#cancelRepeat?.()
+  }
+
+  /** If the previous owner's process was killed, its kernel answers until the address expires, and so wins some clients back. */
+  #repeatAfterExpiry(): void {
+    const { clock, speaker } = this.#options
+    this.#cancelRepeat?.()
+    this.#cancelRepeat = clock.after(lifetimeMs + expirySlackMs, () => {
+      for (const announcer of speaker.announcers) if (announcer.speakers === 'one') announcer.reannounce?.()
+    })
+  }
+
+  async [Symbol.asyncDispose](): Promise<void> {
+    this.set([])
+    await this.#passes
+  }
+}
