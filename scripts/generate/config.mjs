@@ -16,6 +16,7 @@ A reload applies \`addresses\`, \`bgp.asn\`, \`bgp.peers\` and the fields marked
 function typeOf(shape) {
   if (shape.type === 'list') return shape.of.type === 'object' ? 'list' : 'list of texts'
   if (shape.type === 'string') return shape.choices?.map(choice => `\`${choice}\``).join(', ') ?? 'text'
+  if (shape.type === 'integer') return ['integer', ...(shape.or ?? []).map(text => `\`${text}\``)].join(', ')
   return shape.type === 'object' ? ['mapping', ...(shape.or ?? [])].join(', ') : shape.type
 }
 
@@ -44,7 +45,7 @@ export async function configFiles() {
   /** @param {string} name */
   const load = name => import(new URL(`../../packages/cli/dist/${name}.js`, import.meta.url).href)
   const [{ configShape }, { flagFields, reloadedFlags }, { jsonSchemaOf }, { nameOf }] = await Promise.all(
-    ['config/config-shape', 'config/flag-fields', 'config/shape', 'command-line/flags/flag'].map(load),
+    ['config/config-shape', 'config/flag-fields', 'config/json-schema', 'command-line/flags/flag'].map(load),
   )
   /** @param {string} path */
   const noteOf = path => {

@@ -1,5 +1,6 @@
 import { CarillonError, canonicalAddress, type Endpoint, formatEndpoint } from '@carillon/runtime'
 import { redactUrl } from '@carillon/runtime/unstable'
+import { settingError } from './setting-error.ts'
 
 /** The parts of `ADDR:PORT`, `[ADDR6]:PORT`, `ADDR` and `ADDR6`; undefined for other forms. */
 function split(text: string): { readonly address: string; readonly port?: number } | undefined {
@@ -30,7 +31,7 @@ function suggestEndpoint(flag: string, text: string, defaultPort: number | undef
     .replace(/\/.*$/, '')
     .replace(/^localhost\b/i, '127.0.0.1')
     .replace(/^\*/, '0.0.0.0')
-    .replace(/^:?(\d+)$/, defaultPort === 0 ? '$&' : `${flag === '--http' ? '127.0.0.1' : '0.0.0.0'}:$1`)
+    .replace(/^:?(\d+)$/, defaultPort === 0 ? '$&' : `${flag.endsWith('http') ? '127.0.0.1' : '0.0.0.0'}:$1`)
     .replace(/(?<!:):$/, '')
   const { address, port = defaultPort } = split(withBrackets(bare, defaultPort) ?? bare) ?? {}
   const isComplete = address !== undefined && port !== undefined && isPort(port)
@@ -45,7 +46,7 @@ export function parseEndpoint(flag: string, text: string, defaultPort?: number):
     .join(' or ')
   const value = redactUrl(text)
   const usageError = (why: string, advice: string): CarillonError =>
-    new CarillonError('USAGE', `${flag} ${value}: ${why}${advice}`, { flag, value })
+    settingError(flag, value, `${why}${advice}`)
   const found = split(text)
   if (!found)
     throw usageError(
@@ -65,10 +66,10 @@ export function parseEndpoint(flag: string, text: string, defaultPort?: number):
 export function parseAdvertised(flag: string, text: string): Partial<Endpoint> {
   const { address, port } = parseEndpoint(flag, text, 0)
   if (address === '0.0.0.0' || address === '::')
-    throw new CarillonError(
-      'USAGE',
-      `${flag} ${text}: a wildcard address cannot be advertised: use one address of this host, or omit ${flag}`,
-      { flag, value: text },
+    throw settingError(
+      flag,
+      text,
+      `a wildcard address cannot be advertised: use one address of this host, or omit ${flag}`,
     )
   return port === 0 ? { address } : { address, port }
 }

@@ -1,6 +1,7 @@
-import { CarillonError, canonicalAddress, type Endpoint } from '@carillon/runtime'
+import { canonicalAddress, type Endpoint } from '@carillon/runtime'
 import { parseEndpoint } from './endpoint.ts'
 import { repeatFlagHint } from './repeat-flag-hint.ts'
+import { settingError } from './setting-error.ts'
 
 /** A member to join, by its address or its name. */
 interface JoinTarget {
@@ -30,7 +31,7 @@ function parseJoinTarget(flag: string, text: string): JoinTarget {
   const advice =
     repeatFlagHint(flag, text, target => parse(target) !== undefined) ??
     'expected a host name or an address, such as node-b, 10.0.0.2:7946 or [fd00::2]:7946'
-  throw new CarillonError('USAGE', `${flag} ${text}: ${advice}`, { flag, value: text })
+  throw settingError(flag, text, advice)
 }
 
 /** Validates join targets, so that mistakes are reported at startup. Throws `USAGE`. */

@@ -26,6 +26,6 @@ export function membershipLines(
       : `${warning}: ${text}`
   })
   const noKey =
-    'gossip has no key, so any host that reaches its port can take over addresses; use the same key on all nodes (--gossip-key-file, in Kubernetes --ml-secret-key-path)'
+    'gossip has no key, so any host that reaches its port can take over addresses; use the same key on all nodes (on hosts keyFile or --gossip-key-file, in Kubernetes --ml-secret-key-path)'
   return unencrypted ? [...lines, `${warning}: ${noKey}`] : lines
 }

@@ -9,13 +9,26 @@ export const serviceName = ({
   readonly name: string
 }): string => (namespace === '' ? name : `${namespace}/${name}`)
 
-/** What the user calls a Service. The names that `--address` generates mean nothing to the user, so that is the IP. */
-export const displayName = (
-  service: Parameters<typeof serviceName>[0] & {
-    readonly pool: string | null
-    readonly addresses: readonly string[]
-  },
-): string => (isGeneratedPool(service.pool) && service.addresses[0]) || serviceName(service)
+type Named = Parameters<typeof serviceName>[0] & {
+  readonly pool: string | null
+  readonly addresses: readonly string[]
+  readonly refusedVip?: string
+}
+
+/** The IP of a VIP from `--address` or the configuration file. Undefined for a Service that the user has written. */
+export const hostVipOf = ({ pool, addresses, refusedVip }: Named): string | undefined =>
+  isGeneratedPool(pool) ? addresses[0] : refusedVip
+
+/** What the user calls a Service. Generated names mean nothing to the user, so that is the IP. */
+export const displayName = (service: Named): string => hostVipOf(service) ?? serviceName(service)
+
+/** Returns a function that turns the `namespace/name` of one of these Services into its `displayName`. */
+export function displayNames(services: readonly Named[]): (key: string) => string {
+  const names = new Map(
+    services.map(service => [`${service.namespace}/${service.name}`, displayName(service)]),
+  )
+  return key => names.get(key) ?? key
+}
 
 /** The name of a sync group without the default namespace. `--sync-group` names a group after its first VIP. */
 export const groupName = (key: string): string => key.replace(/^default\//, '')

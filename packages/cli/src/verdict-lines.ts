@@ -1,6 +1,7 @@
 import type { SpeakerStatus, VipVerdict } from '@carillon/core'
 import { verdictSeverity, worstVerdict } from '@carillon/core/unstable'
 import { abbreviate } from './announcement-lines.ts'
+import { displayName } from './service-name.ts'
 import { type Printer, paint } from './terminal.ts'
 
 type ServiceStatus = SpeakerStatus['services'][number]
@@ -87,10 +88,11 @@ export function verdictLines(
 /** One line for each hint, with the Services that it applies to. */
 export function hintLines(services: readonly ServiceStatus[]): readonly string[] {
   const byHint = new Map<string, string[]>()
-  for (const { hint, namespace, name } of services) {
+  for (const service of services) {
+    const { hint } = service
     if (hint === undefined) continue
     const names = byHint.get(hint) ?? []
-    names.push(`${namespace}/${name}`)
+    names.push(displayName(service))
     byHint.set(hint, names)
   }
   return Array.from(byHint, ([hint, names]) => `hint: ${abbreviate(names)}: ${hint}`)

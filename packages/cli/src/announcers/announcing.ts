@@ -1,20 +1,21 @@
 import { maxDrainTimeMs } from '@carillon/core/unstable'
-import {
-  CarillonError,
-  canonicalAddress,
-  formatAddress,
-  maskAddress,
-  tryParseAddress,
-} from '@carillon/runtime'
+import { canonicalAddress, formatAddress, maskAddress, tryParseAddress } from '@carillon/runtime'
 import { assertNoFieldsLeft, definedFields } from '@carillon/runtime/unstable'
+import { nameOf as flagNameOf } from '../command-line/flags/flag.ts'
 import type { AnnouncingOptions } from '../command-line/flags/shared.ts'
 import type { ComposeOptions } from '../compose.ts'
 import { parseEndpoint } from '../endpoint.ts'
 import { repeatFlagHint } from '../repeat-flag-hint.ts'
+import { conflictError, settingError } from '../setting-error.ts'
 
-/** Converts the announcement flags of `run` and `speaker` into options of `compose`. Throws `USAGE`. */
+/**
+ * Converts the announcement flags of `run` and `speaker` into options of `compose`. Throws `USAGE`.
+ *
+ * @param nameOf what the user calls each setting
+ */
 export function announcing(
   options: AnnouncingOptions,
+  nameOf: (key: keyof AnnouncingOptions) => string = flagNameOf,
 ): Pick<
   ComposeOptions,
   | 'whenIsolated'
@@ -33,13 +34,13 @@ export function announcing(
   const { checkOwners, garpCount, garpInterval, garpRefresh, frameBudget, probeAddresses, ...rest } = more
   assertNoFieldsLeft(rest)
   if (sticky && spread)
-    throw new CarillonError(
-      'USAGE',
-      '--sticky and --spread cannot be combined: --sticky moves no addresses to a joining node, while --spread rebalances onto it',
+    throw conflictError(
+      nameOf('sticky'),
+      `${nameOf('sticky')} and ${nameOf('spread')} cannot be combined: ${nameOf('sticky')} moves no addresses to a joining node, while ${nameOf('spread')} rebalances onto it`,
     )
   if (bgpDrainTime !== undefined && bgpDrainTime > maxDrainTimeMs)
-    throw usageError(
-      '--bgp-drain-time',
+    throw settingError(
+      nameOf('bgpDrainTime'),
       String(bgpDrainTime),
       `expected at most ${maxDrainTimeMs} milliseconds`,
     )
@@ -51,20 +52,25 @@ export function announcing(
     ...definedFields({ holdDownMs: holdDown, bgpDrainTimeMs: bgpDrainTime }),
     ...(vrrp === undefined
       ? {}
-      : { vrrp: { virtualRouterIds: virtualRouterIds(vrrp), version: vrrpVersion === '2' ? 2 : 3 } }),
+      : {
+          vrrp: {
+            virtualRouterIds: virtualRouterIds(nameOf('vrrp'), vrrp),
+            version: vrrpVersion === '2' ? 2 : 3,
+          },
+        }),
     bgp: {
-      ...(bgpListen === undefined ? {} : { listen: parseEndpoint('--bgp-listen', bgpListen, 179) }),
+      ...(bgpListen === undefined ? {} : { listen: parseEndpoint(nameOf('bgpListen'), bgpListen, 179) }),
       ...(bgpImport === undefined
         ? {}
         : {
             importRoutes: {
-              prefixes: bgpImport.map(checkedPrefix),
+              prefixes: bgpImport.map(text => checkedPrefix(nameOf('bgpImport'), text)),
               ...definedFields({ table: bgpImportTable }),
             },
           }),
     },
     layer2: definedFields({
-      excludeInterfaces: excludeInterfaces?.map(checkedPattern),
+      excludeInterfaces: excludeInterfaces?.map(text => checkedPattern(nameOf('excludeInterfaces'), text)),
       rounds: garpCount,
       roundIntervalMs: garpInterval,
       refreshMs: garpRefresh,
@@ -74,19 +80,16 @@ export function announcing(
   }
 }
 
-const usageError = (flag: string, text: string, why: string): CarillonError =>
-  new CarillonError('USAGE', `${flag} ${text}: ${why}`, { flag, value: text })
-
 /** Parses `--vrrp` here, because the VRRP package is loaded lazily. */
-function virtualRouterIds(text: string): readonly [number, number] {
+function virtualRouterIds(setting: string, text: string): readonly [number, number] {
   const range = (first = Number.NaN, last = first): readonly [number, number] | undefined =>
     first >= 1 && first <= last && last <= 255 ? [first, last] : undefined
   const numbers = (text.match(/\d+/g) ?? []).map(Number)
   const ids = /^\d+(?:-\d+)?$/.test(text) ? range(...numbers) : undefined
   if (ids) return ids
   const suggestion = numbers.length === 2 && range(...numbers.toSorted((a, b) => a - b))
-  throw usageError(
-    '--vrrp',
+  throw settingError(
+    setting,
     text,
     suggestion
       ? `did you mean ${suggestion.join('-')}?`
@@ -110,18 +113,18 @@ const isPrefix = (text: string): boolean => {
 }
 
 /** Validates `--bgp-import` here, because the BGP package is loaded lazily. */
-function checkedPrefix(text: string): string {
+function checkedPrefix(setting: string, text: string): string {
   if (isPrefix(text)) return text
   const suggestion = text === 'default' ? '0.0.0.0/0' : prefixIn(text.trim())
   const advice =
     suggestion === undefined
       ? 'expected a prefix, such as 0.0.0.0/0, or 10.0.0.0/8+ to include more specific routes'
       : `did you mean ${suggestion}?`
-  throw usageError('--bgp-import', text, repeatFlagHint('--bgp-import', text, isPrefix) ?? advice)
+  throw settingError(setting, text, repeatFlagHint(setting, text, isPrefix) ?? advice)
 }
 
 /** Validates a pattern here, so that the error can name the flag. */
-function checkedPattern(text: string): string {
+function checkedPattern(setting: string, text: string): string {
   const isPattern = (pattern: string): boolean => {
     try {
       return new RegExp(pattern) instanceof RegExp
@@ -132,5 +135,5 @@ function checkedPattern(text: string): string {
   if (isPattern(text)) return text
   const suggestion = text.replace(/^\*/, '.*')
   const advice = isPattern(suggestion) ? `did you mean ${suggestion}?` : 'expected a pattern such as ^veth'
-  throw usageError('--exclude-interfaces', text, `not a valid regular expression; ${advice}`)
+  throw settingError(setting, text, `not a valid regular expression; ${advice}`)
 }

@@ -9,6 +9,18 @@ import { noManifestsMessage, waitForInput } from './piped-input.ts'
 /** Runs a command and returns the exit code. */
 export type Action = () => Promise<number>
 
+/** Where the user has set each flag. A flag that has its default because it was not given is absent. */
+export type FlagOrigins = ReadonlyMap<string, 'cli' | 'env'>
+
+function originsOf(parser: Parser): FlagOrigins {
+  const origins = new Map<string, 'cli' | 'env'>()
+  for (const key of Object.keys(parser.opts())) {
+    const source = parser.getOptionValueSource(key)
+    if (source === 'cli' || source === 'env') origins.set(key, source === 'cli' ? 'cli' : 'env')
+  }
+  return origins
+}
+
 /** Declaration of a command. Its implementation is imported only when it runs. */
 export interface Command {
   readonly name: string
@@ -24,14 +36,14 @@ export interface Command {
   readonly isDaemon?: true
   readonly commands?: readonly Command[]
   /** Absent for a command that only groups subcommands. */
-  run?(options: never, terminal: Printer, argument: string): Promise<number>
+  run?(options: never, terminal: Printer, argument: string, origins: FlagOrigins): Promise<number>
 }
 
 /** Types the options of a command by its flags. */
 export const command = <F extends Flags>(
   value: Omit<Command, 'flags' | 'run'> & {
     readonly flags: F
-    run(options: Options<F>, terminal: Printer, argument: string): Promise<number>
+    run(options: Options<F>, terminal: Printer, argument: string, origins: FlagOrigins): Promise<number>
   },
 ): Command => value
 
@@ -65,7 +77,7 @@ export function addCommands(
       const { argument: given, paths } = splitPositionals(parser.args, argument !== undefined)
       const start: Action = () => {
         if (value.isDaemon) markAsDaemon()
-        return run.call(value, options as never, terminal, given)
+        return run.call(value, options as never, terminal, given, originsOf(parser))
       }
       if (!flags.manifests) return act(start)
       const list = Object.keys(options).find(key => flags[key]?.type === 'names')

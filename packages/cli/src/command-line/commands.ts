@@ -13,7 +13,8 @@ export const run: Command = command({
   summary: 'Share virtual IPs with other hosts, without Kubernetes',
   flags: runFlags,
   isDaemon: true,
-  run: async (options, terminal) => (await import('../commands/run.ts')).run(options, terminal),
+  run: async (options, terminal, _, origins) =>
+    (await import('../commands/run.ts')).run(options, origins, terminal),
 })
 
 export const controller: Command = command({

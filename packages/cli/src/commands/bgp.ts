@@ -2,6 +2,7 @@ import { abbreviate } from '../announcement-lines.ts'
 import { noService } from '../client.ts'
 import type { BgpOptions } from '../command-line/flags/queries.ts'
 import { routesOf } from '../routes.ts'
+import { displayNames } from '../service-name.ts'
 import { sessionTable } from '../sessions.ts'
 import { type Printer, paint, table } from '../terminal.ts'
 
@@ -25,13 +26,14 @@ export async function bgpRoutes(options: BgpOptions, terminal: Printer): Promise
   if (options.json) terminal.json(routes)
   else if (routes.length === 0) terminal.print(`${status.node} announces no BGP routes`)
   else {
+    const nameOf = displayNames(status.services)
     const rows = routes.map(route => [
       route.prefix,
       route.peer,
       paint(terminal, route.state === 'announced' ? 'green' : 'red', route.state),
       route.localPref === 0 ? '-' : String(route.localPref),
       route.communities.join(' ') || '-',
-      abbreviate(route.services),
+      abbreviate(route.services.map(nameOf)),
       abbreviate(route.also) || '-',
       route.error?.message ?? '',
     ])

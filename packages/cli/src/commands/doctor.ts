@@ -6,6 +6,7 @@ import { CarillonError, type Link, type Links, type Network, systemClock } from 
 import { definedFields } from '@carillon/runtime/unstable'
 import { systemNetwork } from '@carillon/sockets'
 import type { DoctorOptions } from '../command-line/flags/doctor.ts'
+import { checkBareInterfaces } from '../doctor/bare-interfaces.ts'
 import { checkClock } from '../doctor/clock.ts'
 import { collectContext, type DoctorContext } from '../doctor/context.ts'
 import { type Finding, findingsOf } from '../doctor/finding.ts'
@@ -94,6 +95,8 @@ export async function doctor(options: DoctorOptions, terminal: Printer): Promise
       ...checkFirewall({ rules, gossipPort: bind.port }),
       ...checkSavedRuleset(env.KUBERNETES_SERVICE_HOST ? undefined : await probeSavedRuleset()),
       checkRoutes(await probeRoutes(all)),
+      // In Kubernetes, no VIP is an address of the host.
+      ...(env.KUBERNETES_SERVICE_HOST ? [] : checkBareInterfaces(status, all)),
       ...(keyWarning === undefined ? [] : [findingsOf('gossip')('key', 'warning', keyWarning)]),
       ...gossip,
       ...(lacksKey && members.length > 0

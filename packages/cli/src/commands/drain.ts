@@ -12,6 +12,7 @@ import { abbreviate } from '../announcement-lines.ts'
 import type { GetStatus } from '../client.ts'
 import type { ValidateOptions } from '../command-line/flags/plan.ts'
 import type { DrainOptions } from '../command-line/flags/queries.ts'
+import { displayNames } from '../service-name.ts'
 import {
   type DrainDocument,
   type Drained,
@@ -51,7 +52,7 @@ export async function drain(
   if (!drained) return 1
   const document = describeDrain(node, drained)
   if (options.json) terminal.json(document)
-  else show(document, terminal)
+  else show(document, displayNames(drained.map(({ service }) => service)), terminal)
   // Without --dry-run, users may expect the command to move addresses.
   if (!options.dryRun) terminal.warn(`nothing was changed: ${howToDrain}`)
   return document.orphans.length === 0 && !document.outages ? 0 : 1
@@ -214,7 +215,11 @@ function isComplete({ announcements, silent }: ServiceStatus, aliveNodes: readon
   return aliveNodes.every(name => listed.has(name))
 }
 
-function show({ node, addresses, routes, orphans, outages = [] }: DrainDocument, terminal: Printer): void {
+function show(
+  { node, addresses, routes, orphans, outages = [] }: DrainDocument,
+  nameOf: (service: string) => string,
+  terminal: Printer,
+): void {
   if (addresses.length + routes.length === 0) {
     terminal.print(`${node} announces nothing: nothing would move`)
     return
@@ -223,13 +228,13 @@ function show({ node, addresses, routes, orphans, outages = [] }: DrainDocument,
   const rows = [
     ...addresses.map(({ address, services, to }) => [
       address,
-      abbreviate(services),
+      abbreviate(services.map(nameOf)),
       'layer2',
       `moves to ${to ?? none}`,
     ]),
     ...routes.map(({ prefix, services, nodes }) => [
       prefix,
-      abbreviate(services),
+      abbreviate(services.map(nameOf)),
       'bgp',
       nodes.length === 0 ? `announced by ${none}` : `stays with ${abbreviate(nodes)}`,
     ]),
@@ -240,10 +245,13 @@ function show({ node, addresses, routes, orphans, outages = [] }: DrainDocument,
   for (const { to } of addresses) if (to !== null) successors.set(to, (successors.get(to) ?? 0) + 1)
   for (const [successor, count] of [...successors].sort(([a], [b]) => (a < b ? -1 : 1)))
     terminal.print(`${successor} would take ${count} ${count === 1 ? 'address' : 'addresses'}`)
-  for (const { service, address } of orphans)
+  for (const { service, address } of orphans) {
+    const name = nameOf(service)
+    const subject = name === service ? `${service} (${address})` : address
     terminal.print(
-      `${paint(terminal, 'red', `${service} (${address}) would not be announced`)}; "carillon explain ${service}" shows why the other nodes are ineligible`,
+      `${paint(terminal, 'red', `${subject} would not be announced`)}; "carillon explain ${name}" shows why the other nodes are ineligible`,
     )
+  }
   const orphaned = new Set(orphans.map(({ address }) => address))
   for (const line of outageLines(outages.filter(({ address }) => !orphaned.has(address))))
     terminal.print(paint(terminal, 'red', line))

@@ -6,8 +6,9 @@ import { describeVip } from '@carillon/runtime/unstable'
 import { abbreviate, announcementLines, groupRoutes } from '../announcement-lines.ts'
 import type { QueryOptions } from '../command-line/flags/queries.ts'
 import { faultText } from '../faults.ts'
+import { listedReason } from '../host/reasons.ts'
 import { byOwner } from '../placements.ts'
-import { groupName, serviceName } from '../service-name.ts'
+import { groupName, hostVipOf, serviceName } from '../service-name.ts'
 import { sessionLine } from '../sessions.ts'
 import { apiOutage, apiOutageAdvice } from '../source-failure.ts'
 import { type Printer, paint } from '../terminal.ts'
@@ -38,7 +39,8 @@ export async function explain(what: string, options: QueryOptions, terminal: Pri
     return announced ? 0 : 1
   }
   const line = (label: string, text: string): void => terminal.print(`${label.padEnd(12)}${text}`)
-  if (isGeneratedPool(service.pool)) line('VIP', paint(terminal, 'bold', service.addresses.join(', ')))
+  const vip = hostVipOf(service)
+  if (vip !== undefined) line('VIP', paint(terminal, 'bold', vip))
   else line(service.namespace === '' ? 'Key' : 'Service', paint(terminal, 'bold', key))
   for (const verdict of service.verdicts ?? []) {
     const which = service.addresses.length > 1 ? `${verdict.address}: ` : ''
@@ -117,9 +119,11 @@ function reasonOf(part: SpeakerStatus['services'][number]): string {
   if (decision === 'claim' && placements) return 'so that the addresses of the Service are on different nodes'
   if (decision === 'claim' && part.namespace === '') return 'kept by the option sticky or placed by spread'
   if (decision === 'preference' && part.namespace === '') return 'preferred by preferredNodes'
-  if (decision === 'preference' && isGeneratedPool(part.pool)) return 'preferred by --prefer'
+  if (decision === 'preference' && isGeneratedPool(part.pool)) return 'the preferred host'
   if (decision === 'place' && part.syncGroup !== undefined)
     return 'because the other nodes have a lower priority for the sync group'
+  if (decision === 'claim' && isGeneratedPool(part.pool))
+    return 'kept as the sticky owner, or placed by spreading'
   if (decision === 'claim') return 'kept by --sticky or placed by --spread'
   if (decision === 'preference') return 'preferred by the preferredNodeSelectors of an L2Advertisement'
   if (decision === 'place')
@@ -145,10 +149,11 @@ function* silentLines({
   silent,
   announcements,
   addresses,
+  pool,
 }: SpeakerStatus['services'][number]): Iterable<string> {
   const nodes = new Map<string, string[]>()
   for (const { node, protocol, because, detail } of silent) {
-    const { sentence, advice } = reasonText(because, protocol)
+    const { sentence, advice } = (isGeneratedPool(pool) ? listedReason : reasonText)(because, protocol)
     const text = `${protocol}: ${because} (${detail ?? `${sentence}; ${advice}`})`
     const others = nodes.get(text)
     if (others) others.push(node)

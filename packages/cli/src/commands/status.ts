@@ -1,5 +1,4 @@
 import type { SpeakerStatus } from '@carillon/core'
-import { isGeneratedPool } from '@carillon/model/unstable'
 import { abbreviate, groupRoutes } from '../announcement-lines.ts'
 import type { QueryOptions } from '../command-line/flags/queries.ts'
 import { eligibilityLines } from '../eligibility-lines.ts'
@@ -7,7 +6,7 @@ import { faultLines, leftTo } from '../faults.ts'
 import { leaseLines } from '../lease-lines.ts'
 import { membershipLines } from '../membership-lines.ts'
 import { byOwner } from '../placements.ts'
-import { groupName, serviceName } from '../service-name.ts'
+import { displayName, groupName, hostVipOf } from '../service-name.ts'
 import { sessionTable } from '../sessions.ts'
 import { apiOutage, apiOutageAdvice } from '../source-failure.ts'
 import { type Printer, paint, table } from '../terminal.ts'
@@ -62,8 +61,8 @@ function show(current: SpeakerStatus, terminal: Printer): void {
   if (services.length > 0) {
     terminal.print('')
     const rows = services.flatMap(byOwner).map(service => [
-      serviceName(service),
-      service.addresses.join(', ') || '-',
+      displayName(service),
+      service.addresses.join(', ') || service.refusedVip || '-',
       leftTo(service, current.faults) ??
         (announcersOf(service, current.node, terminal) || (service.addresses.length > 0 ? 'none' : '-')),
       service.since === null ? '-' : ago(service.since, current.now),
@@ -77,7 +76,7 @@ function show(current: SpeakerStatus, terminal: Printer): void {
     ])
     const titles = ['SERVICE', 'ADDRESSES', 'OWNER', 'FOR', 'NEXT', 'SYNC GROUP', 'VERDICT', 'REASON']
     const hidden = [
-      services.every(({ pool }) => isGeneratedPool(pool)) && 'SERVICE',
+      services.every(hostVipOf) && 'SERVICE',
       services.every(({ syncGroup }) => !syncGroup) && 'SYNC GROUP',
       services.every(({ verdicts }) => !verdicts) && 'VERDICT',
     ]

@@ -49,9 +49,7 @@ function validateConfigs(
   { json }: ValidateOptions,
   terminal: Printer,
 ): number {
-  const problems = files
-    .map(file => parseConfig(file))
-    .flatMap(result => ('problems' in result ? result.problems : (result.config.warnings ?? [])))
+  const problems = files.flatMap(file => parseConfig(file).problems)
   const valid = !problems.some(({ severity }) => severity === 'error')
   const lines = [
     ...problemLines(problems, terminal, files),

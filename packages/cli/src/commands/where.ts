@@ -82,9 +82,11 @@ export async function where(what: string, options: QueryOptions, terminal: Print
     for (const line of faultLines(status, terminal)) terminal.print(line)
     for (const service of services) {
       const held = service.addresses.join(', ') || 'no address'
+      const subject =
+        displayName(service) === service.addresses[0] ? held : `${serviceName(service)} (${held})`
       for (const { prefix, nodes, peers } of groupRoutes(service.announcements))
         terminal.print(
-          `${serviceName(service)} (${held}): ${abbreviate(nodes)} ${nodes.length === 1 ? 'announces' : 'announce'} ${prefix} by BGP to ${abbreviate(peers)}`,
+          `${subject}: ${abbreviate(nodes)} ${nodes.length === 1 ? 'announces' : 'announce'} ${prefix} by BGP to ${abbreviate(peers)}`,
         )
       for (const part of byOwner(service))
         if (address === undefined || part.addresses.includes(address))

@@ -1,7 +1,7 @@
-import type { BgpPeerOptions } from '@carillon/speaker'
+import type { AnyPeerOptions } from '@carillon/speaker'
 import type { BgpAnnouncing } from '@carillon/speaker/unstable'
 import { flagFields, shapeOfFlag } from './flag-fields.ts'
-import type { ObjectShape, Shape } from './shape.ts'
+import type { ObjectShape, Shape, TextForm } from './shape.ts'
 
 /** An item of `addresses`. */
 export interface AddressEntry {
@@ -11,6 +11,7 @@ export interface AddressEntry {
   readonly nodes?: readonly string[]
   readonly preferredNodes?: readonly string[]
   readonly syncGroup?: string
+  readonly onInterface?: boolean
   readonly lease?: boolean
   readonly healthCheck?: readonly string[]
   readonly strictHealthCheck?: boolean
@@ -32,7 +33,7 @@ export interface ConfigDocument {
   readonly quorumLeaseMs?: number
   readonly bgp?: {
     readonly asn?: number
-    readonly peers?: readonly (BgpPeerOptions & { readonly passwordFile?: string })[]
+    readonly peers?: readonly (AnyPeerOptions & { readonly passwordFile?: string })[]
   }
 }
 
@@ -40,7 +41,11 @@ export interface ConfigDocument {
 export const defaultLeaseMs = 1500
 
 const text = (description: string): Shape => ({ type: 'string', description })
-const texts = (description: string): Shape => ({ type: 'list', of: { type: 'string' }, description })
+const texts = (description: string, form?: TextForm): Shape => ({
+  type: 'list',
+  of: { type: 'string', form },
+  description,
+})
 const flag = (description: string): Shape => ({ type: 'boolean', description })
 const count = (description: string, min = 0, max = 2 ** 32 - 1): Shape => ({
   type: 'integer',
@@ -89,7 +94,10 @@ const entry: Shape = {
       or: [false],
       description: '`false` disables ARP and NDP',
       fields: {
-        interfaces: texts("the interfaces to announce on (default: those in the VIP's subnet, or else all)"),
+        interfaces: texts(
+          "the interfaces to announce on (default: those in the VIP's subnet, or else all)",
+          'word',
+        ),
       },
     },
     bgp: {
@@ -99,22 +107,26 @@ const entry: Shape = {
       fields: {
         communities: texts('such as `65000:1`, `large:65000:1:2` or `no-export`'),
         localPref: count('LOCAL_PREF, for routers in the same AS'),
+        asPathPrepend: count('how many extra times routers in another AS see the local AS', 1, 10),
         peers: texts('the routers, by name'),
       },
     },
-    nodes: texts('the only hosts that may hold the VIP (default: all)'),
-    preferredNodes: texts('host names, highest priority first'),
+    nodes: texts('the only hosts that may hold the VIP (default: all)', 'host'),
+    preferredNodes: texts('host names, highest priority first', 'host'),
     syncGroup: text('VIPs with the same name here have one owner, and fail over together'),
+    onInterface: flag(
+      'the owner also has the VIP [on its interface](../hosts.md#a-vip-on-its-interface), for `masquerade` and for programs that bind to an interface',
+    ),
     lease: flag(
       'the owner needs a [lease](../leased-vip.md) from the `quorum`, so two hosts never serve the VIP; its checks are strict',
     ),
-    healthCheck: texts('URLs, commands or probe files; the VIP fails over while one fails'),
+    healthCheck: texts('URLs, commands or probe files; the VIP fails over while one fails', 'target'),
     strictHealthCheck: flag(
       'a host whose check fails does not hold the VIP, even if no other host can (default: as at the top level)',
     ),
     trackInterfaces: texts('the VIP fails over while one of these interfaces has no carrier'),
-    onMove: texts('hooks that run when this host acquires the VIP'),
-    onRelease: texts('hooks that run when this host releases the VIP'),
+    onMove: texts('hooks that run when this host acquires the VIP', 'target'),
+    onRelease: texts('hooks that run when this host releases the VIP', 'target'),
     routes: {
       type: 'list',
       of: route,
@@ -125,12 +137,20 @@ const entry: Shape = {
 
 const router: Shape = {
   type: 'object',
-  required: ['address', 'asn'],
+  required: ['asn'],
   aliases: { peerAddress: 'address', peerASN: 'asn' },
   fields: {
     address: text("the router's IP"),
-    asn: count("the router's AS number", 1),
-    name: text('for `bgp.peers` of a VIP (default: derived from the address)'),
+    interface: text('in place of `address`: the link to an unnumbered router'),
+    asn: {
+      type: 'integer',
+      min: 1,
+      max: 2 ** 32 - 1,
+      or: ['external', 'internal'],
+      description: "the router's AS number, or whether it is in another AS than the host",
+    },
+    nodes: texts('the only hosts that have this peer (default: all)', 'host'),
+    name: text('for `bgp.peers` of a VIP (default: derived from the address or interface)'),
     port: count('the TCP port (default: 179)', 1, 65_535),
     sourceAddress: text('the local IP of the session'),
     password: text('the TCP-MD5 key'),
@@ -181,9 +201,11 @@ const ownFields: ObjectShape = {
     addresses: {
       type: 'list',
       of: entry,
+      // A host whose last VIP is commented out is no witness.
+      mayBeBlank: true,
       description: 'the VIPs; text stands for an entry with only `address`',
     },
-    quorum: texts('the names of the hosts that vote on leases; a lease needs a majority'),
+    quorum: texts('the names of the hosts that vote on leases; a lease needs a majority', 'host'),
     quorumLeaseMs: {
       ...count('how long a vote lasts, and so the time of a failover', 100, 3_600_000),
       default: defaultLeaseMs,

@@ -2,7 +2,7 @@
 import { isRecord } from '@carillon/runtime/unstable'
 import { type Flag, nameOf } from '../command-line/flags/flag.ts'
 import { type RunOptions, runFlags } from '../command-line/flags/run.ts'
-import type { Shape } from './shape.ts'
+import type { Shape, TextForm } from './shape.ts'
 
 type FlagKey = keyof RunOptions
 
@@ -18,8 +18,11 @@ type Unmapped =
   | 'printConfig'
   | 'printManifests'
 
+/** A setting that has both a flag and a field. */
+export type SettingKey = Exclude<FlagKey, Unmapped>
+
 /** The path of each flag's field. Where the library has the same option, the field has its name. */
-export const fieldOfFlag: Readonly<Record<Exclude<FlagKey, Unmapped>, string>> = {
+export const fieldOfFlag: Readonly<Record<SettingKey, string>> = {
   gossipJoin: 'peers',
   gossipKeyFile: 'keyFile',
   node: 'name',
@@ -69,7 +72,7 @@ export const fieldOfFlag: Readonly<Record<Exclude<FlagKey, Unmapped>, string>> =
 }
 
 /** The flags whose fields a reload applies. */
-export const reloadedFlags: readonly FlagKey[] = [
+export const reloadedFlags: readonly SettingKey[] = [
   'gossipJoin',
   'check',
   'checkStrict',
@@ -82,18 +85,27 @@ export const reloadedFlags: readonly FlagKey[] = [
   'hookRetries',
 ]
 
-export const flagFields = Object.entries(fieldOfFlag) as readonly (readonly [key: FlagKey, path: string])[]
+export const flagFields = Object.entries(fieldOfFlag) as readonly (readonly [key: SettingKey, path: string])[]
 
 const flagOf = (key: FlagKey): Flag => runFlags[key]
-const isSwitch = ({ value }: Flag): boolean => value === '<on|off>'
 
-/** Replaces the names of flags in a message by those of their fields. */
-export const inFieldNames = (text: string): string =>
-  text
-    .replace(/repeat the flag for each value: .*/s, 'write one list item for each value')
-    .replace(/--[a-z-]+/g, name =>
-      name === '--address' ? 'addresses' : (flagFields.find(([key]) => nameOf(key) === name)?.[1] ?? name),
-    )
+/** The flag takes `on` or `off`, and its field true or false. */
+export const isSwitch = (key: SettingKey): boolean => flagOf(key).value === '<on|off>'
+
+export const defaultOf = (key: SettingKey): unknown => flagOf(key).default
+
+/** Replaces the names of flags in a flag's description by those of their fields. */
+const inFieldNames = (text: string): string =>
+  text.replace(/--[a-z-]+/g, name =>
+    name === '--address' ? 'addresses' : (flagFields.find(([key]) => nameOf(key) === name)?.[1] ?? name),
+  )
+
+const itemForms: Partial<Record<SettingKey, TextForm>> = {
+  check: 'target',
+  onMove: 'target',
+  onRelease: 'target',
+  excludeInterfaces: 'word',
+}
 
 const ownDescriptions: Partial<Record<FlagKey, string>> = {
   gossipJoin: 'the hosts to join, as names or IPs with an optional port; the list may include this host',
@@ -101,72 +113,21 @@ const ownDescriptions: Partial<Record<FlagKey, string>> = {
   logLevel: 'the least severe level that is logged',
 }
 
-export function shapeOfFlag(key: FlagKey): Shape {
+export function shapeOfFlag(key: SettingKey): Shape {
   const flag = flagOf(key)
   const description =
     ownDescriptions[key] ??
     inFieldNames(flag.description ?? '').replace(/ \(repeatable\)|comma-separated /g, '')
-  if (isSwitch(flag)) return { type: 'boolean', description, default: flag.default === 'on' }
+  if (isSwitch(key)) return { type: 'boolean', description, default: flag.default === 'on' }
   const common = { description, ...(flag.default !== undefined && { default: flag.default }) }
   if (flag.value === undefined) return { type: 'boolean', ...common }
   if (flag.type === 'count')
     return { type: 'integer', min: flag.min ?? 0, zeroIsOff: flag.zeroIsOff ?? false, ...common }
   if (flag.type === 'many' || flag.type === 'names')
-    return { type: 'list', of: { type: 'string' }, ...common }
+    return { type: 'list', of: { type: 'string', form: itemForms[key] }, ...common }
   const choices = flag.choices?.filter(choice => key !== 'logLevel' || !['all', 'none'].includes(choice))
   return { type: 'string', ...(choices && { choices }), ...common }
 }
 
 export const valueAt = (document: unknown, path: string): unknown =>
   path.split('.').reduce((value, name) => (isRecord(value) ? value[name] : undefined), document)
-
-function setValueAt(
-  document: Record<string, unknown>,
-  [name = '', ...rest]: readonly string[],
-  value: unknown,
-): void {
-  if (rest.length === 0) document[name] = value
-  else {
-    const inner = isRecord(document[name]) ? { ...document[name] } : {}
-    document[name] = inner
-    setValueAt(inner, rest, value)
-  }
-}
-
-/** The value of a flag that the command line has set to something other than its default. */
-function givenValue(options: RunOptions, key: FlagKey): unknown {
-  const value = options[key]
-  const isEmpty = key === 'manifests' && options.manifests.length === 0
-  return isEmpty || value === flagOf(key).default ? undefined : value
-}
-
-/** The options of `carillon run`: the flags, and the fields of a valid document for the flags that are absent. */
-export function withFields(flags: RunOptions, document: object): RunOptions {
-  const options: Record<string, unknown> = { ...flags }
-  for (const [key, path] of flagFields) {
-    const value = valueAt(document, path)
-    if (value === undefined) continue
-    // The systemd unit always names a directory of manifests.
-    if (key === 'manifests') options[key] = [...new Set([...flags.manifests, ...(value as string[])])]
-    else if (givenValue(flags, key) === undefined)
-      options[key] = isSwitch(flagOf(key)) ? (value ? 'on' : 'off') : value
-  }
-  return options as RunOptions
-}
-
-/** The inverse of `withFields`: adds the fields of these options to a document. */
-export function withFlags(document: object, options: RunOptions): Record<string, unknown> {
-  const result: Record<string, unknown> = { ...document }
-  for (const [key, path] of flagFields) {
-    const value = givenValue(options, key)
-    if (value !== undefined)
-      setValueAt(result, path.split('.'), isSwitch(flagOf(key)) ? value === 'on' : value)
-  }
-  return result
-}
-
-/** The options of `carillon run` without any flag. */
-export const defaultOptions = {
-  ...Object.fromEntries(Object.entries<Flag>(runFlags).map(([key, flag]) => [key, flag.default])),
-  manifests: [],
-} as unknown as RunOptions

@@ -1,17 +1,24 @@
 import { readFileSync } from 'node:fs'
 import { expect, it } from 'vitest'
-import { runSettings } from '../run-settings.ts'
-import { defaultOptions } from './flag-fields.ts'
+import type { RunOptions } from '../command-line/flags/run.ts'
+import { fromFlags } from '../host/from-flags.ts'
+import { merge } from '../host/merge.ts'
+import { runSettings } from '../host/run-settings.ts'
+import { objectsOf } from '../host/source.ts'
 import { configText } from './print-config.ts'
 import { isConfigFile, parseConfig } from './read-config.ts'
 
-const parse = (text: string) => parseConfig({ path: 'carillon.yaml', text })
-const settingsOf = (text: string) => {
-  const result = parse(text)
-  return 'config' in result
-    ? runSettings(result.config.options)
-    : expect.unreachable(JSON.stringify(result.problems))
+const flagsOf = (given: Partial<RunOptions>) =>
+  fromFlags({ manifests: [], ...given } as RunOptions, new Map(Object.keys(given).map(key => [key, 'cli'])))
+const parse = (text: string, flags: Partial<RunOptions> = {}) =>
+  parseConfig({ path: 'carillon.yaml', text }, flagsOf(flags))
+const settingsOf = (text: string, flags?: Partial<RunOptions>) => {
+  const { settings, problems } = parse(text, flags)
+  expect(problems).toEqual([])
+  return runSettings(settings ?? expect.unreachable())
 }
+const linesOf = (text: string) =>
+  parse(text).problems.map(({ place, field, message }) => `${place?.line} ${field}: ${message}`)
 const vip = 'addresses:\n  - address: 192.0.2.1\n'
 
 it.each([
@@ -30,6 +37,10 @@ it.each([
     `${vip}    routes: [{ to: "::/0", via: 192.0.2.9 }]`,
     '3 addresses[0].routes[0].to: expected default, or an IPv4 prefix',
   ],
+  [`${vip}    onInterface: true`, '3 addresses[0].onInterface: needs one interface, as in 192.0.2.1%eth1'],
+  ['peers: [a, "b c"]', '1 peers[1]: write one list item for each value'],
+  ['checkKey: /key', /^1 checkKey: the key \/key has no certificate/],
+  ['bgp: { asn: 1, peers: [{ asn: 2 }] }', /^1 bgp.peers\[0\].address: is missing/],
   [`${vip}    lease: true`, /^3 addresses\[0\].lease: needs the field quorum/],
   [
     `${vip}healthCheck: 192.0.2.2=/bin/true`,
@@ -41,17 +52,80 @@ it.each([
     /^3 addresses\[0\].bgp.communities/,
   ],
 ])('names the line, the field and the cause for %j', (text, expected) => {
-  const result = parse(text)
-  const lines =
-    'problems' in result
-      ? result.problems.map(({ place, field, message }) => `${place?.line} ${field}: ${message}`)
-      : []
-  expect(lines).toEqual([typeof expected === 'string' ? expected : expect.stringMatching(expected)])
+  expect(linesOf(text)).toEqual([typeof expected === 'string' ? expected : expect.stringMatching(expected)])
+  expect(parse(text).settings).toBeUndefined()
+})
+
+const peer = (fields: string) => `bgp: { asn: 1, peers: [{ address: 10.0.0.9, asn: 2, ${fields} }] }`
+
+it.each([
+  ['peers: [a]\nkeyFile:', '2 keyFile: has no value'],
+  [`${vip}    healthCheck: ~`, '3 addresses[0].healthCheck: has no value'],
+  [`${vip}    nodes:`, '3 addresses[0].nodes: has no value'],
+  ['quorum: 2', '1 quorum: expected the name of a host, not a number'],
+  ['quorum: a, b, c', '1 quorum: is read as one item'],
+  [`${vip}    preferredNodes: [a b]`, '3 addresses[0].preferredNodes[0]: is read as one item'],
+  ['layer2: { excludeInterfaces: "veth,docker" }', '1 layer2.excludeInterfaces: is read as one item'],
+  [`${vip}    healthCheck: http://a/, http://b/`, '3 addresses[0].healthCheck: is read as one item'],
+  [`${vip}onMove: /bin/a, /bin/b`, '3 onMove: is read as one item'],
+  ...['012345', '0x1f', '1e3', '1.10', '1_000', '12345678901234567890'].map(password => [
+    peer(`password: ${password}`),
+    '1 bgp.peers[0].password: YAML reads this as a number',
+  ]),
+  ['peers: [a]\nlabel: 1.20', '2 label: YAML reads this as a number'],
+  [`peers: ['192.0.2.1:7946']\n${vip}`, '3 addresses[0].address: 192.0.2.1 is in peers too'],
+  ['peers: ["fd00::1"]\naddresses: fd00:0::1', '2 addresses[0].address: fd00::1 is in peers too'],
+  [`addresses: 10.0.0.9\n${peer('port: 179')}`, '1 addresses[0].address: 10.0.0.9 is in bgp.peers too'],
+])('reports the misreading of %j as an error, but still starts, as 0.3.0 did', (text, expected) => {
+  expect(linesOf(text)).toEqual([expect.stringContaining(expected)])
+  expect(parse(text)).toMatchObject({ settings: {}, problems: [{ severity: 'error' }] })
+})
+
+it.each([
+  peer('password: 12345'),
+  peer('password: "012345"'),
+  'addresses:',
+  'layer2: { excludeInterfaces: "^veth.{1,3}$" }',
+  `${vip}    healthCheck: /bin/grep -q a, /etc/file`,
+  `name: 10.0.0.1\n${vip}    nodes: [10.0.0.1]`,
+])('accepts %j', text => {
+  expect(linesOf(text)).toEqual([])
+})
+
+it('lets a flag override its field, even with the default value', () => {
+  const text = `http: 0.0.0.0:7472\ncheckOwners: false\nprofile: lan\n${vip}`
+  const { http, announced, gossip, origins } = settingsOf(text, { http: '127.0.0.1:7472', checkOwners: 'on' })
+  expect([http?.address, announced.checkOwners, gossip.profile]).toEqual(['127.0.0.1', true, 'lan'])
+  expect(origins).toEqual({ http: 'flag', checkOwners: 'flag', gossipProfile: 'file', vips: 'file' })
+})
+
+it('names each setting of a conflict as the user wrote it', () => {
+  expect(parse(`sticky: true\n${vip}`, { spread: true }).problems).toMatchObject([
+    { field: 'sticky', message: expect.stringMatching(/^sticky and --spread cannot be combined/) },
+  ])
+  expect(() => parse(vip, { http: 'nowhere' })).toThrow('--http nowhere: not an IP address')
+})
+
+it('describes a rack: an unnumbered peer, a peer for some hosts, and prepending', () => {
+  const settings = settingsOf(`
+bgp:
+  asn: 65001
+  peers:
+    - { interface: eth1.100, asn: external }
+    - { address: 10.0.0.9, asn: 65000, nodes: [b, a] }
+addresses: [{ address: 192.0.2.1, layer2: false, bgp: { asPathPrepend: 3 } }]`)
+  const hosts = { matchExpressions: [{ key: 'kubernetes.io/hostname', operator: 'In', values: ['a', 'b'] }] }
+  expect(objectsOf(settings)).toMatchObject([
+    { kind: 'IPAddressPool' },
+    { kind: 'BGPAdvertisement', spec: { asPathPrepend: 3 } },
+    { kind: 'Service' },
+    { metadata: { name: 'peer-eth1-100' }, spec: { interface: 'eth1.100', dynamicASN: 'external' } },
+    { metadata: { name: 'peer-10-0-0-9' }, spec: { peerASN: 65000, nodeSelectors: [hosts] } },
+  ])
 })
 
 it('prints a file that yields the same manifests, checks and settings as the flags', () => {
   const options = {
-    ...defaultOptions,
     address: ['203.0.113.2/24%eth1', '192.0.2.1', 'fd00::1', 'dhcp:web'],
     interface: ['eth2', 'eth0'],
     prefer: ['192.0.2.1=a,b'],
@@ -63,14 +137,14 @@ it('prints a file that yields the same manifests, checks and settings as the fla
     garpCount: 2,
     vrrp: '50',
   } as const
-  const flags = runSettings(options)
-  const text = configText({ options, document: {} }, flags.addresses)
+  const flags = runSettings(merge(flagsOf(options)))
+  const text = configText(flags, {})
   const file = settingsOf(text)
   const leased = new Map([['dhcp:web', '192.0.2.7']])
-  expect(file.addresses?.text(leased)).toBe(flags.addresses?.text(leased))
+  expect(objectsOf(file, leased)).toEqual(objectsOf(flags, leased))
   expect(file.checks.map(({ address }) => address)).toEqual(['fd00::1'])
   expect([file.gossip, file.http, file.announced.vrrp]).toEqual([
-    flags.gossip,
+    { ...flags.gossip, keyOption: 'keyFile', nameOption: 'name', configOption: 'gossipConfig' },
     undefined,
     flags.announced.vrrp,
   ])
@@ -78,10 +152,11 @@ it('prints a file that yields the same manifests, checks and settings as the fla
 
 it('accepts the example of the Debian package, with and without its comment signs', () => {
   const text = readFileSync('deploy/debian/carillon.yaml', 'utf8')
-  expect(settingsOf(text).addresses).toBeUndefined()
+  expect(settingsOf(text).vips).toBeUndefined()
   const active = text.replace(/^#(?! \S|$)/gm, '')
-  expect(settingsOf(active).addresses?.fixed).toEqual(['192.168.1.240'])
-  expect(isConfigFile({ path: '', text: active })).toBe(true)
+  expect(settingsOf(active).vips).toMatchObject([{ address: '192.168.1.240' }])
+  for (const each of [active, active.replaceAll(/^/gm, '  ')])
+    expect(isConfigFile({ path: '', text: each })).toBe(true)
 })
 
 it('runs the checks of a VIP only on the hosts that may hold it, and strictly with a lease', () => {
@@ -100,14 +175,18 @@ it.each([
   [`${vip}    preferredNodes: [a]`, ['3 addresses[0].preferredNodes: applies only to ARP and NDP']],
   [`${vip}    preferredNodes: [a]\n    layer2: {}\nsticky: true`, []],
   [`${vip}    preferredNodes: [a]\n    bgp: false`, []],
+  [
+    `${vip}    nodes: [192.0.2.7]`,
+    ['3 addresses[0].nodes[0]: expected the name of a host, as "carillon members" shows it, not its IP'],
+  ],
   [`${vip}    bgp: { localPref: 200 }`, ['3 addresses[0].bgp.localPref: has no effect']],
   [
     `${vip}  - 2001:db8::1`,
     ['3 addresses[1].address: no BGP peer carries IPv6, so 2001:db8::1 gets no route'],
   ],
 ])('with a router, accepts %j with the warnings %j', (text, expected) => {
-  const result = parse(`${text}\n${router}`)
-  const { warnings = [] } = 'config' in result ? result.config : expect.unreachable(JSON.stringify(result))
+  const warnings = parse(`${text}\n${router}`).problems
+  expect(warnings.filter(({ severity }) => severity !== 'warning')).toEqual([])
   const lines = warnings.map(
     ({ place, field, message }) => `${place?.line} ${field}: ${message.split(': ')[0]}`,
   )

@@ -1,35 +1,50 @@
-import { existsSync } from 'node:fs'
+import { existsSync, statSync } from 'node:fs'
 import { type ManifestFile, manifestsOnDisk } from '@carillon/core'
 import { readDocument } from '@carillon/core/internal'
 import { documentsIn, placeOfField } from '@carillon/core/unstable'
-import type { Problem } from '@carillon/model'
+import type { ManifestPlace, Problem } from '@carillon/model'
 import { CarillonError } from '@carillon/runtime'
-import { isRecord, nearest } from '@carillon/runtime/unstable'
-import { nameOf } from '../command-line/flags/flag.ts'
-import type { RunOptions } from '../command-line/flags/run.ts'
-import { type HostOptions, runSettings } from '../run-settings.ts'
+import { nearest } from '@carillon/runtime/unstable'
+import { fromFile } from '../host/from-file.ts'
+import { merge } from '../host/merge.ts'
+import type { HostSettings, PartialSettings } from '../host/settings.ts'
+import { validate } from '../host/validate.ts'
+import { warningsOf } from '../host/warnings.ts'
 import { type ConfigDocument, configShape } from './config-shape.ts'
-import { checkSelectors, readVips } from './config-vips.ts'
-import { configWarnings } from './config-warnings.ts'
-import { defaultOptions, flagFields, inFieldNames, valueAt, withFields } from './flag-fields.ts'
-import { type Mistake, readShape } from './shape.ts'
+import type { Mistake } from './mistake.ts'
+import { readShape } from './shape.ts'
 
-/** The flags of `carillon run` together with its configuration file. */
+/** The result of reading a configuration file together with the flags. */
 export interface Config {
-  readonly options: HostOptions
+  /** Absent if an error prevents a start. A file that version 0.3.0 ran has settings, whatever its errors. */
+  readonly settings?: HostSettings
   readonly document: ConfigDocument
-  /** The valid settings that have no effect. */
-  readonly warnings?: readonly Problem[]
+  readonly problems: readonly Problem[]
 }
 
-/** Either a configuration, or why there is none. */
-export type ConfigResult = { readonly config: Config } | { readonly problems: readonly Problem[] }
-
 const maxLength = 4 * 2 ** 20
+const noFlags: PartialSettings = { values: {} }
+
+export const configProblem = (severity: Problem['severity'], field: string, message: string): Problem => ({
+  severity,
+  kind: 'Configuration',
+  name: '',
+  field,
+  message,
+  code: 'badValue',
+})
+
+export const hasErrors = (problems: readonly Problem[]): boolean =>
+  problems.some(({ severity }) => severity === 'error')
+
+const refused = (...problems: readonly Problem[]): Config => ({ document: {}, problems })
 
 /** Whether a file is meant as a configuration file: a Kubernetes object has a `kind`. */
 export function isConfigFile(file: ManifestFile): boolean {
-  const text = file.lossyText ?? file.text
+  const whole = file.lossyText ?? file.text
+  // Text that was pasted from another document may be indented as a whole.
+  const [, indentation = ''] = /^( *)[^\s#-]/m.exec(whole) ?? []
+  const text = whole.replaceAll(new RegExp(`^${indentation}`, 'gm'), '')
   if (/^\s*(?:- )?["']?(?:apiVersion|kind)["']?\s*:/m.test(text) || text.includes('"kind"')) return false
   const keys = Array.from(
     text.matchAll(/(?:^|^\s*\{\s*|^\s+(?="))["']?([\w-]+)["']?\s*:/gm),
@@ -38,115 +53,109 @@ export function isConfigFile(file: ManifestFile): boolean {
   return keys.some(key => nearest(key, ['addresses', 'peers', 'keyFile']) !== undefined)
 }
 
-/** The parsers of the flags check the values of their fields. */
-function checkFlagFields(document: ConfigDocument, mistakes: Mistake[]): void {
-  try {
-    runSettings(withFields(defaultOptions, document))
-  } catch (error) {
-    if (!(error instanceof CarillonError)) throw error
-    const { message } = error
-    const [name] = /--[a-z-]+/.exec(message) ?? []
-    const [, path = ''] = flagFields.find(([key]) => nameOf(key) === name) ?? []
-    const value = valueAt(document, path)
-    const index = Array.isArray(value)
-      ? value.findLastIndex(item => message.startsWith(`${name} ${item}:`))
-      : -1
-    mistakes.push({
-      field: index < 0 ? path : `${path}[${index}]`,
-      message: inFieldNames(message.replace(/^--[a-z-]+ (?!and |needs |requires ).*?: /s, '')),
-    })
+/** Reads the text of a configuration file, as editors save it. Throws `USAGE` for a mistake in a flag. */
+export function parseConfig(file: ManifestFile, flags: PartialSettings = noFlags): Config {
+  if (file.problem) return parseLossy(file, flags) ?? refused(file.problem)
+  if (file.text.length > maxLength)
+    return refused(configProblem('error', '', `${file.path} is larger than 4 MiB`))
+  const texts = [...documentsIn(file)].map(text => ({ text, ...readDocument(text) }))
+  const syntax = texts.flatMap(({ problem }) => problem ?? [])
+  if (syntax.length > 0) return refused(...syntax)
+  const [first, second] = texts.filter(({ values }) => values.some(value => value !== null))
+  if (!first) return { settings: merge(flags, { values: {} }), document: {}, problems: [] }
+  if (second || first.values.length > 1) {
+    const place = placeOfField((second ?? first).text, 0, '')
+    return refused({ ...configProblem('error', '', 'the file must have one YAML document'), place })
+  }
+
+  const placeOf = (field: string, isKey?: boolean): ManifestPlace => placeOfField(first.text, 0, field, isKey)
+  const sourceOf = (field: string): string => {
+    const { line, column } = placeOf(field)
+    const text = first.text.text.split('\n')[line - first.text.firstLine] ?? ''
+    return /^[^\s,\]}]*/.exec(text.slice(column - 1))?.[0] ?? ''
+  }
+  const mistakes: Mistake[] = []
+  const warnings: Mistake[] = []
+  const canStart = (): boolean =>
+    first.repeated.length === 0 && mistakes.every(({ isTolerated }) => isTolerated)
+  const document = readShape(configShape, first.values[0], '', { mistakes, sourceOf }) as ConfigDocument
+  const settings = canStart() ? settingsOf(document, flags, mistakes, warnings) : undefined
+
+  const located = (
+    severity: Problem['severity'],
+    { field, message, isKey, isTolerated }: Mistake,
+  ): Problem => ({
+    ...configProblem(severity, field, message),
+    ...(isKey && !isTolerated && { code: 'unknownField' }),
+    place: placeOf(field, isKey),
+  })
+  const repeated = first.repeated.map(
+    ({ path, place }): Problem => ({
+      ...configProblem('error', path, 'is set twice'),
+      code: 'duplicateKey',
+      place,
+    }),
+  )
+  const errors = [...repeated, ...mistakes.map(mistake => located('error', mistake))]
+  if (!settings || !canStart()) return { document: {}, problems: errors }
+  return {
+    settings,
+    document,
+    problems: [...errors, ...warnings.map(warning => located('warning', warning))],
   }
 }
 
-/** Reads the text of a configuration file, as editors save it. */
-export function parseConfig(file: ManifestFile, flags: RunOptions = defaultOptions): ConfigResult {
-  const problem = (field: string, message: string): Problem => ({
-    severity: 'error',
-    kind: 'Configuration',
-    name: '',
-    field,
-    message,
-    code: 'badValue',
-  })
-  if (file.problem) return parseLossy(file, flags) ?? { problems: [file.problem] }
-  if (file.text.length > maxLength) return { problems: [problem('', `${file.path} is larger than 4 MiB`)] }
-  const texts = [...documentsIn(file)].map(text => ({ text, ...readDocument(text) }))
-  const syntax = texts.flatMap(({ problem }) => problem ?? [])
-  if (syntax.length > 0) return { problems: syntax }
-  const [first, second] = texts.filter(({ values }) => values.some(value => value !== null))
-  if (!first) return { config: { options: flags, document: {} } }
-  if (second || first.values.length > 1)
-    return {
-      problems: [
-        {
-          ...problem('', 'the file must have one YAML document'),
-          place: placeOfField((second ?? first).text, 0, ''),
-        },
-      ],
-    }
-
-  const mistakes: Mistake[] = []
-  const [value] = first.values
-  const read = readShape(configShape, value, '', mistakes) as ConfigDocument
-  // A host whose last VIP is commented out is no witness.
-  const document = isRecord(value) && value.addresses === null ? { ...read, addresses: [] } : read
-  const config = mistakes.length === 0 ? combine(document, flags, mistakes) : undefined
-  const problems = [
-    ...first.repeated.map(({ path, place }) => ({
-      ...problem(path, 'is set twice'),
-      code: 'duplicateKey' as const,
-      place,
-    })),
-    ...mistakes.map(({ field, message, isKey }) => ({
-      ...problem(field, message),
-      ...(isKey && { code: 'unknownField' as const }),
-      place: placeOfField(first.text, 0, field, isKey),
-    })),
-  ]
-  if (!config?.options.file || problems.length > 0) return { problems }
-
-  const warnings = configWarnings(document, config.options.file).map(
-    ({ field, message }): Problem => ({
-      ...problem(field, message),
-      severity: 'warning',
-      place: placeOfField(first.text, 0, field),
-    }),
-  )
-  return { config: { ...config, warnings } }
-}
-
 /** The encoding of comments does not matter. Undefined if a value is affected, because a guess could alter a path or a password. */
-function parseLossy({ path, lossyText }: ManifestFile, flags: RunOptions): ConfigResult | undefined {
+function parseLossy({ path, lossyText }: ManifestFile, flags: PartialSettings): Config | undefined {
   if (lossyText === undefined) return undefined
-  const result = parseConfig({ path, text: lossyText }, flags)
-  const values = 'config' in result ? result.config.document : result.problems
-  return JSON.stringify(values).includes('\ufffd') ? undefined : result
+  const config = parseConfig({ path, text: lossyText }, flags)
+  return JSON.stringify([config.document, config.problems]).includes('\ufffd') ? undefined : config
 }
 
-function combine(document: ConfigDocument, flags: RunOptions, mistakes: Mistake[]): Config {
-  const file = readVips(document, mistakes)
-  const options = withFields(flags, document)
-  checkFlagFields(document, mistakes)
-  if (file.vips && flags.address)
+function settingsOf(
+  document: ConfigDocument,
+  flags: PartialSettings,
+  mistakes: Mistake[],
+  warnings: Mistake[],
+): HostSettings {
+  const file = fromFile(document, mistakes)
+  const settings = merge(flags, file)
+  if (file.vips && flags.vips)
     mistakes.push({
       field: 'addresses',
       message: '--address is set too: remove the flags that the file replaces',
     })
-  // Manifests and flags may have the VIPs that a selector names, unless the file lists its own.
-  const hasAllVips = file.vips
-    ? valueAt(document, 'manifests') === undefined
-    : options.manifests.length === 0 && !flags.address
-  if (hasAllVips && mistakes.length === 0) checkSelectors(document, file.vips ?? [], mistakes)
-  return { options: { ...options, file }, document }
+  // The systemd unit always names a directory of manifests, which is empty if the file lists the VIPs.
+  const hasManifests = file.vips ? file.values.manifests !== undefined : settings.values.manifests.length > 0
+  validate(settings, hasManifests, mistakes)
+  warnings.push(...warningsOf(settings, hasManifests))
+  return settings
 }
 
-/** Reads the file of `--config`, if there is one. Throws `SOURCE_UNREADABLE`. */
+/** The paths that are configuration files, and not manifests. */
+export async function configFilesAmong(paths: readonly string[]): Promise<readonly string[]> {
+  const found: string[] = []
+  for (const path of paths) {
+    // A pipe can be read only once.
+    if (!existsSync(path) || !statSync(path).isFile()) continue
+    const files = await manifestsOnDisk([path]).read()
+    if (files.some(isConfigFile)) found.push(path)
+  }
+  return found
+}
+
+/**
+ * Throws `SOURCE_UNREADABLE`, and `USAGE` for a mistake in a flag.
+ *
+ * @param given the value of `--config`
+ */
 export async function readConfig(
-  flags: RunOptions,
-): Promise<ConfigResult & { readonly files: readonly ManifestFile[] }> {
-  const path = flags.config?.replace(/^-(?=.)/, '')
-  const isAbsent = path === undefined || (path !== flags.config && !existsSync(path))
-  if (isAbsent) return { config: { options: flags, document: {} }, files: [] }
+  given: string | undefined,
+  flags: PartialSettings,
+): Promise<Config & { readonly files: readonly ManifestFile[] }> {
+  const path = given?.replace(/^-(?=.)/, '')
+  const isAbsent = path === undefined || (path !== given && !existsSync(path))
+  if (isAbsent) return { settings: merge(flags), document: {}, problems: [], files: [] }
   const files = await manifestsOnDisk([path]).read()
   const [file] = files
   if (!file || files.length > 1)

@@ -1,13 +1,20 @@
 // The structure of the configuration file, from which its validation, its JSON Schema and its reference all follow.
 import { tryParseDuration } from '@carillon/runtime'
 import { isRecord, nearest } from '@carillon/runtime/unstable'
+import { type Mistake, suggestion } from './mistake.ts'
 
 export type Shape = { readonly description?: string; readonly default?: unknown } & (
-  | { readonly type: 'string'; readonly choices?: readonly string[] }
-  | { readonly type: 'integer'; readonly min: number; readonly max?: number; readonly zeroIsOff?: boolean }
+  | { readonly type: 'string'; readonly choices?: readonly string[]; readonly form?: TextForm | undefined }
+  | {
+      readonly type: 'integer'
+      readonly min: number
+      readonly max?: number
+      readonly zeroIsOff?: boolean
+      readonly or?: readonly string[]
+    }
   | { readonly type: 'boolean' }
-  /** A single item stands for a list of one. */
-  | { readonly type: 'list'; readonly of: Shape }
+  /** A single item stands for a list of one. With `mayBeBlank`, a field without a value is an empty list. */
+  | { readonly type: 'list'; readonly of: Shape; readonly mayBeBlank?: true }
   | ObjectShape
 )
 
@@ -23,11 +30,22 @@ export interface ObjectShape {
   readonly shorthand?: string
 }
 
-/** A mistake in a field, such as `addresses[0].onMove`. */
-export interface Mistake {
-  readonly field: string
-  readonly message: string
-  readonly isKey?: boolean
+/** What a text stands for: the name of a host, any other name, or a URL or command. */
+export type TextForm = 'host' | 'word' | 'target'
+
+/** The state of one reading. */
+export interface Reading {
+  readonly mistakes: Mistake[]
+  /** The text of a field's unquoted value. */
+  readonly sourceOf: (field: string) => string
+}
+
+/** Matches a text that was meant as a list. */
+const lists: Readonly<Record<TextForm, RegExp>> = {
+  host: /[\s,]/,
+  // A regular expression may have a comma in braces.
+  word: /\s|,(?!\d*\})/,
+  target: /^\S+,\s|^(?:https?|tcp):\S*(?:\s|,(?:https?|tcp):)/,
 }
 
 const describe = (value: unknown): string =>
@@ -39,10 +57,22 @@ const describe = (value: unknown): string =>
         ? 'text'
         : String(value)
 
-const suggestion = (text: string | undefined): string => (text === undefined ? '' : `; did you mean ${text}?`)
+/** Why a valid text is probably not what the user meant. */
+function misreading(form: TextForm | undefined, value: unknown, source: () => string): string | undefined {
+  if (typeof value === 'string')
+    return form && lists[form].test(value)
+      ? 'is read as one item: put a list in brackets, as in [a, b]'
+      : undefined
+  if (typeof value !== 'number') return undefined
+  if (form === 'host') return 'expected the name of a host, not a number; a numeric name needs quotes'
+  // The source of an alias is no number.
+  const isChanged = /^[-+.\d]/.test(source()) && source() !== String(value)
+  return isChanged ? 'YAML reads this as a number, and so changes it: put it in quotes' : undefined
+}
 
 /** Returns the value in the form that the shape describes, without empty fields, and appends to `mistakes`. Texts are never quoted: they may be secret. */
-export function readShape(shape: Shape, value: unknown, field: string, mistakes: Mistake[]): unknown {
+export function readShape(shape: Shape, value: unknown, field: string, reading: Reading): unknown {
+  const { mistakes } = reading
   const refuse = (message: string): undefined => void mistakes.push({ field, message })
   switch (shape.type) {
     case 'boolean':
@@ -50,6 +80,7 @@ export function readShape(shape: Shape, value: unknown, field: string, mistakes:
     case 'integer': {
       const { min, max = Number.MAX_SAFE_INTEGER, zeroIsOff } = shape
       if (zeroIsOff && value === 0) return value
+      if (typeof value === 'string' && shape.or?.includes(value)) return value
       if (typeof value === 'number' && Number.isInteger(value) && value >= min && value <= max) return value
       const ms =
         typeof value === 'string' && field.endsWith('Ms')
@@ -59,7 +90,7 @@ export function readShape(shape: Shape, value: unknown, field: string, mistakes:
         typeof value === 'string' && /^\d+$/.test(value) ? `${value} without quotes` : undefined
       const range = shape.max === undefined ? `from ${min} up` : `from ${min} to ${max}`
       return refuse(
-        `expected ${zeroIsOff ? '0, or ' : ''}a whole number ${range}${suggestion(unquoted ?? ms?.toString())}`,
+        `expected ${zeroIsOff ? '0, or ' : ''}a whole number ${[range, ...(shape.or ?? [])].join(', or ')}${suggestion(unquoted ?? ms?.toString())}`,
       )
     }
     case 'string': {
@@ -68,17 +99,19 @@ export function readShape(shape: Shape, value: unknown, field: string, mistakes:
         value === false && field === 'http' ? 'off' : typeof value === 'number' ? String(value) : value
       if (typeof text !== 'string' || text.trim() === '')
         return refuse(`expected text, not ${text === '' ? 'an empty value' : describe(value)}`)
+      const message = misreading(shape.form, value, () => reading.sourceOf(field))
+      if (message !== undefined) mistakes.push({ field, message, isTolerated: true })
       if (!shape.choices || shape.choices.includes(text)) return text
       return refuse(`expected one of ${shape.choices.join(', ')}${suggestion(nearest(text, shape.choices))}`)
     }
     case 'list':
-      if (!Array.isArray(value)) return [readShape(shape.of, value, field, mistakes)]
-      return value.map((item, i) => readShape(shape.of, item, `${field}[${i}]`, mistakes))
+      if (!Array.isArray(value)) return [readShape(shape.of, value, field, reading)]
+      return value.map((item, i) => readShape(shape.of, item, `${field}[${i}]`, reading))
     case 'object':
       if (typeof value === 'boolean' && shape.or?.includes(value)) return value
       if (typeof value === 'string' && shape.shorthand) return { [shape.shorthand]: value }
       return isRecord(value)
-        ? readObject(shape, value, field, mistakes)
+        ? readObject(shape, value, field, reading)
         : refuse(`expected a mapping, not ${describe(value)}`)
   }
 }
@@ -87,8 +120,9 @@ function readObject(
   { fields, required = [], aliases = {} }: ObjectShape,
   object: Readonly<Record<string, unknown>>,
   path: string,
-  mistakes: Mistake[],
+  reading: Reading,
 ): object {
+  const { mistakes } = reading
   const read: Record<string, unknown> = {}
   const suggested = new Set<string | undefined>()
   for (const [name, value] of Object.entries(object)) {
@@ -99,55 +133,15 @@ function readObject(
       const meant = similar && (aliases[similar] ?? similar)
       suggested.add(meant)
       mistakes.push({ field, message: `unknown field${suggestion(meant)}`, isKey: true })
-      // A field whose items are all commented out is empty.
-    } else if (value !== null) read[name] = readShape(shape, value, field, mistakes)
+    } else if (value !== null) read[name] = readShape(shape, value, field, reading)
+    else if (shape.type === 'list' && shape.mayBeBlank) read[name] = []
+    else if (!required.includes(name)) {
+      // The usual cause is an empty template variable, which must not remove a key or a check unnoticed.
+      const message = 'has no value: give it one, or remove the field'
+      mistakes.push({ field, message, isKey: true, isTolerated: true })
+    }
   }
   for (const name of required)
     if (!(name in read) && !suggested.has(name)) mistakes.push({ field: path, message: `${name} is missing` })
   return read
-}
-
-/** The shape as JSON Schema, draft 7. */
-export function jsonSchemaOf(shape: Shape): object {
-  const { description, default: value } = shape
-  return {
-    ...(description && { description }),
-    ...(value !== undefined && { default: value }),
-    ...constraintsOf(shape),
-  }
-}
-
-function constraintsOf(shape: Shape): object {
-  switch (shape.type) {
-    case 'boolean':
-      return { type: 'boolean' }
-    case 'integer': {
-      const range = {
-        type: 'integer',
-        minimum: shape.min,
-        ...(shape.max !== undefined && { maximum: shape.max }),
-      }
-      return shape.zeroIsOff ? { anyOf: [range, { const: 0 }] } : range
-    }
-    case 'string':
-      return shape.choices
-        ? { enum: shape.choices.flatMap(text => (/^\d+$/.test(text) ? [text, Number(text)] : text)) }
-        : { type: ['string', 'number'] }
-    case 'list':
-      return { anyOf: [{ type: ['array', 'null'], items: jsonSchemaOf(shape.of) }, jsonSchemaOf(shape.of)] }
-    case 'object': {
-      const { fields, required, or = [], shorthand } = shape
-      const properties = Object.fromEntries(
-        Object.entries(fields).map(([name, field]) => [name, jsonSchemaOf(field)]),
-      )
-      const object = {
-        type: 'object',
-        properties,
-        additionalProperties: false,
-        ...(required && { required }),
-      }
-      const others = [...or.map(value => ({ const: value })), ...(shorthand ? [{ type: 'string' }] : [])]
-      return others.length > 0 ? { anyOf: [object, ...others] } : object
-    }
-  }
 }

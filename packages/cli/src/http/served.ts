@@ -29,6 +29,8 @@ export interface HostStatus {
   readonly directReturn?: readonly DirectReturnStatus[]
   /** Kernel state that other programs removed. */
   readonly losses?: readonly Drift[]
+  /** The VIPs that their owner also has on their interface. */
+  readonly onInterface?: readonly string[]
   /** DHCP leases. */
   readonly leases?: readonly LeaseStatus[]
   /** An outage of the API server. */
@@ -59,7 +61,14 @@ export function servedBy(
       ...extraReadiness(),
     }),
     status: async of => {
-      const { egress = [], directReturn = [], losses = [], leases = [], sourceFailure } = host()
+      const {
+        egress = [],
+        directReturn = [],
+        losses = [],
+        leases = [],
+        onInterface = [],
+        sourceFailure,
+      } = host()
       const restored = losses.map(({ at, ...loss }) => ({ ...loss, at: dateOf(at) }))
       const status = {
         ...speaker.status(of),
@@ -67,6 +76,7 @@ export function servedBy(
         ...(directReturn.length > 0 && { directReturn }),
         ...(restored.length > 0 && { restored }),
         ...(leases.length > 0 && { leases }),
+        ...(onInterface.length > 0 && { onInterface }),
         ...(sourceFailure && { sourceFailure }),
       }
       return of === undefined || !failures

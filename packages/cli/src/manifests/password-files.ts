@@ -1,10 +1,11 @@
 import { readFile } from 'node:fs/promises'
 import type { Problem } from '@carillon/model'
 import { type PasswordText, readPassword } from '@carillon/model/unstable'
-import { CarillonError } from '@carillon/runtime'
-import { whyUnreadable } from '@carillon/runtime/unstable'
+import type { CarillonError } from '@carillon/runtime'
+import { definedFields, whyUnreadable } from '@carillon/runtime/unstable'
+import { conflictError } from '../setting-error.ts'
 
-interface PasswordFile {
+export interface PasswordFile {
   readonly peer: string
   readonly path: string
 }
@@ -19,26 +20,39 @@ export interface Passwords {
 
 const nothing: Passwords = { passwords: new Map(), problems: [] }
 
-const refused = (why: string, details: object = {}): CarillonError =>
-  new CarillonError('USAGE', `--bgp-password-file ${why}`, { ...details })
+function split(text: string): Partial<PasswordFile> {
+  const [, peer, path] = /^([^=]+)=(.+)$/.exec(text) ?? []
+  return definedFields({ peer, path })
+}
 
 /** Reads the passwords of BGP peers from a file each. Line breaks at the end are not part of the password. */
 export class PasswordFiles {
   readonly #files: readonly PasswordFile[]
+  readonly #setting: string
   #last: Passwords = nothing
 
-  /** Parses arguments `PEER=FILE`. Throws `USAGE`. */
-  constructor(given: readonly string[]) {
+  /**
+   * Throws `USAGE`.
+   *
+   * @param given text has the form `PEER=FILE`
+   * @param setting the flag or field, for messages
+   */
+  constructor(given: readonly (string | PasswordFile)[], setting = '--bgp-password-file') {
+    this.#setting = setting
     const files = new Map<string, PasswordFile>()
-    for (const text of given) {
-      const [, peer, path] = /^([^=]+)=(.+)$/.exec(text) ?? []
+    for (const each of given) {
+      const { peer, path } = typeof each === 'string' ? split(each) : each
       // The argument may be the password itself, so it is not shown.
       if (peer === undefined || path === undefined)
-        throw refused('expects PEER=FILE, such as tor-1=/etc/carillon/tor-1')
-      if (files.has(peer)) throw refused(`${peer}: there are two files for this peer: keep one`)
+        throw this.#refused('expects PEER=FILE, such as tor-1=/etc/carillon/tor-1')
+      if (files.has(peer)) throw this.#refused(`${peer}: there are two files for this peer: keep one`)
       files.set(peer, { peer, path })
     }
     this.#files = [...files.values()]
+  }
+
+  #refused(why: string): CarillonError {
+    return conflictError(this.#setting, `${this.#setting} ${why}`)
   }
 
   get paths(): readonly string[] {
@@ -49,7 +63,7 @@ export class PasswordFiles {
   async first(): Promise<Passwords> {
     const { problems } = await this.read()
     const problem = problems.find(({ severity }) => severity === 'error')
-    if (problem) throw refused(problem.message)
+    if (problem) throw this.#refused(problem.message)
     return this.#last
   }
 

@@ -12,6 +12,8 @@ export interface ManifestFile {
   readonly problem?: Problem
   /** If the problem is only that the file has another encoding: its text, with U+FFFD for each byte that is not UTF-8. */
   readonly lossyText?: string
+  /** Unstable: objects that the program has generated, in place of `text`. Another array means a change. */
+  readonly objects?: readonly object[]
 }
 
 /** Manifest files that can be read and watched: on disk, or simulated in a test. */

@@ -1,4 +1,4 @@
-import type { Problem, Resource } from '@carillon/model'
+import { type Problem, parseResource, type Resource } from '@carillon/model'
 import type { UnknownRecord } from '@carillon/runtime/unstable'
 import { fileProblem } from './file-problem.ts'
 import type { ManifestFile } from './files.ts'
@@ -31,6 +31,11 @@ function rejectUnusable({ path, text, problem }: ManifestFile): ManifestDocument
   if (!hasTooMany(text)) return undefined
   const message = `has more than ${maxDocuments} documents: split it into several files`
   return { resources: [], problems: [fileProblem(path, 'unreadableFile', message)] }
+}
+
+function documentOf(object: object): ManifestDocument {
+  const { resource, problems = [] } = parseResource(object) ?? {}
+  return { resources: resource ? [resource] : [], problems }
 }
 
 /** Parses all objects and problems of a file, without caching. `found` is called with each raw object. */
@@ -68,6 +73,7 @@ export class ManifestReader {
   readEach(files: readonly ManifestFile[]): readonly (readonly ManifestDocument[])[] {
     const next = new Map<string, CachedDocument>()
     const each = files.map(file => {
+      if (file.objects) return file.objects.map(object => this.#readGenerated(object, file.path, next))
       const unusable = rejectUnusable(file)
       if (unusable) return [unusable]
       return Array.from(documentsIn(file), part => {
@@ -84,5 +90,12 @@ export class ManifestReader {
     })
     this.#documents = next
     return each
+  }
+
+  #readGenerated(object: object, path: string, next: Map<string, CachedDocument>): ManifestDocument {
+    const key = `\0${JSON.stringify(object)}`
+    const known = this.#documents.get(key) ?? { document: documentOf(object), path, firstLine: 0 }
+    next.set(key, known)
+    return known.document
   }
 }

@@ -55,7 +55,7 @@ const diskFullError = ({ path }: ManifestFile): CarillonError =>
   )
 
 /** The value that is compared to detect a changed file. */
-const contentOf = ({ text, problem }: ManifestFile): string => problem?.message ?? text
+const contentOf = ({ text, problem, objects }: ManifestFile): unknown => objects ?? problem?.message ?? text
 
 const hasKind = ({ group, kind }: ForeignKind, object: UnknownRecord): boolean =>
   object.kind === kind && typeof object.apiVersion === 'string' && object.apiVersion.startsWith(`${group}/`)

@@ -130,6 +130,8 @@ export interface SpeakerOptions {
   readonly barred?: () => ReadonlySet<string>
   /** Unstable: owners that override the election, by VIP, while the source is known to be stale. Call `replan` after a change. */
   readonly knownOwners?: () => ReadonlyMap<string, string> | undefined
+  /** Unstable: further host names from the settings, which are reported while they match no member. Another array means a change. */
+  readonly namedHosts?: () => readonly string[]
   /** Unstable: the VIPs that use layer 2 only by default. Outside the nodes' subnets, they are judged by their BGP routes. */
   readonly impliedLayer2?: () => ImpliedLayer2
   /** Unstable: decides when `addresses:affirmed` is emitted. */

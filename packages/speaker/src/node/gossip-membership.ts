@@ -53,6 +53,8 @@ export interface GossipMembershipOptions {
    * @default '--node'
    */
   readonly nameOption?: string
+  /** The flag that sets `config`. @default '--gossip-config' */
+  readonly configOption?: string
   /** The flag that sets `keyFile`. If present, a start without a key file logs a warning that names this flag. */
   readonly keyOption?: string
   /**
@@ -92,12 +94,12 @@ const maxDatagram = 1000
 const leaveTimeoutMs = 800
 
 /** Reads MetalLB's gossip configuration file. Throws `USAGE`. */
-async function configurationFrom(file: string): Promise<MemberlistConfig> {
+async function configurationFrom(file: string, option = '--gossip-config'): Promise<MemberlistConfig> {
   try {
     return parseMemberlistConfig(await readFile(file, 'utf8'))
   } catch (error) {
     const why = error instanceof CarillonError ? error.message : whyUnreadable(error)
-    throw new CarillonError('USAGE', `--gossip-config ${file}: ${why}`, { file }, { cause: error })
+    throw new CarillonError('USAGE', `${option} ${file}: ${why}`, { file }, { cause: error })
   }
 }
 
@@ -150,7 +152,7 @@ export class GossipMembership implements Membership, ClusterChannel, AsyncDispos
   static async prepare(options: GossipMembershipOptions): Promise<GossipMembership> {
     const { keyFile: path, readKey, config: file, log } = options
     const keyring = new Keyring()
-    const config = file === undefined ? undefined : await configurationFrom(file)
+    const config = file === undefined ? undefined : await configurationFrom(file, options.configOption)
     for (const warning of config?.warnings ?? []) log.warn({ file }, warning)
     if (path === undefined && options.keyOption !== undefined)
       log.warn(

@@ -16,7 +16,7 @@ const ownFlags = {
   config: {
     value: '<file>',
     description:
-      'configuration file, which SIGHUP reloads; flags override its fields; after a leading "-", the file may be missing',
+      'configuration file, which may also be the only path; SIGHUP reloads it; flags override its fields; after a leading "-", the file may be missing',
     env: 'CARILLON_CONFIG',
     needsNoManifests: true,
   },

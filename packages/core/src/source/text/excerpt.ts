@@ -1,4 +1,5 @@
 import type { ManifestPlace } from '@carillon/model'
+import { redactUrlsIn } from '@carillon/runtime/unstable'
 import type { ManifestFile } from '../files.ts'
 import { type DocumentText, documentsIn } from './documents.ts'
 
@@ -26,7 +27,9 @@ function find({ file, line }: ManifestPlace, files: readonly ManifestFile[]): st
   let at = line - document.firstLine
   const found = lines[at]
   while (at > 0 && !keyStart.test(lines[at] ?? '')) at--
-  return found === undefined || secretLine.test(found) || secretLine.test(lines[at] ?? '') ? undefined : found
+  if (found === undefined || secretLine.test(found) || secretLine.test(lines[at] ?? '')) return undefined
+  // A URL may have a password or a token.
+  return redactUrlsIn(found) === found ? found : undefined
 }
 
 /** Escapes non-ASCII characters, which may be invisible or look like ASCII. */

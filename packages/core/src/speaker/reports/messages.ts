@@ -7,6 +7,8 @@ export interface UnknownHost {
   readonly host: string
   /** The hosts that have been members, as text. */
   readonly known: string
+  /** The member whose name is most similar, if any is. */
+  readonly closest?: string | undefined
   /** The L2Advertisement that prefers the host. Undefined if an address list or `--prefer` does. */
   readonly advertisement: string | undefined
   /** This node. */

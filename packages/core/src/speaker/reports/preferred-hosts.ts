@@ -1,7 +1,7 @@
 import type { Problem, Snapshot } from '@carillon/model'
 import { isGeneratedPool } from '@carillon/model/unstable'
 import type { Clock, Logger } from '@carillon/runtime'
-import { Debounce, listed, sameList } from '@carillon/runtime/unstable'
+import { Debounce, listed, nearest, sameList } from '@carillon/runtime/unstable'
 import type { Vips } from '../inputs/vip-inputs.ts'
 import type { Messages } from './messages.ts'
 
@@ -29,6 +29,12 @@ const preferredBy = ({ spec }: Snapshot['l2Advertisements'][number]): readonly s
     ),
   ])
 
+const shortNameOf = (host: string): string => host.replace(/\..*/, '').toLowerCase()
+
+/** The member that a name probably means. The usual mistake is a short name in place of a full one. */
+const closestHost = (host: string, members: readonly string[]): string | undefined =>
+  members.find(member => shortNameOf(member) === shortNameOf(host)) ?? nearest(host, members)
+
 /** Warns about preferred hosts that have never been members and have no Node object. */
 export class PreferredHosts implements Disposable {
   readonly #context: PreferredHostsContext
@@ -48,16 +54,24 @@ export class PreferredHosts implements Disposable {
     return [...this.#problems.values()]
   }
 
-  /** @param members the names of the current members, including this node */
-  update({ snapshot, list }: Pick<Vips, 'snapshot' | 'list'>, members: Iterable<string>): void {
+  /**
+   * @param members the names of the current members, including this node
+   * @param named see `SpeakerOptions.namedHosts`
+   */
+  update(
+    { snapshot, list }: Pick<Vips, 'snapshot' | 'list'>,
+    members: Iterable<string>,
+    named?: readonly string[],
+  ): void {
     const { node, messages } = this.#context
     const { l2Advertisements, nodes } = snapshot
     for (const name of members) this.#seen.add(name)
-    const inputs = [l2Advertisements, list?.preferredHosts, nodes, this.#seen.size]
+    const inputs = [l2Advertisements, list?.preferredHosts, named, nodes, this.#seen.size]
     if (sameList(inputs, this.#inputs)) return
     this.#inputs = inputs
     /** The advertisement that prefers each host, unless it is generated. */
     const preferred = new Map<string, string | undefined>(list?.preferredHosts.map(host => [host, undefined]))
+    for (const host of named ?? []) preferred.set(host, undefined)
     for (const ad of l2Advertisements) {
       const { name } = ad.metadata
       for (const host of preferredBy(ad)) preferred.set(host, isGeneratedPool(name) ? undefined : name)
@@ -66,10 +80,10 @@ export class PreferredHosts implements Disposable {
     for (const { metadata } of nodes) preferred.delete(metadata.labels[hostnameLabel] ?? '')
     const known = listed([...this.#seen].sort(), maxHosts)
     this.#problems = new Map(
-      Array.from(preferred, ([host, advertisement]) => [
-        host,
-        { severity: 'warning', ...messages.unknownPreferredHost({ host, known, advertisement, node }) },
-      ]),
+      Array.from(preferred, ([host, advertisement]) => {
+        const unknown = { host, known, closest: closestHost(host, [...this.#seen]), advertisement, node }
+        return [host, { severity: 'warning', ...messages.unknownPreferredHost(unknown) }]
+      }),
     )
     if ([...preferred.keys()].some(host => !this.#logged.has(host))) this.#warning.within(startupMs)
   }

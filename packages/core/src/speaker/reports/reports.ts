@@ -161,7 +161,7 @@ export class Reports implements Disposable {
     this.outcomes.setPlan(plan, vips.config.peers.length > 0 ? this.#options.impliedLayer2?.() : undefined)
     this.verdicts.setPlan(plan)
     journal.failoverMetrics.endPlan()
-    this.#preferredHosts?.update(vips, alive ?? [this.#options.node])
+    this.#preferredHosts?.update(vips, alive ?? [this.#options.node], this.#options.namedHosts?.())
     this.faultMonitor.update(plan)
     this.#outdated.update(reconciler.outdated, this.#options.source.addressList)
     journal.failoverLog.end()

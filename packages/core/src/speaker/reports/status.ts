@@ -133,6 +133,8 @@ export type ServiceStatus = Omit<PlanDocument['services'][number], 'silent'> &
      * status of older speakers.
      */
     readonly verdicts?: readonly (VipVerdict & { readonly address: string; readonly service?: string })[]
+    /** The IP of a host's VIP that could not be assigned; see `reason`. */
+    readonly refusedVip?: string
     /** A probable mistake that Carillon cannot confirm, with advice. */
     readonly hint?: string
     /** The nodes in `announcements` that did not report what they really announce. Only in the status of selected Services. */
@@ -322,6 +324,7 @@ function servicesOf(parts: StatusParts): readonly ServiceStatus[] {
     return {
       ...described,
       ...(service.syncGroup !== undefined && { syncGroup: service.syncGroup }),
+      ...(service.refusedVip !== undefined && { refusedVip: service.refusedVip }),
       reason,
       silent: described.silent.map(entry => detail(entry, described.addresses)),
       verdicts: service.addresses.flatMap(address => verdictOf(address, service.key)),

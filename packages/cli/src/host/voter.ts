@@ -2,12 +2,7 @@ import { join } from '@carillon/group'
 import type { Logger } from '@carillon/runtime'
 import { definedFields } from '@carillon/runtime/unstable'
 import type { GossipSettings, LeaseGroup } from '@carillon/speaker/unstable'
-
-/** The voters of a configuration file. */
-export interface QuorumSettings {
-  readonly voters: readonly string[]
-  readonly leaseMs: number
-}
+import type { QuorumSettings } from './settings.ts'
 
 /** The network thread tells the members of a process apart by their names. */
 const suffix = '#lease'

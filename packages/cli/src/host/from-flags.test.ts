@@ -3,17 +3,24 @@ import type { Snapshot } from '@carillon/model'
 import { FakeClock } from '@carillon/runtime/testing'
 import { describe, expect, it } from 'vitest'
 import { planOf } from '../commands/plan.ts'
-import { addressManifests } from './address-manifests.ts'
+import { vipsOfFlags } from './from-flags.ts'
+import { objectsOf } from './source.ts'
 
-async function read(text: string): Promise<Snapshot> {
-  const files = { read: async () => [{ path: '--address', text }], watch: async () => async () => {} }
+const objectsFor = (flags: Parameters<typeof vipsOfFlags>[0], leased?: ReadonlyMap<string, string>) =>
+  objectsOf({ vips: vipsOfFlags(flags) }, leased)
+
+async function read(objects: readonly object[]): Promise<Snapshot> {
+  const files = {
+    read: async () => [{ path: '--address', text: '', objects }],
+    watch: async () => async () => {},
+  }
   await using source = new ManifestSource({ files, clock: new FakeClock() })
   return source.start()
 }
 
 it('generates a Service for each address, named after it where possible', async () => {
   const address = ['10.0.0.1/24', 'fd00::240', 'fd00::5:1', 'fd00:5::1', 'fd00:6::']
-  const { services, problems } = await read(addressManifests({ address })?.text() ?? '')
+  const { services, problems } = await read(objectsFor({ address }))
   expect(problems).toEqual([])
   expect(
     services.map(({ metadata }) => [metadata.annotations['metallb.io/loadBalancerIPs'], metadata.name]),
@@ -28,10 +35,15 @@ it('generates a Service for each address, named after it where possible', async 
 
 it('generates a Service for a DHCP name once it has a lease', async () => {
   const address = ['dhcp', '10.0.0.1', 'dhcp:web', 'dhcp6:web']
-  const manifests = addressManifests({ address, prefer: ['dhcp:web=a'] })
-  expect(manifests?.leases).toEqual(['dhcp:carillon', 'dhcp:web', 'dhcp6:web'])
+  const flags = { address, prefer: ['dhcp:web=a'] }
+  expect(vipsOfFlags(flags)?.map(vip => vip.address)).toEqual([
+    'dhcp:carillon',
+    '10.0.0.1',
+    'dhcp:web',
+    'dhcp6:web',
+  ])
   const addresses = async (leased: Readonly<Record<string, string>>): Promise<readonly string[]> => {
-    const { services, problems } = await read(manifests?.text(new Map(Object.entries(leased))) ?? '')
+    const { services, problems } = await read(objectsFor(flags, new Map(Object.entries(leased))))
     expect(problems).toEqual([])
     return services.map(
       ({ metadata }) => `${metadata.name} ${metadata.annotations['metallb.io/loadBalancerIPs']}`,
@@ -56,16 +68,16 @@ it('generates a Service for a DHCP name once it has a lease', async () => {
 it.each(['dhcp:', 'dhcp:Web', 'dhcp:web.lan', `dhcp:${'a'.repeat(53)}`, 'dhcp5'])(
   'rejects --address %s',
   text => {
-    expect(() => addressManifests({ address: [text] })).toThrow('or dhcp:web with a name')
+    expect(() => vipsOfFlags({ address: [text] })).toThrow('or dhcp:web with a name')
   },
 )
 
 describe('--prefer', () => {
   const address = ['10.0.0.1', '10.0.0.2', '10.0.0.3']
   const ownersAmong = async (alive: readonly string[], prefer: readonly string[]) => {
-    const text = addressManifests({ address, prefer })?.text() ?? ''
+    const objects = objectsFor({ address, prefer })
     const options = { standalone: true, ignoreExcludeLb: false, alive }
-    return planOf(await read(text), options).services.map(({ announcements }) =>
+    return planOf(await read(objects), options).services.map(({ announcements }) =>
       announcements.map(announcement => announcement.node).join(),
     )
   }
@@ -87,8 +99,8 @@ describe('--prefer', () => {
     ['10.0.0.1', 'expected an address and a host'],
     ['node-a=10.0.0.1', 'expected an address and a host'],
   ])('rejects %s', (text, why) => {
-    expect(() => addressManifests({ address, prefer: [text] })).toThrow(why)
-    expect(() => addressManifests({ prefer: [text] })).toThrow('--prefer requires --address')
+    expect(() => vipsOfFlags({ address, prefer: [text] })).toThrow(why)
+    expect(() => vipsOfFlags({ prefer: [text] })).toThrow('--prefer requires --address')
   })
 })
 
@@ -96,17 +108,19 @@ describe('--sync-group', () => {
   const address = ['10.0.0.1', '10.0.0.2', '10.0.0.3', 'fd00::1']
 
   it('gives the group the preferred host of one member, in any order of the addresses', async () => {
-    const textOf = (group: string, host: string): string =>
-      addressManifests({ address, syncGroup: [group], prefer: [`10.0.0.2=${host}`] })?.text() ?? ''
-    expect(textOf('fd00:0::1, 10.0.0.2/24,10.0.0.1,10.0.0.3', 'a')).toBe(textOf(address.join(), 'a'))
+    const objectsWith = (group: string, host: string) =>
+      objectsFor({ address, syncGroup: [group], prefer: [`10.0.0.2=${host}`] })
+    expect(objectsWith('fd00:0::1, 10.0.0.2/24,10.0.0.1,10.0.0.3', 'a')).toEqual(
+      objectsWith(address.join(), 'a'),
+    )
     for (const host of ['a', 'b']) {
       const options = { standalone: true, ignoreExcludeLb: false, alive: ['a', 'b'] }
-      const { services } = planOf(await read(textOf(address.join(), host)), options)
+      const { services } = planOf(await read(objectsWith(address.join(), host)), options)
       expect(services.map(({ announcements }) => announcements[0]?.node)).toEqual(address.map(() => host))
     }
   })
 
-  it.each<[Parameters<typeof addressManifests>[0], string]>([
+  it.each<[Parameters<typeof vipsOfFlags>[0], string]>([
     [{ syncGroup: ['10.0.0.1,10.0.0.2'] }, '--sync-group requires --address'],
     [{ address, syncGroup: ['10.0.0.1'] }, 'expected two or more'],
     [{ address, syncGroup: ['10.0.0.1,10.0.0.2,wan'] }, 'expected two or more'],
@@ -114,6 +128,6 @@ describe('--sync-group', () => {
     [{ address, syncGroup: ['10.0.0.1,10.0.0.2', '10.0.0.2,10.0.0.3'] }, '10.0.0.2 is already in another'],
     [{ address, syncGroup: ['10.0.0.1,10.0.0.2'], prefer: ['10.0.0.1=a', '10.0.0.2=b'] }, 'different hosts'],
   ])('rejects %j', (flags, message) => {
-    expect(() => addressManifests(flags)).toThrow(message)
+    expect(() => vipsOfFlags(flags)).toThrow(message)
   })
 })

@@ -1,11 +1,14 @@
+import { isDeepStrictEqual } from 'node:util'
 import type { Source } from '@carillon/core'
 import type { Check, HostHealth } from '@carillon/host'
-import { type LeasedAddresses, VipRoutes } from '@carillon/host/unstable'
+import { InterfaceVips, type LeasedAddresses, VipRoutes } from '@carillon/host/unstable'
 import { systemClock } from '@carillon/runtime'
 import { within } from '@carillon/runtime/unstable'
 import type { SpeakerNode, VipLeases } from '@carillon/speaker/unstable'
-import { type ChangingText, isLease } from '../manifests/address-manifests.ts'
-import type { RunSettings } from '../run-settings.ts'
+import type { RunSettings } from './run-settings.ts'
+import { hostListsOf } from './settings.ts'
+import { type ChangingObjects, objectsOf } from './source.ts'
+import { isLease } from './vip-text.ts'
 
 /** A source that cannot read its other manifests passes on no change. */
 const sourceTimeoutMs = 5000
@@ -15,19 +18,24 @@ interface Followed {
   readonly source: Source
 }
 
-function impliedLayer2Of({ addresses }: RunSettings): ReadonlySet<string> {
-  return new Set(addresses?.vips.flatMap(({ address, impliesLayer2 }) => (impliesLayer2 ? address : [])))
-}
+const impliedLayer2Of = ({ vips = [] }: RunSettings): ReadonlySet<string> =>
+  new Set(vips.flatMap(({ address, layer2 }) => (layer2 === 'implied' ? address : [])))
 
-/** The VIPs, checks, hooks and routes of a running node, which a reload replaces. As text, it is the manifests of the VIPs. */
-export class RunningSettings implements ChangingText {
+const namedHostsOf = (settings: RunSettings): readonly string[] =>
+  hostListsOf(settings).flatMap(({ names }) => names)
+
+/** The VIPs, checks, hooks and routes of a running node, which a reload replaces. */
+export class RunningSettings implements ChangingObjects {
   readonly #health: HostHealth
   readonly #leases: LeasedAddresses | undefined
   readonly #followed: Promise<Followed>
   readonly #vipLeases: VipLeases
   /** See `SpeakerOptions`. */
   impliedLayer2: ReadonlySet<string>
+  namedHosts: readonly string[]
   #settings: RunSettings
+  #objects: readonly object[] = []
+  #onInterfaces: InterfaceVips | undefined
   #routes: VipRoutes | undefined
   #onFollow = (_: Followed): void => {}
   #changed = (): void => {}
@@ -42,6 +50,7 @@ export class RunningSettings implements ChangingText {
     vipLeases.replace(settings.leased)
     this.#settings = settings
     this.impliedLayer2 = impliedLayer2Of(settings)
+    this.namedHosts = namedHostsOf(settings)
     this.#health = health
     this.#leases = leases
     this.#followed = new Promise(resolve => {
@@ -54,16 +63,22 @@ export class RunningSettings implements ChangingText {
     return [...checks, ...leased.map(address => vipLeases.checkFor(address))]
   }
 
+  get settings(): RunSettings {
+    return this.#settings
+  }
+
   /** The VIPs that may get routes. */
   get routedVips(): readonly string[] {
-    const vips = this.#settings.addresses?.vips ?? []
+    const vips = this.#settings.vips ?? []
     return vips.flatMap(({ address, prefixLength, interfaces, routes }) =>
       (prefixLength && interfaces) || routes?.length ? address : [],
     )
   }
 
-  read(): string {
-    return this.#settings.addresses?.text(this.#leases?.current) ?? ''
+  read(): readonly object[] {
+    const objects = objectsOf(this.#settings, this.#leases?.current)
+    if (!isDeepStrictEqual(objects, this.#objects)) this.#objects = objects
+    return this.#objects
   }
 
   watch(changed: () => void): void {
@@ -75,19 +90,29 @@ export class RunningSettings implements ChangingText {
   follow(node: SpeakerNode, source: Source): void {
     const { delivery, speaker } = node
     // With `forward`, the VIP is no local address, and so cannot be the source of a route.
-    if (delivery && this.#settings.accept === 'local')
+    if (delivery && this.#settings.accept === 'local') {
+      const clock = systemClock
+      const gossipPort = this.#settings.gossip.bind.port
       this.#routes = new VipRoutes({
-        clock: systemClock,
+        clock,
         delivery,
         links: () => speaker.links,
         report: node.refusalReporter(),
       })
-    this.#setRoutes()
+      this.#onInterfaces = new InterfaceVips({ clock, speaker, gossipPort, report: node.refusalReporter() })
+    }
+    this.#setKernelState()
     this.#onFollow({ node, source })
   }
 
-  #setRoutes(): void {
-    this.#routes?.set(this.#settings.addresses?.vips.filter(({ address }) => !isLease(address)) ?? [])
+  #setKernelState(): void {
+    const vips = this.#settings.vips?.filter(({ address }) => !isLease(address)) ?? []
+    this.#routes?.set(vips)
+    this.#onInterfaces?.set(
+      vips.flatMap(({ address, onInterface, interfaces = [] }) =>
+        onInterface ? interfaces.map(name => ({ address, interface: name })) : [],
+      ),
+    )
   }
 
   /** New checks and hooks start before the VIPs change, and old ones stop afterwards. */
@@ -99,21 +124,23 @@ export class RunningSettings implements ChangingText {
     const before = this.read()
     this.#settings = next
     this.impliedLayer2 = impliedLayer2Of(next)
+    this.namedHosts = namedHostsOf(next)
     if (this.read() !== before) {
       const isRead = new Promise(resolve => source.events.once('snapshot:changed', resolve))
       this.#changed()
       await within(systemClock, sourceTimeoutMs, isRead)
-      node.speaker.replan()
     }
-    this.#setRoutes()
+    node.speaker.replan()
+    this.#setKernelState()
     stopOldChecks()
     stopOldHooks()
     endOldLeases()
     node.cluster?.join(next.gossip.join)
   }
 
-  /** Removes the routes. */
+  /** Removes the routes, and the VIPs from their interfaces. */
   async close(): Promise<void> {
+    await this.#onInterfaces?.[Symbol.asyncDispose]()
     await this.#routes?.[Symbol.asyncDispose]()
   }
 }

@@ -1,0 +1,38 @@
+import { CarillonError } from '@carillon/runtime'
+import { isFlag } from '../setting-error.ts'
+
+/** A mistake in a field, such as `addresses[0].onMove`. */
+export interface Mistake {
+  readonly field: string
+  readonly message: string
+  readonly isKey?: boolean
+  /** Version 0.3.0 ran with this mistake, so it does not prevent a start. */
+  readonly isTolerated?: boolean
+}
+
+/**
+ * Runs a parser, and turns its `settingError` for a field into a mistake. That of a flag is thrown.
+ *
+ * @param indexOf the position of a value in the list of a field, or -1
+ */
+export function attempt<T>(
+  mistakes: Mistake[],
+  parse: () => T,
+  indexOf: (field: string, value: unknown) => number = () => -1,
+): T | undefined {
+  try {
+    return parse()
+  } catch (error) {
+    const {
+      flag: field,
+      value,
+      reason,
+    } = error instanceof CarillonError ? error.details : ({} as CarillonError['details'])
+    if (typeof field !== 'string' || isFlag(field)) throw error
+    const index = indexOf(field, value)
+    mistakes.push({ field: index < 0 ? field : `${field}[${index}]`, message: String(reason) })
+    return undefined
+  }
+}
+
+export const suggestion = (text: string | undefined): string => (text ? `; did you mean ${text}?` : '')

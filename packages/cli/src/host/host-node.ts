@@ -1,0 +1,220 @@
+import { ManifestSource, type ManifestTranslation, manifestsOnDisk } from '@carillon/core'
+import { isMemberMac } from '@carillon/core/unstable'
+import { HostHealth, isDrained, PortWatch } from '@carillon/host'
+import { LeasedAddresses, openRoleFile, usualGossipPort } from '@carillon/host/unstable'
+import type { AnnouncerContext } from '@carillon/model'
+import { formatEndpoint, type Logger, type Member, systemClock } from '@carillon/runtime'
+import { definedFields } from '@carillon/runtime/unstable'
+import { systemNetwork } from '@carillon/sockets'
+import { checkGossipPortFree, openNode, VipLeases } from '@carillon/speaker/unstable'
+import { unusedPathsWarning } from '../commands/manifests.ts'
+import { withAnnouncers } from '../compose.ts'
+import type { Feed } from '../dashboard/feed.ts'
+import { Timeline } from '../dashboard/timeline.ts'
+import type { prometheusMetrics } from '../http/metrics.ts'
+import { servedBy } from '../http/served.ts'
+import type { HttpServer } from '../http/server.ts'
+import type { PasswordFiles } from '../manifests/password-files.ts'
+import { PasswordTranslation } from '../manifests/password-translation.ts'
+import { openElbManifests } from '../openelb/openelb-manifests.ts'
+import { HostShutdown } from '../shutdown/host-shutdown.ts'
+import { version } from '../version.ts'
+import { hostMessages } from './messages.ts'
+import type { RunSettings } from './run-settings.ts'
+import { RunningSettings } from './running-settings.ts'
+import { nameOf } from './settings.ts'
+import { withObjects } from './source.ts'
+import type { joinVoters } from './voter.ts'
+
+/** The running node of `carillon run`. */
+export interface HostNode {
+  readonly started: RunSettings
+  /** Rejects if the node cannot continue, as when its name is taken. */
+  readonly failed: Promise<never> | undefined
+  /** The longest time that the release hooks add to `close`. */
+  readonly releaseTimeoutMs: number
+  /** Whether the settings or the manifests have a VIP. */
+  hasVips(): boolean
+  /** Applies the settings that need no restart. */
+  apply(settings: RunSettings): Promise<void>
+  /** The first step of `close`. */
+  drainRoutes(options: { readonly restart: boolean }): Promise<void>
+  close(): Promise<void>
+}
+
+/** The parts that exist before the node does. */
+interface HostParts {
+  readonly health: HostHealth
+  /** The VIPs from DHCP. */
+  readonly leases: LeasedAddresses | undefined
+  readonly vipLeases: VipLeases
+  readonly problems: ManifestTranslation
+  /** Stops `health` and `leases`. */
+  readonly dispose: () => Promise<void>
+}
+
+/** @param problems adds the problems of the configuration file to the status */
+export async function openHostNode(
+  settings: RunSettings,
+  problems: ManifestTranslation,
+  log: Logger,
+): Promise<HostNode> {
+  const { node, accept, values, dhcpLeases } = settings
+  const clock = systemClock
+  const metrics = (await import('../http/metrics.ts')).prometheusMetrics()
+  const context = { node, clock, log, metrics, network: systemNetwork(), random: Math.random }
+  const vipLeases = new VipLeases(context, settings.gossip.bind.port)
+  const needsListeners = accept === 'local' && values.checkPorts === 'on'
+  const ports = (changed: () => void): PortWatch => new PortWatch(clock, changed)
+  const health = new HostHealth({
+    clock,
+    checks: RunningSettings.checksOf(settings, vipLeases),
+    ...(needsListeners && { ports }),
+  })
+  const leases = dhcpLeases.length > 0 ? new LeasedAddresses(dhcpLeases) : undefined
+  const dispose = async (): Promise<void> => {
+    health[Symbol.dispose]()
+    await leases?.[Symbol.asyncDispose]()
+  }
+  try {
+    return await announce(settings, context, { health, leases, vipLeases, problems, dispose })
+  } catch (error) {
+    // Their timers would keep the process alive.
+    await dispose()
+    throw error
+  }
+}
+
+async function announce(
+  settings: RunSettings,
+  { log, metrics, network }: AnnouncerContext & { readonly metrics: ReturnType<typeof prometheusMetrics> },
+  { health, leases, vipLeases, problems, dispose }: HostParts,
+): Promise<HostNode> {
+  const { node, values, http, announced, gossip, passwords, isWitness, accept, hooks, quorum } = settings
+  const running = new RunningSettings(settings, health, leases, vipLeases)
+  // Check before leasing or announcing anything, in case a speaker is already running.
+  if (http) await (await import('../http/port.ts')).checkPort(http, nameOf(settings, 'http'))
+  await checkGossipPortFree(network, gossip.bind)
+  let members: () => readonly Member[] = () => []
+  const isPeer = (mac: string, address: string): Promise<boolean> =>
+    isMemberMac(mac, address, members(), network)
+  await leases?.open({ node, network, log, isPeer, ...definedFields({ interface: settings.dhcpInterface }) })
+  const onDisk = manifestsOnDisk(values.manifests, { recursive: values.recursive })
+  const origin = settings.origins.vips === 'flag' ? '--address' : 'addresses'
+  const files = settings.hasObjects ? withObjects(onDisk, origin, running) : onDisk
+  const translations = [openElbManifests(), ...passwordsOf(passwords), problems]
+  const source = new ManifestSource({ files, clock: systemClock, translations })
+  // The DSR tunnels have fixed device names, so only the speaker on the default port uses them.
+  const isDirect = accept === 'forward' && gossip.bind.port === usualGossipPort
+  const host = new HostShutdown(node, () => source.current())
+  const isListed = (): boolean => {
+    const { origins, vips = [] } = running.settings
+    return origins.vips === 'file' && source.current().services.length <= vips.length
+  }
+  const local = await openNode({
+    ...withAnnouncers(announced),
+    ...(accept && {
+      accept: {
+        how: accept,
+        checksEndpoints: values.checkPorts === 'on',
+        pinned: () => running.routedVips,
+        leased: () => vipLeases.addresses,
+      },
+    }),
+    ...(isDirect && { directReturn: 'annotated' }),
+    ...definedFields({ loadBalancerClass: values.lbClass }),
+    node,
+    source,
+    standalone: true,
+    network,
+    log,
+    metrics,
+    version,
+    gossip,
+    sticky: values.sticky,
+    spread: values.spread,
+    health,
+    barred: () => vipLeases.barred,
+    impliedLayer2: () => running.impliedLayer2,
+    namedHosts: () => running.namedHosts,
+    messages: hostMessages(() => running.settings, isListed),
+    hooks,
+    roles: openRoleFile(node, log),
+    isWitness,
+    isDrained: () => isDrained(node),
+    isHostStopping: () => host.begun(),
+  })
+  const { speaker, cluster, direct } = local
+  members = () => cluster?.members() ?? []
+  const timeline = Timeline.of(speaker)
+  let feed: Feed
+  let voters: Awaited<ReturnType<typeof joinVoters>> | undefined
+  let server: HttpServer | undefined
+  try {
+    // A voter casts no vote during its first lease, so it starts first.
+    voters = quorum && (await (await import('./voter.ts')).joinVoters(node, quorum, gossip, log))
+    await local.start()
+    if (voters && quorum) vipLeases.follow(local, voters, quorum.leaseMs)
+    running.follow(local, source)
+    // Announcing comes first: HTTP is loaded and served afterwards.
+    feed = (await import('../dashboard/open-feed.ts')).openFeed(local, timeline)
+    const served = servedBy(speaker, undefined, feed, local.routeFailures, () => ({
+      losses: local.reconciler.losses(),
+      onInterface: running.settings.vips?.flatMap(vip => (vip.onInterface ? vip.address : [])) ?? [],
+      ...(leases && { leases: leases.status() }),
+      ...(direct && { directReturn: direct.status() }),
+    }))
+    server =
+      http && (await (await import('../http/server.ts')).serveHttp(http, served, metrics, undefined, log))
+  } catch (error) {
+    // Open sockets would keep the process alive.
+    await local.abort()
+    await vipLeases.close()
+    await voters?.leave()
+    await running.close()
+    throw error
+  }
+  log.info(
+    {
+      version,
+      manifests: values.manifests,
+      http: server ? formatEndpoint(server.at) : 'off',
+      alive: cluster?.alive().size,
+    },
+    'speaker running',
+  )
+  if (isWitness) log.info({}, 'this host is a witness: it has no manifests and never holds a VIP')
+  const warning = !settings.hasObjects && (await unusedPathsWarning(source.usedFiles(), values.manifests))
+  if (warning) log.warn({}, warning)
+
+  const cleanUp = async (): Promise<void> => {
+    feed[Symbol.dispose]()
+    await running.close()
+    await server?.[Symbol.asyncDispose]()
+  }
+  return {
+    started: settings,
+    failed: cluster?.failed,
+    get releaseTimeoutMs() {
+      return local.hooks.releaseTimeoutMs
+    },
+    hasVips: () => (running.settings.vips?.length ?? 0) + source.current().services.length > 0,
+    apply: next => running.apply(next),
+    drainRoutes: options => local.drainRoutes(options),
+    async close() {
+      // The handover waits for the next owner, which needs the leases of this host, and its vote.
+      const released = vipLeases.close()
+      await Promise.all([released, local.close({ cleanUp })])
+      await voters?.leave()
+      await dispose()
+    },
+  }
+}
+
+/** The translation that adds BGP passwords from files, if any are configured. */
+function passwordsOf(files: PasswordFiles): readonly ManifestTranslation[] {
+  if (files.paths.length === 0) return []
+  const watch = (paths: readonly string[], changed: () => void): Promise<() => Promise<void>> =>
+    manifestsOnDisk(paths).watch(changed)
+  return [new PasswordTranslation(files, { clock: systemClock, watch })]
+}

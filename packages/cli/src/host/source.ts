@@ -1,0 +1,73 @@
+// Expresses the VIPs and routers of a host as MetalLB's objects, which is the form that its peers compare.
+import type { ManifestFiles } from '@carillon/core'
+import type { VipSelector } from '@carillon/host/unstable'
+import { compareText, definedFields } from '@carillon/runtime/unstable'
+import { addressNames, addressResources, hostsSelector } from '@carillon/speaker/unstable'
+import type { HostVip, PartialSettings } from './settings.ts'
+import { isLease } from './vip-text.ts'
+
+/** A name for each address or lease. */
+function namesOf(vips: readonly HostVip[]): ReadonlyMap<string, string> {
+  const addresses = vips.map(({ address }) => address)
+  const fixed = addresses.filter(address => !isLease(address))
+  const names = new Map(addressNames(fixed).map((name, i) => [fixed[i] as string, name]))
+  for (const lease of addresses.filter(isLease))
+    names.set(lease, lease.replace(/^dhcp:/, '').replace(/^dhcp6:/, '6-'))
+  return names
+}
+
+/** The `namespace/name` of the Service that stands for each VIP. */
+export const servicesOf = (vips: readonly HostVip[]): ReadonlyMap<string, string> =>
+  new Map(Array.from(namesOf(vips), ([address, name]) => [address, `default/address-${name}`]))
+
+/** Selects a VIP for its checks and hooks. The IP of a lease is not known yet, so that is selected by its Service. */
+export const selectorOf = (vip: HostVip): VipSelector =>
+  isLease(vip.address) ? { service: servicesOf([vip]).get(vip.address) } : { address: vip.address }
+
+/**
+ * Equal VIPs get equal objects, whether they come from flags or from a file.
+ *
+ * @param leased the address by lease name; leases without an address are omitted
+ */
+export function objectsOf(
+  { vips = [], routerObjects = [] }: Pick<PartialSettings, 'vips' | 'routerObjects'>,
+  leased: ReadonlyMap<string, string> = new Map(),
+): readonly object[] {
+  const names = namesOf(vips)
+  // Version 0.3.0 knows a sync group by its first address.
+  const firstAddresses = new Map<string | undefined, string>()
+  for (const { address, syncGroup } of vips.toSorted((a, b) => compareText(b.address, a.address)))
+    if (syncGroup !== undefined) firstAddresses.set(syncGroup, address)
+  const present = vips.flatMap(vip => {
+    const { interfaces, preferredNodes, nodes, bgp, layer2, syncGroup } = vip
+    const address = isLease(vip.address) ? leased.get(vip.address) : vip.address
+    if (address === undefined) return []
+    const policy = definedFields({
+      layer2: layer2 === 'off' ? undefined : definedFields({ interfaces }),
+      preferredNodes,
+      bgp,
+      nodeSelector: nodes && hostsSelector(nodes),
+    })
+    const first = firstAddresses.get(syncGroup)
+    const syncGroupName = syncGroup === first ? undefined : syncGroup
+    return { address, name: names.get(vip.address) ?? '', policy, syncGroup: first, syncGroupName }
+  })
+  return [...addressResources(present), ...routerObjects]
+}
+
+/** Objects that can change at runtime. */
+export interface ChangingObjects {
+  /** Another array means a change. */
+  read(): readonly object[]
+  watch(changed: () => void): void
+}
+
+/** Adds generated objects to those of the manifests. Messages call their origin `path`. */
+export const withObjects = (files: ManifestFiles, path: string, objects: ChangingObjects): ManifestFiles => ({
+  ...files,
+  read: async () => [...(await files.read()), { path, text: '', objects: objects.read() }],
+  watch: changed => {
+    objects.watch(changed)
+    return files.watch(changed)
+  },
+})

@@ -1,0 +1,177 @@
+// The rules between the settings of a host.
+import { splitSelector } from '@carillon/host/unstable'
+import { canonicalAddress, tryParseAddress } from '@carillon/runtime'
+import { nearest, redactUrl } from '@carillon/runtime/unstable'
+import { configErrors } from '@carillon/speaker/unstable'
+import { fieldOfFlag, flagFields, type SettingKey } from '../config/flag-fields.ts'
+import { attempt, type Mistake, suggestion } from '../config/mistake.ts'
+import { vipChecksOf, vipHooksOf } from './checks-and-hooks.ts'
+import { runSettings } from './run-settings.ts'
+import type { HostSettings, HostVip, Values } from './settings.ts'
+import { objectsOf, servicesOf } from './source.ts'
+import { isLease } from './vip-text.ts'
+
+type Refuse = (field: string, message: string) => void
+
+/** A value of the file that no flag overrides. */
+const written = <Key extends SettingKey>(settings: HostSettings, key: Key): Values[Key] | undefined =>
+  settings.origins[key] === 'file' ? settings.values[key] : undefined
+
+function checkEntry(vip: HostVip, { quorum }: HostSettings, refuse: Refuse): void {
+  const { address, layer2, bgp, lease, nodes, preferredNodes } = vip
+  if (layer2 === 'off' && !bgp) refuse('layer2', 'without BGP, no protocol would announce the VIP')
+  if (lease && !quorum) refuse('lease', 'needs the field quorum, with the names of the voting hosts')
+  if (lease && bgp) refuse('bgp', 'a VIP with a lease is announced only by ARP or NDP')
+  if (lease && vip.strictHealthCheck === false)
+    refuse('strictHealthCheck', 'the checks of a VIP with a lease are strict')
+  if (lease && isLease(address)) refuse('lease', 'needs a fixed IP, not one from DHCP')
+  if (nodes?.length === 0) refuse('nodes', 'no host could hold the VIP')
+  const excluded = preferredNodes?.find(name => nodes?.includes(name) === false)
+  if (excluded !== undefined) refuse('preferredNodes', `${excluded} is not in nodes`)
+  for (const name of ['healthCheck', 'trackInterfaces', 'onMove', 'onRelease'] as const)
+    for (const [i, text] of (vip[name] ?? []).entries())
+      if (splitSelector(text)[1] !== text)
+        refuse(`${name}[${i}]`, 'applies to this VIP: remove the part up to the "="')
+}
+
+function whyNotOnInterface(vip: HostVip, { values }: HostSettings): string | undefined {
+  if (vip.layer2 === 'off') return 'needs ARP or NDP: the kernel of every host would answer for the VIP'
+  if (vip.interfaces?.length !== 1) return `needs one interface, as in ${vip.address}%eth1`
+  if (vip.lease) return "cannot be combined with a lease, which does not stop the kernel's ARP replies"
+  if (isLease(vip.address)) return 'needs a fixed IP, not one from DHCP'
+  return values.accept === 'forward' ? 'needs accept: local' : undefined
+}
+
+function checkSyncGroups(vips: readonly HostVip[], mistakes: Mistake[]): void {
+  const groups = new Map<string, HostVip[]>()
+  for (const vip of vips) {
+    if (vip.syncGroup === undefined) continue
+    if (!groups.has(vip.syncGroup)) groups.set(vip.syncGroup, [])
+    groups.get(vip.syncGroup)?.push(vip)
+  }
+  for (const [name, members] of groups) {
+    const first = members.find(member => member.preferredNodes)
+    for (const { field, preferredNodes } of members) {
+      if (members.length === 1) {
+        const others = [...groups.keys()].filter(other => other !== name)
+        const message = `no other VIP is in this group${suggestion(nearest(name, others))}`
+        mistakes.push({ field: `${field}.syncGroup`, message })
+      }
+      if (preferredNodes && String(first?.preferredNodes) !== String(preferredNodes)) {
+        const message = `differs from that of ${first?.address} in the same sync group; set it for one of them`
+        mistakes.push({ field: `${field}.preferredNodes`, message })
+      }
+    }
+  }
+}
+
+/** The rules of MetalLB's resources apply to the BGP attributes of a VIP too. */
+function checkAttributes(
+  vip: HostVip,
+  { routers = [], routerObjects = [] }: HostSettings,
+  refuse: Refuse,
+): void {
+  if (routers.length === 0 || Object.keys(vip.bgp ?? {}).length === 0 || isLease(vip.address)) return
+  const names = routers.map(({ name }) => name)
+  const unknown = vip.bgp?.peers?.find(name => !names.includes(name))
+  const [error] = configErrors(objectsOf({ vips: [vip], routerObjects }))
+  if (unknown !== undefined)
+    refuse('bgp.peers', `no router is named ${unknown}${suggestion(nearest(unknown, names))}`)
+  else if (error) refuse(`bgp.${error.field.replace(/^spec\./, '')}`, error.message)
+}
+
+/** The IPs that belong to a host or a router, each with the field that has it. */
+function takenAddresses(settings: HostSettings): ReadonlyMap<string, string> {
+  const taken = new Map<string, string>()
+  for (const key of ['gossipJoin', 'gossipBind', 'gossipAdvertise'] as const)
+    for (const text of [written(settings, key) ?? []].flat()) {
+      const host = text.replace(/^[^/]*\//, '')
+      const address = canonicalAddress(host) ?? canonicalAddress(host.replace(/^\[|\]?(?::\d+)?$/g, ''))
+      if (address !== undefined) taken.set(address, fieldOfFlag[key])
+    }
+  for (const { address } of settings.routers ?? []) if (address !== undefined) taken.set(address, 'bgp.peers')
+  return taken
+}
+
+function checkVips(vips: readonly HostVip[], settings: HostSettings, mistakes: Mistake[]): void {
+  const taken = takenAddresses(settings)
+  const firstFields = new Map<string, string | undefined>()
+  for (const vip of vips) {
+    const { address, field } = vip
+    const refuse: Refuse = (inner, message) => mistakes.push({ field: `${field}.${inner}`, message })
+    const count = mistakes.length
+    checkEntry(vip, settings, refuse)
+    // A text with a prefix would be reported twice.
+    if (mistakes.length === count) {
+      attempt(mistakes, () => vipChecksOf(vip, settings.values))
+      attempt(mistakes, () => vipHooksOf(vip, 'onMove'))
+      attempt(mistakes, () => vipHooksOf(vip, 'onRelease'))
+    }
+    checkAttributes(vip, settings, refuse)
+    const obstacle = vip.onInterface ? whyNotOnInterface(vip, settings) : undefined
+    if (obstacle) refuse('onInterface', obstacle)
+    if (firstFields.has(address)) refuse('address', `${address} is in ${firstFields.get(address)} too`)
+    else firstFields.set(address, field)
+    if (taken.has(address)) {
+      const message = `${address} is in ${taken.get(address)} too: a VIP must be an IP that no host has of its own`
+      mistakes.push({ field: `${field}.address`, message, isTolerated: true })
+    }
+  }
+  checkSyncGroups(vips, mistakes)
+}
+
+/** Checks and hooks at the top level must guard something. */
+function checkSelectors(settings: HostSettings, refuse: Refuse): void {
+  const services = servicesOf(settings.vips ?? [])
+  for (const key of ['check', 'onMove', 'onRelease'] as const)
+    for (const [i, text] of (written(settings, key) ?? []).entries()) {
+      const [{ address, service }] = splitSelector(text)
+      const field = `${fieldOfFlag[key]}[${i}]`
+      const message = 'matches no VIP of addresses'
+      if (address !== undefined && !services.has(address))
+        refuse(field, `${address} ${message}${suggestion(nearest(address, services.keys()))}`)
+      else if (service !== undefined && ![...services.values()].includes(service))
+        refuse(field, `${service.replace(/^default\//, '')} ${message}`)
+      else if (services.size === 0) refuse(field, `it ${message}`)
+    }
+}
+
+function checkQuorum(settings: HostSettings, refuse: Refuse): void {
+  const { voters } = settings.quorum ?? {}
+  if (!voters) return
+  if (voters.length === 0 || new Set(voters).size < voters.length)
+    refuse('quorum', 'expected distinct host names')
+  for (const [i, voter] of voters.entries())
+    if (tryParseAddress(voter)) refuse(`quorum[${i}]`, 'expected the name of a host, not its IP')
+  if (!settings.vips?.some(({ lease }) => lease)) return
+  if (written(settings, 'check') && !settings.values.checkStrict)
+    refuse(
+      'healthCheck',
+      'also guards a VIP with a lease: set strictHealthCheck, or move the check to the other VIPs',
+    )
+  if (written(settings, 'accept') === 'forward') refuse('accept', 'a VIP with a lease needs local')
+  if (written(settings, 'vrrp')) refuse('vrrp', 'cannot be combined with a lease')
+}
+
+/**
+ * Appends the mistakes in fields. Throws `USAGE` for a mistake in a flag.
+ *
+ * @param hasManifests manifests may have further VIPs, which only the running speaker knows
+ */
+export function validate(settings: HostSettings, hasManifests: boolean, mistakes: Mistake[]): void {
+  const refuse: Refuse = (field, message) => mistakes.push({ field, message })
+  const isListed = settings.origins.vips === 'file'
+  if (isListed) checkVips(settings.vips ?? [], settings, mistakes)
+  checkQuorum(settings, refuse)
+
+  const indexOf = (field: string, value: unknown): number => {
+    const [key] = flagFields.find(([, path]) => path === field) ?? []
+    const list = key && settings.values[key]
+    return Array.isArray(list) ? list.findIndex(item => item === value || redactUrl(item) === value) : -1
+  }
+  // The parsers check the values. Those of the VIPs have run above, for all hosts.
+  attempt(mistakes, () => runSettings({ ...settings, vips: undefined }), indexOf)
+
+  const knowsAllVips = !hasManifests && settings.origins.vips !== 'flag'
+  if (knowsAllVips && mistakes.every(({ isTolerated }) => isTolerated)) checkSelectors(settings, refuse)
+}

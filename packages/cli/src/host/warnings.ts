@@ -1,0 +1,52 @@
+// Finds the valid settings of a configuration file that probably do not do what their author expects.
+import { parseResource } from '@carillon/model'
+import { tryParseAddress } from '@carillon/runtime'
+import { bgpWarnings, noOwnerMessage } from '@carillon/speaker/unstable'
+import { fieldOfFlag } from '../config/flag-fields.ts'
+import type { Mistake } from '../config/mistake.ts'
+import { type HostSettings, hostListsOf } from './settings.ts'
+import { isLease } from './vip-text.ts'
+
+/** The settings of an entry, and those of the whole file, that concern an elected owner. */
+const entryOwnerFields = ['preferredNodes', 'syncGroup', 'onMove', 'onRelease'] as const
+const fileOwnerKeys = ['sticky', 'spread', 'holdDown', 'whenIsolated', 'onMove', 'onRelease'] as const
+
+function isSet(value: unknown): boolean {
+  if (Array.isArray(value)) return value.length > 0
+  // The default of `whenIsolated` does no harm if it is written out.
+  return Boolean(value) && value !== 'announce'
+}
+
+function* ignoredByBgp(settings: HostSettings, hasManifests: boolean): Iterable<Mistake> {
+  const { vips = [], routerObjects = [], values, origins } = settings
+  const resources = routerObjects.flatMap(object => parseResource(object)?.resource ?? [])
+  const peers = resources.filter(resource => resource.kind === 'BGPPeer')
+  for (const vip of vips) {
+    const { address, bgp, layer2 = 'requested' } = vip
+    if (!bgp || isLease(address)) continue
+    const ownerFields = entryOwnerFields.filter(name => isSet(vip[name]))
+    for (const { field, message } of bgpWarnings({ addresses: [address], bgp, layer2, ownerFields }, peers))
+      yield { field: `${vip.field}.${field}`, message }
+  }
+
+  // Manifests may have VIPs with an owner.
+  if (vips.length === 0 || vips.some(({ layer2 }) => layer2 !== 'off') || hasManifests) return
+  for (const key of fileOwnerKeys)
+    if (origins[key] === 'file' && isSet(values[key]))
+      yield { field: fieldOfFlag[key], message: noOwnerMessage }
+}
+
+function* addressesAsNames(settings: HostSettings): Iterable<Mistake> {
+  // The hosts are named after their IPs.
+  if (tryParseAddress(settings.values.node ?? '')) return
+  const message = 'expected the name of a host, as "carillon members" shows it, not its IP'
+  for (const { field, names } of hostListsOf(settings))
+    for (const [i, name] of names.entries())
+      if (tryParseAddress(name)) yield { field: `${field}[${i}]`, message }
+}
+
+/** @param hasManifests manifests may have further VIPs */
+export const warningsOf = (settings: HostSettings, hasManifests: boolean): readonly Mistake[] => [
+  ...ignoredByBgp(settings, hasManifests),
+  ...addressesAsNames(settings),
+]
