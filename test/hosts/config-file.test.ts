@@ -1,11 +1,9 @@
-import { readFile } from 'node:fs/promises'
-import { join } from 'node:path'
 import { setTimeout as pause } from 'node:timers/promises'
 import { seededRandom } from '@carillon/core/testing'
 import { expect, it } from 'vitest'
 import { requestsWhile } from '../cluster/support/requests.ts'
+import { FileHosts } from '../lab/support/file-hosts.ts'
 import { describeLab } from '../lab/support/needs.ts'
-import { bin, SpeakerLab } from '../lab/support/speaker-lab.ts'
 import { serveWeb } from '../lab/support/web.ts'
 
 const [vip, second] = ['10.77.0.100', '10.77.0.101']
@@ -14,27 +12,16 @@ const poll = { timeout: 30_000, interval: 200 }
 
 /** Hosts that share one configuration file, whose hooks append "ROLE VIP" to a log for each host. */
 async function hosts(text: string, names = nodes) {
-  const lab = await SpeakerLab.build('config', { nodes: names, manifests: '' })
-  const write = (body: string) =>
-    lab.file(
-      'carillon.conf',
-      `peers: [${names.map(name => lab.address(name))}]
-onMove: /bin/echo master $CARILLON_ADDRESS $CARILLON_AGAIN >> ${lab.folder}/$CARILLON_TO.log
-onRelease: /bin/echo backup $CARILLON_ADDRESS >> ${lab.folder}/$CARILLON_FROM.log
-${body}\n`,
-    )
-  const file = await write(text)
-  const launch = (node: string) =>
-    lab.launch(node, [process.execPath, bin, 'run', '--node', node, '--config', file], {
-      env: { ...process.env, STATE_DIRECTORY: lab.folder },
-    })
-  const calls = async (node: string) =>
-    (await readFile(join(lab.folder, `${node}.log`), 'utf8').catch(() => '')).split('\n').filter(Boolean)
-  const holds = async (node: string, address = vip) =>
-    (await lab.net.ipIn(node, 'address', 'show', 'lo')).includes(`${address}/`)
-  for (const node of names) launch(node)
-  await lab.waitForCluster()
-  return { lab, write, launch, calls, holds, [Symbol.asyncDispose]: () => lab[Symbol.asyncDispose]() }
+  const site = await FileHosts.build('config', names)
+  await site.start(`${site.roleHooks}\n${text}`)
+  return {
+    lab: site.lab,
+    write: (body: string) => site.write(`${site.roleHooks}\n${body}`),
+    launch: (node: string) => site.launch(node),
+    calls: async (node: string) => (await site.calls())[node] ?? [],
+    holds: async (node: string, address = vip) => (await site.holders(address)).includes(node),
+    [Symbol.asyncDispose]: () => site[Symbol.asyncDispose](),
+  }
 }
 
 describeLab('carillon run with a configuration file', ['curl', 'nft'], () => {
