@@ -5,5 +5,5 @@ import { Gossip } from '@carillon/gossip'
 const gossip = await Gossip.create({ name: 'observer', join: process.argv.slice(2), takePart: false })
 await setTimeout(2000)
 for (const { name, meta } of gossip.members())
-  if (name !== 'observer') console.log(JSON.parse(Buffer.from(meta).toString()).knows)
+  if (name !== 'observer') process.stdout.write(`${JSON.parse(Buffer.from(meta).toString()).knows}\n`)
 await gossip.close()
