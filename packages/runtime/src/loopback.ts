@@ -58,6 +58,13 @@ export interface Loopback {
   readonly arp: ArpSettingsFile
   /** The routes of the speaker with this mark. Its VIPs with a BGP route have another lifetime, and so an anchor of their own. */
   routes(mark: number, isRouted?: boolean): LocalRoutes
-  /** Returns the fence of consecutive addresses. It has no effect until its first deadline. `mark` identifies the holder. */
-  fence(addresses: readonly string[], mark: number): Fence
+  /**
+   * Returns the fence of consecutive addresses. It has no effect until its first deadline.
+   *
+   * @param mark identifies the holder
+   * @param keepsConnections called when the fence closes. By default, it then resets the connections of the addresses.
+   */
+  fence(addresses: readonly string[], mark: number, keepsConnections?: () => boolean): Fence
+  /** Resets the TCP connections that have one of these local addresses. */
+  resetConnections?(addresses: readonly string[]): Promise<void>
 }

@@ -29,13 +29,14 @@ export const refreshingAnnouncers = (): readonly AnnouncerFactory[] => [
 export class LeasedHolder {
   readonly #term: LeasedTerm
   readonly #addresses: readonly string[]
+  #ended: (() => void) | undefined
 
   /** Throws a `TypeError` unless the term has a lease, and `TERM_ENDED` if it has ended. */
   constructor(term: HolderTerm, addresses: readonly string[]) {
     expectOption(term?.signal instanceof AbortSignal, 'term', 'the argument of a task of group.lead', term)
     const { signal, lease } = term
     if (!lease) throw new TypeError('term has no lease: join the group with the option quorum or leases')
-    this.#term = { signal, lease }
+    this.#term = { signal, lease, onUnfenced: () => this.#ended?.() }
     this.#addresses = addresses
     this.throwIfEnded()
   }
@@ -66,9 +67,10 @@ export class LeasedHolder {
     }
   }
 
-  /** Announces again when a member returns, and calls `ended` with the end of the term. Returns a function that stops both. */
+  /** Announces again when a member returns, and calls `ended` with the end of the term or of its fence. Returns a function that stops both. */
   follow({ speaker }: SpeakerNode, ended: () => void): () => void {
     const { signal, lease } = this.#term
+    this.#ended = ended
     signal.addEventListener('abort', ended)
     const unwatch = lease.watch(event => {
       if (event === 'reachable') for (const announcer of speaker.announcers) announcer.reannounce?.()

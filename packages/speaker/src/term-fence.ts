@@ -7,6 +7,8 @@ import { type Fence, shareDeadlines } from '@carillon/runtime/unstable'
 export interface LeasedTerm {
   readonly signal: AbortSignal
   readonly lease: TermLease
+  /** Called if the kernel has confirmed no renewal until the last deadline. The holder must stop serving: its fence may be gone. */
+  readonly onUnfenced: (cause: Error) => void
 }
 
 /** Each voter's response is a renewal, but most move the deadline by less than this. */
@@ -17,7 +19,7 @@ const minChangeMs = 3
  * and so before the lease can be released. Rejects with `CANNOT_FENCE` if the kernel refuses the first deadline.
  */
 export async function fenceTerm(
-  { signal, lease }: LeasedTerm,
+  { signal, lease, onUnfenced }: LeasedTerm,
   addresses: readonly string[],
   open: () => Fence,
   context: AnnouncerContext,
@@ -28,7 +30,10 @@ export async function fenceTerm(
   const thread = shareDeadlines(context, addresses)
   let fence: Fence | undefined
   let lastEnd = 0
-  let hasFailed = false
+  /** The last deadline that the kernel has confirmed, by the monotonic clock. */
+  let confirmedUntil = 0
+  /** Set while renewals fail. */
+  let cancelUnfenced: (() => void) | undefined
   let isClosed = false
 
   async function apply(): Promise<void> {
@@ -38,16 +43,19 @@ export async function fenceTerm(
     const deadline = { timeoutMs, notAfter: now + timeoutMs }
     if (timeoutMs > 0 && Math.abs(deadline.notAfter - lastEnd) < minChangeMs) return
     lastEnd = deadline.notAfter
+    const end = clock.now() + timeoutMs
     fence ??= open()
     await Promise.all([fence.set(deadline), thread.set(deadline)])
-    hasFailed = false
+    confirmedUntil = end
+    cancelUnfenced?.()
+    cancelUnfenced = undefined
     report([])
   }
 
   const renew = (): void =>
     void apply().catch((error: Error) => {
-      if (hasFailed || isClosed) return
-      hasFailed = true
+      if (cancelUnfenced || isClosed) return
+      cancelUnfenced = clock.after(Math.max(0, confirmedUntil - clock.now()), () => onUnfenced(error))
       log.error({ err: error, address }, 'cannot renew the lease of the address in the kernel')
       report([{ feature: 'the leased VIP', cause: error.message, addresses }])
     })
@@ -59,6 +67,7 @@ export async function fenceTerm(
     signal.removeEventListener('abort', renew)
     // Renewals in flight are about to fail.
     isClosed = true
+    cancelUnfenced?.()
     thread.close()
     // A fence that cannot be removed expires.
     await fence?.remove().catch(() => {})

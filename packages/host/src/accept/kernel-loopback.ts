@@ -1,5 +1,11 @@
 import type { Loopback } from '@carillon/runtime/unstable'
-import { changeLoopback, KernelFence, KernelLocalRoutes, loopbackAddresses } from '@carillon/sockets/unstable'
+import {
+  changeLoopback,
+  KernelFence,
+  KernelLocalRoutes,
+  loopbackAddresses,
+  resetConnections,
+} from '@carillon/sockets/unstable'
 import { KernelArpSettings } from './arp-settings.ts'
 
 /** Shared, so that the last speaker of a process restores the interfaces that the first has configured. */
@@ -11,5 +17,6 @@ export const kernelLoopback = (): Loopback => ({
   change: changeLoopback,
   arp,
   routes: (mark, isRouted) => new KernelLocalRoutes(mark, isRouted),
-  fence: (addresses, mark) => new KernelFence(addresses, mark),
+  fence: (...parameters) => new KernelFence(...parameters),
+  resetConnections,
 })

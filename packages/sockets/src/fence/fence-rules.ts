@@ -3,7 +3,7 @@ import { fencedMs, hashOf } from '@carillon/runtime/unstable'
 import { linux } from '../linux.ts'
 import { u32 } from '../netlink/attributes.ts'
 import * as nft from '../netlink/nftables.ts'
-import { slotTimeoutsMs } from './slots.ts'
+import { type Slot, slotTimeoutsMs } from './slots.ts'
 
 /** RTN_LOCAL */
 const local = u32(2)
@@ -90,6 +90,11 @@ export class FenceRules {
       table.addRule('output', ...this.#match('saddr', '!='), nft.drop),
       ...(natTreatment === 'none' ? [] : this.#redirected(natTreatment === 'reset')),
     ]
+  }
+
+  /** Finds the running timer of a slot, which exists only if the rules have processed a recent command. */
+  getTimer(slot: Slot): nft.Command {
+    return this.table.getElement('granted', u32(slot))
   }
 
   /** Each command ends with `drop`, which the sender sees as `EPERM`. Any other result shows that the table is gone. */

@@ -13,6 +13,7 @@ import { type Command, transaction } from '../netlink/nftables.ts'
 import { inetName } from '../sockaddr.ts'
 import { commandPorts, FenceRules, natTreatments } from './fence-rules.ts'
 import { type Slot, Slots } from './slots.ts'
+import { TableReader } from './table-reader.ts'
 
 const SO_MARK = 36
 const localhost = { bytes: Uint8Array.of(127, 0, 0, 1), scope: 0 }
@@ -29,6 +30,11 @@ export class KernelFence implements Fence {
   readonly #rules: FenceRules
   readonly #context: ErrorContext
   readonly #commands: NativeSocket
+  readonly #reader: TableReader
+  readonly #keepsConnections: () => boolean
+  /** The slot of the last renewal. */
+  #confirmed: Slot = 0
+  #isRemoved = false
   /** Undefined while the table is not known to exist. */
   #slots: Slots | undefined
   #creating: Promise<void> | undefined
@@ -39,10 +45,13 @@ export class KernelFence implements Fence {
   #resets: Promise<unknown> | undefined
   #timer: NodeJS.Timeout | undefined
 
-  constructor(addresses: readonly string[], mark: number) {
+  /** @param keepsConnections see `Loopback.fence` */
+  constructor(addresses: readonly string[], mark: number, keepsConnections: () => boolean = () => false) {
+    this.#keepsConnections = keepsConnections
     this.#addresses = addresses
     this.#rules = new FenceRules(addresses, mark)
     this.#context = { operation: `nftables table inet ${this.#rules.table.name}`, needs: 'CAP_NET_ADMIN' }
+    this.#reader = new TableReader(this.#context)
     this.#commands = new (native().Socket)()
     check(this.#commands.open(linux.AF_INET, linux.SOCK_DGRAM, 0), 'socket', this.#context)
   }
@@ -53,22 +62,32 @@ export class KernelFence implements Fence {
   }
 
   async #renew(): Promise<void> {
+    const slots = this.#slots
     try {
-      this.#follow()
+      if (slots) return await this.#followAndVerify()
     } catch (error) {
       // A firewall reload has removed the table.
       if (!hasCode(error, 'ENOENT')) throw error
-      this.#slots = undefined
+      // Another renewal may have restored it already.
+      if (this.#slots === slots) this.#slots = undefined
     }
-    if (this.#slots) return
-    this.#creating ??= this.#create().finally(() => {
-      this.#creating = undefined
-    })
+    if (this.#isRemoved) return
+    if (!this.#slots)
+      this.#creating ??= this.#create().finally(() => {
+        this.#creating = undefined
+      })
     await this.#creating
-    this.#follow()
+    await this.#followAndVerify()
   }
 
-  #follow(): void {
+  /** A firewall that drops the commands gives the same result as the fence does. Only the running timer proves that the fence exists. */
+  async #followAndVerify(): Promise<void> {
+    const isOpen = this.#follow()
+    if (isOpen) await this.#reader.find(this.#rules.getTimer(this.#confirmed))
+  }
+
+  /** Returns whether the fence is open. */
+  #follow(): boolean {
     clearTimeout(this.#timer)
     const openMs = this.#slots?.follow(this.#remainingMs)
     if (openMs !== undefined) {
@@ -78,8 +97,9 @@ export class KernelFence implements Fence {
     } else if (this.#wasOpen && this.#remainingMs() <= 0) {
       this.#wasOpen = false
       // Not every kernel can destroy sockets. Their clients then get a reset from the next holder.
-      this.#resets = resetConnections(this.#addresses).catch(() => {})
+      if (!this.#keepsConnections()) this.#resets = resetConnections(this.#addresses).catch(() => {})
     }
+    return openMs !== undefined
   }
 
   #send(slot: Slot, port: number): void {
@@ -110,7 +130,10 @@ export class KernelFence implements Fence {
     this.#slots = new Slots(
       {
         arm: (slot, step) => this.#send(slot, commandPorts.arm + step),
-        confirm: slot => this.#send(slot, commandPorts.confirm),
+        confirm: slot => {
+          this.#send(slot, commandPorts.confirm)
+          this.#confirmed = slot
+        },
         revoke: slot => this.#send(slot, commandPorts.revoke),
       },
       systemClock,
@@ -120,10 +143,12 @@ export class KernelFence implements Fence {
   async remove(): Promise<void> {
     const rules = this.#rules
     this.#remainingMs = () => 0
+    this.#isRemoved = true
     await Promise.allSettled([this.#creating, this.#resets])
     clearTimeout(this.#timer)
     this.#slots = undefined
     this.#commands.close()
+    await this.#reader.close()
     // The kernel may track connections that it cannot list, without the module nf_conntrack_netlink.
     const isRedirected = await hasConnection(
       ({ to, by, isClosed }) =>

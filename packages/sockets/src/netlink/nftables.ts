@@ -22,6 +22,7 @@ const writeU16 = littleEndian ? 'writeUInt16LE' : 'writeUInt16BE'
 
 /** The length of an attribute is a 16-bit field. */
 const maxMessageBytes = 0x1_0000
+const maxQueryBytes = 1024
 
 /** Writes attributes into a zeroed buffer, and returns the offset after the last attribute. */
 function writeFields(out: Buffer, offset: number, fields: Fields): number {
@@ -78,6 +79,14 @@ export function transaction(commands: readonly Command[], sequence: number): Uin
   return concat([limit(BATCH_BEGIN), ...messages, limit(BATCH_END)])
 }
 
+/** Encodes a query, which is no transaction and takes no lock. Its last response is an error or an acknowledgement. */
+export function query([kind, flags, fields]: Command, sequence: number): Uint8Array {
+  const body = Buffer.alloc(maxQueryBytes)
+  body[0] = INET
+  const length = writeFields(body, 4, fields)
+  return request((SUBSYSTEM << 8) | kind, REQUEST | ACK | flags, body.subarray(0, length), [], sequence)
+}
+
 export const hooks = { prerouting: 0, output: 3, postrouting: 4 } as const
 
 /** The commands for one table of the family `inet`. */
@@ -122,6 +131,11 @@ export class Table {
   addElement(set: string, key: Uint8Array, timeoutMs: number): Command {
     const timeout = BigInt(Math.floor(timeoutMs))
     return [12, CREATE, { 1: this.name, 2: set, 3: [{ 1: { 1: key }, 4: timeout }] }]
+  }
+
+  /** For `query`. Fails with `ENOENT` if the element is missing or has expired. */
+  getElement(set: string, key: Uint8Array): Command {
+    return [13, 0, { 1: this.name, 2: set, 3: [{ 1: { 1: key } }] }]
   }
 
   flushSet(set: string): Command {
