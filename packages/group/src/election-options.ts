@@ -1,4 +1,5 @@
 import { inspect } from 'node:util'
+import { definedFields } from '@carillon/runtime/unstable'
 import type { Client } from '@carillon/kubernetes'
 import { checkKnownOptions } from '@carillon/runtime/unstable'
 import { isRecord } from './member-data.ts'
@@ -69,6 +70,8 @@ export interface LeadOptions {
    * @default 0
    */
   readonly priority?: number | undefined
+  /** Unstable: another election has chosen this member, so with `quorum` it bids without waiting for other candidates. */
+  readonly isElected?: boolean | undefined
   /**
    * This member is a candidate only while the check passes, so two failures in a row end its term. The check fails if it returns
    * `false`, throws, or takes two intervals.
@@ -115,7 +118,9 @@ function checkInteger(name: string, value: unknown, min: number, max: number): v
 
 /** Throws a `TypeError` for invalid options of `Group.lead`. */
 export function checkLeadOptions(options: LeadOptions): void {
-  checkOptionsObject('lead', options, ['sticky', 'priority', 'healthCheck', 'healthCheckIntervalMs'])
+  // Messages do not offer the unstable option.
+  const stable = options?.isElected ? definedFields({ ...options, isElected: undefined }) : options
+  checkOptionsObject('lead', stable, ['sticky', 'priority', 'healthCheck', 'healthCheckIntervalMs'])
   const { sticky = false, priority = 0 } = options
   if (typeof sticky !== 'boolean') throw new TypeError(`sticky must be true or false, not ${inspect(sticky)}`)
   checkInteger('priority', priority, 0, maxPriority)

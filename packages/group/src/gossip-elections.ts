@@ -118,7 +118,7 @@ export class GossipElections implements Elections {
   lead(
     name: string,
     task: LeaderTask,
-    { sticky = false, priority = 0 }: LeadOptions = {},
+    { sticky = false, priority = 0, isElected = false }: LeadOptions = {},
   ): () => Promise<void> {
     const keys = keysOf(name)
     const candidacy: Candidacy = {
@@ -138,7 +138,7 @@ export class GossipElections implements Elections {
       phase: 'candidate',
       token: this.#tokens.highest,
       bid: 0,
-      readyAt: this.#options.clock.now() + settleMs,
+      readyAt: this.#options.clock.now() + (isElected && this.quorum ? 0 : settleMs),
       outrankedAt: undefined,
       vacantAt: undefined,
       successor: undefined,

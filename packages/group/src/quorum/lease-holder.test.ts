@@ -50,6 +50,23 @@ it('a voter makes no grant during its first lease', () => {
   expect(rivalBid(2)).toBe('g')
 })
 
+it("the voters vouch for a member's earlier term until they have granted the task to another member", () => {
+  const termWith = (token: number): readonly (boolean | undefined)[] => {
+    holder.acquire('db', token)
+    pass(5)
+    const proofs = [10, 20, 30].map(earlier => holder.leaseOf('db').continues?.(earlier))
+    holder.release('db')
+    pass(5)
+    return proofs
+  }
+  pass(leaseMs)
+  termWith(10)
+  expect(termWith(20)).toEqual([true, true, true])
+  expect(rivalBid(25)).toBe('g')
+  pass(leaseMs + 5)
+  expect(termWith(30)).toEqual([false, false, true])
+})
+
 it('a voter grants only tokens above those that it has granted', () => {
   pass(leaseMs)
   holder.acquire('db', 10)

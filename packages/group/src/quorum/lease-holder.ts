@@ -135,6 +135,14 @@ export class LeaseHolder extends EventEmitter<LeaseEvents> {
         lease.validUntil = Math.max(lease.validUntil, this.#validUntil(key, lease))
         return lease.validUntil - now
       },
+      continues: token => {
+        // Every quorum shares a voter with the quorum of another member's term, and that voter's series would be younger.
+        const witnesses = [...this.#links.values()].filter(link => {
+          const since = link.soleSince.get(key) ?? 0
+          return link.grants.get(key) === lease?.token && since > 0 && since <= token
+        })
+        return witnesses.length >= this.#needed
+      },
       watch: listener => {
         const [renewed, reachable] = [() => listener('renewed'), () => listener('reachable')]
         this.on('renewed', renewed).on('reachable', reachable)
@@ -177,7 +185,7 @@ export class LeaseHolder extends EventEmitter<LeaseEvents> {
     link.validUntil = request.sentAt + this.#usableShare * Math.min(response.leaseMs, this.#options.leaseMs)
     for (const [i, change] of request.changes.entries()) {
       const isOutdated = request.sequence <= (link.unsent.get(change[0]) ?? 0)
-      if (!isOutdated) this.#count(link, change, response.votes[i])
+      if (!isOutdated) this.#count(link, change, response.votes[i], response.soleSince?.[i])
     }
     if (link.unsent.size > 0 && !link.isBusy) this.#send(link)
     this.emit('renewed')
@@ -200,13 +208,14 @@ export class LeaseHolder extends EventEmitter<LeaseEvents> {
     this.removeAllListeners()
   }
 
-  #count(link: VoterLink, [key, token]: LeaseChange, vote: string | undefined): void {
+  #count(link: VoterLink, [key, token]: LeaseChange, vote: string | undefined, soleSince: unknown): void {
     const lease = this.#leases.get(key)
     if (token !== this.#changeOf(key)[1]) return
     link.unsent.delete(key)
     if (!lease || token === 0) return
     if (vote === votes.granted) {
       link.grants.set(key, token)
+      if (typeof soleSince === 'number') link.soleSince.set(key, soleSince)
       if (lease.state === 'bidding') this.#checkBid(key, lease)
     } else if (vote === votes.outbid && lease.state === 'bidding') this.#reject(key, this.#backoffMs())
     else link.denied.add(key)
@@ -309,6 +318,7 @@ export class LeaseHolder extends EventEmitter<LeaseEvents> {
   #changed(key: string): void {
     for (const link of this.#links.values()) {
       link.grants.delete(key)
+      link.soleSince.delete(key)
       link.denied.delete(key)
       if (link.session !== 0) link.unsent.set(key, this.#sequence)
     }

@@ -35,6 +35,8 @@ export interface LeaseResponse {
   readonly members: string
   /** See `Voter.isStarting`. Absent in earlier releases. */
   readonly isStarting?: boolean
+  /** For each change, the token since which the voter has granted the task only to this member, or 0. Absent in 0.3.0, and without changes. */
+  readonly soleSince?: readonly number[]
 }
 
 /** Keeps a request within one datagram. */

@@ -19,6 +19,8 @@ export class VoterLink {
   validUntil: number = Number.NEGATIVE_INFINITY
   /** The tokens that the voter has granted in this session, by task key. */
   readonly grants: Map<string, number> = new Map()
+  /** `LeaseResponse.soleSince` of each task in `grants`. */
+  readonly soleSince: Map<string, number> = new Map()
   /** Tasks whose state the voter has yet to acknowledge, each with the last sequence number before its change. */
   readonly unsent: Map<string, number> = new Map()
   /** Tasks to request again with the next heartbeat. */
@@ -44,6 +46,7 @@ export class VoterLink {
     this.validUntil = Number.NEGATIVE_INFINITY
     this.pending = []
     this.grants.clear()
+    this.soleSince.clear()
     this.denied.clear()
     this.unsent.clear()
     for (const key of keys) this.unsent.set(key, 0)

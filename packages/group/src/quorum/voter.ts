@@ -6,6 +6,7 @@ const maxFloors = 100_000
 
 interface Session {
   readonly id: number
+  readonly member: string
   readonly memberId: string
   /** The tokens granted in this session, by task key. */
   readonly grants: Map<string, number>
@@ -32,6 +33,8 @@ export class Voter {
   readonly #owners = new Map<string, Session>()
   /** The highest token granted for each task. */
   readonly #floors = new Map<string, number>()
+  /** The member of the latest grant of each task, and the first token of its unbroken series of grants. */
+  readonly #series = new Map<string, { readonly member: string; readonly since: number }>()
   #defaultFloor = 0
   #highestToken = 0
   #lastSessionId: number
@@ -65,11 +68,16 @@ export class Voter {
     session ??= this.#open(holder, from, now)
     session.sequence = sequence
     let decisions = ''
+    const soleSince: number[] = []
     if (request.session === session.id) {
       if (!session.isEstablished) this.#members = undefined
       session.isEstablished = true
       session.expiresAt = now + leaseMs
-      for (const change of request.changes) decisions += this.#vote(session, change, now)
+      for (const change of request.changes) {
+        decisions += this.#vote(session, change, now)
+        const series = this.#series.get(change[0])
+        soleSince.push(series?.member === from ? series.since : 0)
+      }
     }
     this.#members ??= this.#listMembers()
     return {
@@ -81,6 +89,7 @@ export class Voter {
       highestToken: this.#highestToken,
       members: this.#members,
       isStarting: this.isStarting,
+      ...(soleSince.length > 0 && { soleSince }),
     }
   }
 
@@ -96,8 +105,12 @@ export class Voter {
     if (now < this.#votesFrom || (this.#owners.get(key) ?? session) !== session) return votes.busy
     if (this.#floors.size >= maxFloors) {
       this.#floors.clear()
+      this.#series.clear()
       this.#defaultFloor = this.#highestToken
     }
+    // A leader's token may be below that of a later term, so it must not vouch for the time since.
+    if (this.#series.get(key)?.member !== session.member)
+      this.#series.set(key, { member: session.member, since: token > floor ? token : floor + 1 })
     this.#floors.set(key, Math.max(floor, token))
     this.#highestToken = Math.max(this.#highestToken, token)
     this.#owners.set(key, session)
@@ -108,6 +121,7 @@ export class Voter {
   #open(holder: number, member: string, now: number): Session {
     const session: Session = {
       id: ++this.#lastSessionId,
+      member,
       memberId: memberId(member),
       grants: new Map(),
       sequence: 0,
