@@ -222,6 +222,7 @@ function show(
 ): void {
   if (addresses.length + routes.length === 0) {
     terminal.print(`${node} announces nothing: nothing would move`)
+    for (const line of outageLines(outages)) terminal.print(paint(terminal, 'red', line))
     return
   }
   const none = paint(terminal, 'red', 'no node')

@@ -1,7 +1,7 @@
 import { ManifestSource, type ManifestTranslation, manifestsOnDisk } from '@carillon/core'
 import { isMemberMac } from '@carillon/core/unstable'
 import { HostHealth, isDrained, PortWatch } from '@carillon/host'
-import { LeasedAddresses, openRoleFile, usualGossipPort } from '@carillon/host/unstable'
+import { LeasedAddresses, openRoleFile, openTermFile, usualGossipPort } from '@carillon/host/unstable'
 import type { AnnouncerContext } from '@carillon/model'
 import { formatEndpoint, type Logger, type Member, systemClock } from '@carillon/runtime'
 import { definedFields } from '@carillon/runtime/unstable'
@@ -63,7 +63,7 @@ export async function openHostNode(
   const clock = systemClock
   const metrics = (await import('../http/metrics.ts')).prometheusMetrics()
   const context = { node, clock, log, metrics, network: systemNetwork(), random: Math.random }
-  const vipLeases = new VipLeases(context, settings.gossip.bind.port)
+  const vipLeases = new VipLeases(context, settings.gossip.bind.port, openTermFile(node, log))
   const needsListeners = accept === 'local' && values.checkPorts === 'on'
   const ports = (changed: () => void): PortWatch => new PortWatch(clock, changed)
   const health = new HostHealth({
@@ -135,6 +135,7 @@ async function announce(
     spread: values.spread,
     health,
     barred: () => vipLeases.barred,
+    leasedVips: () => vipLeases.state,
     impliedLayer2: () => running.impliedLayer2,
     namedHosts: () => running.namedHosts,
     messages: hostMessages(() => running.settings, isListed),
@@ -154,7 +155,7 @@ async function announce(
     // A voter casts no vote during its first lease, so it starts first.
     voters = quorum && (await (await import('./voter.ts')).joinVoters(node, quorum, gossip, log))
     await local.start()
-    if (voters && quorum) vipLeases.follow(local, voters, quorum.leaseMs)
+    if (voters && quorum) vipLeases.follow({ ...quorum, node: local, health, group: voters })
     running.follow(local, source)
     // Announcing comes first: HTTP is loaded and served afterwards.
     feed = (await import('../dashboard/open-feed.ts')).openFeed(local, timeline)

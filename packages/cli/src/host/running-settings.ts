@@ -1,13 +1,13 @@
 import { isDeepStrictEqual } from 'node:util'
 import type { Source } from '@carillon/core'
 import type { Check, HostHealth } from '@carillon/host'
-import { InterfaceVips, type LeasedAddresses, VipRoutes } from '@carillon/host/unstable'
+import { InterfaceVips, type LeasedAddresses, selects, VipRoutes } from '@carillon/host/unstable'
 import { systemClock } from '@carillon/runtime'
 import { within } from '@carillon/runtime/unstable'
 import type { SpeakerNode, VipLeases } from '@carillon/speaker/unstable'
 import type { RunSettings } from './run-settings.ts'
 import { hostListsOf } from './settings.ts'
-import { type ChangingObjects, objectsOf } from './source.ts'
+import { type ChangingObjects, objectsOf, servicesOf } from './source.ts'
 import { isLease } from './vip-text.ts'
 
 /** A source that cannot read its other manifests passes on no change. */
@@ -20,6 +20,9 @@ interface Followed {
 
 const impliedLayer2Of = ({ vips = [] }: RunSettings): ReadonlySet<string> =>
   new Set(vips.flatMap(({ address, layer2 }) => (layer2 === 'implied' ? address : [])))
+
+const allLeasedOf = ({ vips = [] }: RunSettings): readonly string[] =>
+  vips.flatMap(({ address, lease }) => (lease ? address : []))
 
 const namedHostsOf = (settings: RunSettings): readonly string[] =>
   hostListsOf(settings).flatMap(({ names }) => names)
@@ -47,7 +50,7 @@ export class RunningSettings implements ChangingObjects {
     vipLeases: VipLeases,
   ) {
     this.#vipLeases = vipLeases
-    vipLeases.replace(settings.leased)
+    vipLeases.replace(settings.leased, allLeasedOf(settings))
     this.#settings = settings
     this.impliedLayer2 = impliedLayer2Of(settings)
     this.namedHosts = namedHostsOf(settings)
@@ -58,9 +61,20 @@ export class RunningSettings implements ChangingObjects {
     })
   }
 
-  /** The configured health checks, and a check for the lease of each leased VIP. */
-  static checksOf({ checks, leased }: RunSettings, vipLeases: VipLeases): readonly Check[] {
-    return [...checks, ...leased.map(address => vipLeases.checkFor(address))]
+  /** The configured health checks, and a check for the lease of each leased VIP. A leased VIP has its own copy of each check. */
+  static checksOf({ checks, leased, vips = [] }: RunSettings, vipLeases: VipLeases): readonly Check[] {
+    const services = servicesOf(vips)
+    const adapted = checks.flatMap(check => {
+      const guarded = leased.filter(address =>
+        selects(check, { address, services: [services.get(address) ?? ''] }),
+      )
+      if (guarded.length === 0) return check
+      const copies = guarded.map(address => vipLeases.adapt(check, address))
+      const isGeneral = check.address === undefined && check.service === undefined
+      const id = check.id === undefined ? {} : { id: `except ${guarded} ${check.id}` }
+      return isGeneral ? [...copies, { ...check, ...id, except: guarded }] : copies
+    })
+    return [...adapted, ...leased.map(address => vipLeases.checkFor(address))]
   }
 
   get settings(): RunSettings {
@@ -120,7 +134,7 @@ export class RunningSettings implements ChangingObjects {
     const { node, source } = await this.#followed
     const stopOldChecks = await this.#health.replace(RunningSettings.checksOf(next, this.#vipLeases))
     const stopOldHooks = node.hooks.replace(next.hooks)
-    const endOldLeases = this.#vipLeases.replace(next.leased)
+    const endOldLeases = this.#vipLeases.replace(next.leased, allLeasedOf(next))
     const before = this.read()
     this.#settings = next
     this.impliedLayer2 = impliedLayer2Of(next)

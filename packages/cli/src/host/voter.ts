@@ -40,6 +40,8 @@ export async function joinVoters(
       )
     },
     lead: (task, run, options) => group.lead(task, run, options),
+    leader: task => group.leader(task)?.replace(suffix, ''),
+    onLeaderChanged: listener => void group.on('leader:changed', listener),
     leave: () => group.leave(),
   }
 }

@@ -75,12 +75,19 @@ const isAnnounced = (announcements: readonly PlannedAnnouncement[], address: str
     announcement.protocol === 'bgp' ? holds(announcement.prefix, address) : announcement.address === address,
   )
 
-/** The VIPs that only this node can serve. */
+/** The VIPs that only this node can serve, or whose lease needs its vote. */
 export function outagesWithout(node: string, services: readonly Drained['service'][]): readonly Outage[] {
   const outages: Outage[] = []
   for (const service of services)
-    for (const { address, lastNode } of service.verdicts ?? [])
-      if (lastNode?.node === node) outages.push({ service: keyOf(service), address, message: lastNode.why })
+    for (const { address, lastNode, neededVoters } of service.verdicts ?? []) {
+      const vip = { service: keyOf(service), address }
+      if (lastNode?.node === node) outages.push({ ...vip, message: lastNode.why })
+      else if (neededVoters?.includes(node))
+        outages.push({
+          ...vip,
+          message: `its lease needs the vote of ${node}, so Carillon must keep running there`,
+        })
+    }
   return outages
 }
 

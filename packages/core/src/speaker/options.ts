@@ -5,6 +5,7 @@ import type { Blackboard } from '../deprecated.ts'
 import type { Source } from '../source/source.ts'
 import type { ClaimSettings } from './announcers/claim-order.ts'
 import type { Delivery } from './announcers/delivery.ts'
+import type { LeasedVips } from './leased-vips.ts'
 import type { SpeakerEvent } from './reports/history.ts'
 import type { Messages } from './reports/messages.ts'
 import type { ImpliedLayer2 } from './reports/outcomes/routed-only.ts'
@@ -128,6 +129,8 @@ export interface SpeakerOptions {
   readonly maxReportingMembers?: number
   /** Unstable: the layer 2 VIPs that this node may not hold even if it is elected, as for lack of a lease. Call `replan` after a change. */
   readonly barred?: () => ReadonlySet<string>
+  /** Unstable. Call `replan` after a change. */
+  readonly leasedVips?: () => LeasedVips | undefined
   /** Unstable: owners that override the election, by VIP, while the source is known to be stale. Call `replan` after a change. */
   readonly knownOwners?: () => ReadonlyMap<string, string> | undefined
   /** Unstable: further host names from the settings, which are reported while they match no member. Another array means a change. */

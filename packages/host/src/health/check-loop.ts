@@ -109,7 +109,8 @@ export class CheckLoop implements Disposable {
     const periods = Math.floor((this.#clock.now() - from) / (1000 * this.check.periodSeconds))
     this.#recordResult(failure, Math.max(1, periods))
     const isPromptFailure = failure !== undefined && periods === 0
-    this.#isBusy = this.#failure !== undefined && !isPromptFailure && this.#hasPassedRecently()
+    const mayBeBusy = !isPromptFailure && !this.check.isExact
+    this.#isBusy = this.#failure !== undefined && mayBeBusy && this.#hasPassedRecently()
     if (this.#failure !== before.failure || this.#isBusy !== before.isBusy) this.#changed()
   }
 
@@ -140,6 +141,7 @@ export class CheckLoop implements Disposable {
   }
 
   #recordFailure(): void {
+    if (this.check.isExact) return
     const now = this.#clock.now()
     this.#flapCount = now - this.#failedAt < flapWindowMs ? Math.min(this.#flapCount + 1, maxFlaps) : 0
     this.#failedAt = now

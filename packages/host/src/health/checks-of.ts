@@ -7,6 +7,8 @@ import { addressesIn } from './check-targets.ts'
 import { type ClientCertificate, type HealthProbe, httpProbe, shellProbe, tcpProbe } from './probe.ts'
 import { readProbes } from './probe-file.ts'
 
+const ownTimings = ['timeoutSeconds', 'failureThreshold', 'successThreshold'] as const
+
 /** Options of `checksOf`. */
 interface CheckSettings {
   readonly selector: VipSelector
@@ -26,7 +28,12 @@ export function checksOf(target: string, settings: CheckSettings): readonly Chec
   if (/\.(?:ya?ml|json)$/i.test(target) && (!/\s/.test(target) || existsSync(target))) {
     try {
       const probes = readFileSync(target, 'utf8')
-      return readProbes(probes).map(probe => ({ ...common, targets: addressesIn(probes), ...probe }))
+      return readProbes(probes).map(probe => ({
+        ...common,
+        targets: addressesIn(probes),
+        ...probe,
+        ...(ownTimings.some(name => name in probe) && { hasOwnTiming: true }),
+      }))
     } catch (error) {
       // A mistyped URL that ends in .json is taken for a file, and the error repeats its name.
       throw refuse((error as Error).message.replaceAll(target, () => redactUrl(target)))

@@ -83,7 +83,22 @@ export class HostHealth implements ServiceHealth, Disposable {
 
   /** Unstable: discards the results of the checks that connect to these addresses. Resolves once they have new results. */
   async recheck(addresses: ReadonlySet<string>): Promise<void> {
-    const loops = this.#loops.filter(({ check }) => check.targets?.some(target => addresses.has(target)))
+    await this.#restart(
+      this.#loops.filter(({ check }) => check.targets?.some(target => addresses.has(target))),
+    )
+  }
+
+  /** Unstable: as `recheck`, for the checks that apply to only this VIP. */
+  async refresh(address: string): Promise<void> {
+    await this.#restart(this.#loops.filter(({ check }) => check.address === address))
+  }
+
+  /** Unstable: whether a check that applies to only this VIP fails. */
+  isFailing(address: string): boolean {
+    return this.#loops.some(({ check, failure }) => check.address === address && failure !== undefined)
+  }
+
+  async #restart(loops: readonly CheckLoop[]): Promise<void> {
     await Promise.all(loops.map(loop => loop.start()))
     this.#changed()
   }
@@ -128,7 +143,8 @@ export class HostHealth implements ServiceHealth, Disposable {
 
   #failing(service: Service, address: string): readonly CheckLoop[] {
     const vip = { address, services: [serviceKey(service)] }
-    return this.#loops.filter(({ check, failure }) => failure !== undefined && selects(check, vip))
+    const applies = (check: Check): boolean => selects(check, vip) && !check.except?.includes(address)
+    return this.#loops.filter(({ check, failure }) => failure !== undefined && applies(check))
   }
 
   [Symbol.dispose](): void {

@@ -15,5 +15,5 @@ export function trackInterface(
       text => (Number(text) === 1 ? undefined : `interface ${name} has no carrier`),
       ({ code }) => `interface ${name} is ${code === 'ENOENT' ? 'missing' : 'down'}`,
     )
-  return { ...defaultTiming(1), periodSeconds, ask }
+  return { ...defaultTiming(1), periodSeconds, hasOwnTiming: true, ask }
 }

@@ -1,9 +1,12 @@
-import type { Check } from '@carillon/host'
-import { defaultTiming, kernelLoopback } from '@carillon/host/unstable'
+import { isDeepStrictEqual } from 'node:util'
+import { type LeasedVips, missingVotersAdvice } from '@carillon/core/unstable'
+import type { Check, HostHealth } from '@carillon/host'
+import { defaultTiming, kernelLoopback, leasedCheck, type TermStore } from '@carillon/host/unstable'
 import type { AnnouncerContext } from '@carillon/model'
-import type { TermLease } from '@carillon/runtime'
+import type { Gauge, TermLease } from '@carillon/runtime'
 import { platformOf, sleep } from '@carillon/runtime/unstable'
 import { fenceTerm } from '../term-fence.ts'
+import { LeasedSessions } from './leased-sessions.ts'
 import type { SpeakerNode } from './open-node.ts'
 
 /** The part of a `Group` with a quorum that grants the leases. */
@@ -13,9 +16,27 @@ export interface LeaseGroup {
     | undefined
   lead(
     task: string,
-    run: (term: { readonly signal: AbortSignal; readonly lease: TermLease | undefined }) => Promise<void>,
-    options: { readonly sticky: boolean },
+    run: (term: Term) => Promise<void>,
+    options: { readonly sticky: boolean; readonly isElected: boolean },
   ): () => Promise<void>
+  /** The node that leads a task. */
+  leader(task: string): string | undefined
+  onLeaderChanged(listener: () => void): void
+}
+
+interface Term {
+  readonly signal: AbortSignal
+  readonly token: number
+  readonly lease: TermLease | undefined
+}
+
+/** The parts of a started node that its leases need. */
+export interface LeaseParts {
+  readonly node: SpeakerNode
+  readonly health: Pick<HostHealth, 'refresh' | 'isFailing'>
+  readonly group: LeaseGroup
+  readonly voters: readonly string[]
+  readonly leaseMs: number
 }
 
 interface LeasedVip {
@@ -36,6 +57,8 @@ const pollMs = 50
 /** No VIP has this address, so testing the fence disturbs none. */
 const testAddress = '127.77.0.1'
 
+const taskOf = (address: string): string => `vip ${address}`
+
 /**
  * The leased VIPs of a node. The speakers elect an owner as for any VIP, and only that node bids for the lease. It holds the VIP
  * while it has the lease, and the kernel enforces the lease. So a wrong election can delay a failover, but cannot cause two holders.
@@ -46,14 +69,32 @@ export class VipLeases {
   readonly #context: AnnouncerContext
   readonly #mark: number
   readonly #vips = new Map<string, LeasedVip>()
-  #running: { readonly node: SpeakerNode; readonly group: LeaseGroup; readonly leaseMs: number } | undefined
+  readonly #sessions: LeasedSessions
+  readonly #voterGauge: Gauge
+  /** Includes the VIPs that this node may not hold. */
+  #allAddresses: readonly string[] = []
+  #state: LeasedVips | undefined
+  #running: LeaseParts | undefined
   #fenceTest: { readonly at: number; readonly failure: Promise<string | undefined> } | undefined
   #cancel: (() => void) | undefined
 
   /** @param mark identifies the fences of this node on its host */
-  constructor(context: AnnouncerContext, mark: number) {
+  constructor(context: AnnouncerContext, mark: number, terms: TermStore) {
     this.#context = context
     this.#mark = mark
+    this.#sessions = new LeasedSessions(terms, context.clock, address =>
+      this.#loopback.resetConnections?.([address]),
+    )
+    this.#voterGauge = context.metrics.gauge(
+      'carillon_quorum_voters',
+      'The voters of the leases that answer this node, that do not, and that a lease needs',
+      ['state'],
+    )
+  }
+
+  /** See `SpeakerOptions.leasedVips`. */
+  get state(): LeasedVips | undefined {
+    return this.#state
   }
 
   /** All VIPs that need a lease. */
@@ -63,6 +104,20 @@ export class VipLeases {
 
   get #loopback() {
     return platformOf(this.#context.network)?.loopback ?? kernelLoopback()
+  }
+
+  /** The form of a check that guards a leased VIP. */
+  adapt(check: Check, address: string): Check {
+    const own = { ...check, address, ...(check.id !== undefined && { id: `leased ${address} ${check.id}` }) }
+    if (check.hasOwnTiming) return own
+    return leasedCheck(own, this.#context.clock, () => this.#otherCandidate(address) !== undefined)
+  }
+
+  /** Another node that is elected for a VIP, or could be. */
+  #otherCandidate(address: string): string | undefined {
+    const { plan, node } = this.#running?.node.speaker ?? {}
+    const owner = plan?.addresses.get(address)?.node
+    return owner === node ? plan?.standbyFor(address) : owner
   }
 
   /** A strict check that fails on a host that cannot enforce a lease, so that such a host is never elected. */
@@ -92,11 +147,13 @@ export class VipLeases {
   }
 
   /** Makes these VIPs need a lease. The returned function ends that for all others. The VIPs change in between. */
-  replace(addresses: readonly string[]): () => void {
+  replace(addresses: readonly string[], allAddresses: readonly string[] = addresses): () => void {
+    this.#allAddresses = allAddresses
     for (const address of addresses.filter(each => !this.#vips.has(each))) {
       this.#vips.set(address, { electedAt: 0, closed: Promise.resolve() })
       this.barred.add(address)
     }
+    this.#updateState()
     this.#running?.node.speaker.replan()
     return () => {
       for (const [address, vip] of this.#vips) if (!addresses.includes(address)) void this.#drop(address, vip)
@@ -106,6 +163,7 @@ export class VipLeases {
   async #drop(address: string, vip: LeasedVip): Promise<void> {
     this.#vips.delete(address)
     await this.#withdraw(vip)
+    await this.#sessions.reset(address)
     if (!this.#vips.has(address)) this.barred.delete(address)
     this.#running?.node.speaker.faults.resolve(address, 'failed', this)
     this.#running?.node.speaker.replan()
@@ -117,32 +175,54 @@ export class VipLeases {
   }
 
   /** Call once the node has started. */
-  follow(node: SpeakerNode, group: LeaseGroup, leaseMs: number): void {
-    this.#running = { node, group, leaseMs }
-    node.speaker.events.on('plan:changed', () => this.#bid())
+  follow(parts: LeaseParts): void {
+    this.#running = parts
+    parts.node.speaker.events.on('plan:changed', () => this.#bid())
+    parts.group.onLeaderChanged(() => this.#updateState())
     this.#bid()
     this.#report()
   }
 
-  #bid(): void {
+  #updateState(): void {
     if (!this.#running) return
-    const { node, group } = this.#running
-    const { speaker } = node
+    const { node, group, voters } = this.#running
+    const { needed = 0, missingVoters: missing = [] } = group.quorum ?? {}
+    const present = voters.filter(voter => !missing.includes(voter))
+    const addresses = new Set(this.#allAddresses)
+    const holders = new Map<string, string>()
+    for (const address of addresses) {
+      const holder = group.leader(taskOf(address))
+      if (holder !== undefined) holders.set(address, holder)
+      if (holder !== undefined && holder !== node.speaker.node) void this.#sessions.onOtherTerm(address)
+    }
+    const state = { addresses, holders, needed, present, missing }
+    if (isDeepStrictEqual(state, this.#state)) return
+
+    this.#state = state
+    this.#voterGauge.set(present.length, { state: 'present' })
+    this.#voterGauge.set(missing.length, { state: 'missing' })
+    this.#voterGauge.set(needed, { state: 'needed' })
+    node.speaker.replan()
+  }
+
+  #bid(): void {
+    const parts = this.#running
+    if (!parts) return
+    const { speaker } = parts.node
     for (const [address, vip] of this.#vips) {
       const isElected = speaker.plan?.addresses.get(address)?.node === speaker.node
       if (isElected === (vip.withdraw !== undefined)) continue
       if (isElected) {
         vip.electedAt = this.#context.clock.now()
-        vip.withdraw = this.#campaign(group, address, vip, node)
+        vip.withdraw = this.#campaign(address, vip, parts)
       } else void vip.withdraw?.()
     }
   }
 
   /** The result clears `vip.withdraw` once the task has stopped, because a group takes no second bid for a task before that. */
-  #campaign(group: LeaseGroup, address: string, vip: LeasedVip, node: SpeakerNode): () => Promise<void> {
-    const withdraw = group.lead(`vip ${address}`, term => this.#hold(address, vip, node, term), {
-      sticky: true,
-    })
+  #campaign(address: string, vip: LeasedVip, parts: LeaseParts): () => Promise<void> {
+    const hold = (term: Term): Promise<void> => this.#hold(address, vip, parts, term)
+    const withdraw = parts.group.lead(taskOf(address), hold, { sticky: true, isElected: true })
     let stopped: Promise<void> | undefined
     return () => {
       // The abort plans again, which must not happen inside a plan's listener.
@@ -156,39 +236,59 @@ export class VipLeases {
     }
   }
 
+  /** Whether the sessions wait for another term of this host. Otherwise a reset tells their clients to reconnect. */
+  #keepsSessions(address: string, { node: { speaker }, health }: LeaseParts): boolean {
+    const owner = speaker.plan?.addresses.get(address)?.node ?? speaker.node
+    // A node that shuts down is still the owner in its own plan.
+    const isHandover = this.#running
+      ? owner !== speaker.node
+      : speaker.plan?.standbyFor(address) !== undefined
+    const keeps = !isHandover && !health.isFailing(address)
+    if (!keeps) this.#sessions.forget(address)
+    return keeps
+  }
+
   async #hold(
     address: string,
     vip: LeasedVip,
-    node: SpeakerNode,
-    { signal, lease }: Parameters<Parameters<LeaseGroup['lead']>[1]>[0],
+    parts: LeaseParts,
+    { signal, token, lease }: Term,
   ): Promise<void> {
+    const { node, health, leaseMs } = parts
     const { speaker, delivery } = node
     const { clock } = this.#context
-    await vip.closed
-    if (!lease || signal.aborted) return
+    // The election may rest on a result from before a pause of this host.
+    await Promise.all([vip.closed, health.refresh(address)])
+    speaker.replan()
+    // A node that is no longer elected withdraws.
+    if (!lease || signal.aborted || speaker.plan?.addresses.get(address)?.node !== speaker.node) return
     const isOnHost = speaker.links.some(({ addresses }) => addresses.some(own => own.address === address))
     if (isOnHost && !delivery?.isSetUp(address))
       throw new Error(`another program has added ${address} to this host, where it would outlast the lease`)
-    const open = () => this.#loopback.fence([address], this.#mark)
-    const fence = await fenceTerm(
-      { signal, lease },
-      [address],
-      open,
-      this.#context,
-      node.refusalReporter(),
-    ).catch((error: Error) => {
+    await this.#sessions.beginTerm(address, token, lease, leaseMs)
+
+    const refuse = (error: Error): never => {
       this.#fenceTest = { at: clock.now(), failure: Promise.resolve(error.message) }
       throw error
+    }
+    let onUnfenced = (_: Error): void => {}
+    const ended = new Promise<Error | undefined>(resolve => {
+      onUnfenced = resolve
+      signal.addEventListener('abort', () => resolve(undefined))
     })
+    const open = () => this.#loopback.fence([address], this.#mark, () => this.#keepsSessions(address, parts))
+    const term = { signal, lease, onUnfenced }
+    const fence = await fenceTerm(term, [address], open, this.#context, node.refusalReporter()).catch(refuse)
     // If the previous holder has failed on the clients' side of a partition, only a voter's return shows that it has healed.
     const unwatch = lease.watch(event => {
       if (event === 'reachable') for (const announcer of speaker.announcers) announcer.reannounce?.()
     })
+    let failure: Error | undefined
     if (!signal.aborted) {
       this.barred.delete(address)
       speaker.faults.resolve(address, 'failed', this)
       speaker.replan()
-      await new Promise(resolve => signal.addEventListener('abort', resolve))
+      failure = await ended
     }
     unwatch()
     this.barred.add(address)
@@ -201,6 +301,10 @@ export class VipLeases {
       await fence[Symbol.asyncDispose]()
     }
     vip.closed = remove()
+    if (!failure) return
+    // Without a fence, the next holder may begin only once the VIP is off this host.
+    await vip.closed
+    refuse(new Error(`cannot enforce the lease of ${address}: ${failure.message}`))
   }
 
   #report(): void {
@@ -213,9 +317,8 @@ export class VipLeases {
     const cause = lacksQuorum
       ? `no quorum of ${needed} voters; missing voters: ${missingVoters.join(', ')}`
       : 'the voters have not granted the lease'
-    const advice = lacksQuorum
-      ? 'start the missing voters, and open their ports for the lease'
-      : `see the log of ${name}`
+    const advice = lacksQuorum ? missingVotersAdvice : `see the log of ${name}`
+    this.#updateState()
     for (const [address, { withdraw, electedAt }] of this.#vips) {
       const isOverdue =
         withdraw && this.barred.has(address) && (lacksQuorum || clock.now() - electedAt > leaseMs + graceMs)

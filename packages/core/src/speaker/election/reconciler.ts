@@ -346,12 +346,13 @@ export class Reconciler implements Disposable {
     return !this.#options.membership?.alive() || this.#vrrpFlag?.update() !== false
   }
 
-  /** Returns the current owner of each address if ownership is sticky. */
+  /** Returns the current owner of each address that is sticky or leased. */
   #incumbents(): Pick<PlanInputs, 'incumbents'> {
     const owners = this.#stickyOwners
-    if (!owners || !this.#stickyFlag) return {}
+    const holders = this.#options.leasedVips?.()?.holders
+    if (!owners || !this.#stickyFlag) return holders ? { incumbents: holders } : {}
     owners.setEnabled(this.#stickyFlag.update())
-    return { incumbents: owners.byAddress }
+    return { incumbents: holders?.size ? new Map([...owners.byAddress, ...holders]) : owners.byAddress }
   }
 
   /** Call once the announcers have the plan. With sticky ownership, this claims the addresses that this node holds. */

@@ -113,6 +113,7 @@ export class Reports implements Disposable {
       metrics,
       messages,
       outcomes: this.outcomes,
+      leasedVips: options.leasedVips,
       faults: () => this.faultMonitor.faults.all(),
       isUnconfirmed: () => inputs.rejoin.policy.isIsolated || inputs.rejoin.policy.isPaused,
       probes: () => announcers.vips.stateFinder(),
@@ -134,6 +135,7 @@ export class Reports implements Disposable {
       peers,
       links,
       report,
+      leasedVips: options.leasedVips,
     })
   }
 

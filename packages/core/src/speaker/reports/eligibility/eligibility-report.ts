@@ -6,6 +6,7 @@ import { isEmptyConfig } from '../../election/election-config.ts'
 import { spanUnassigned } from '../../inputs/eligibility/health-ranges.ts'
 import type { Peers } from '../../inputs/peers.ts'
 import type { Vips } from '../../inputs/vip-inputs.ts'
+import { isDeclined, type LeasedVips } from '../../leased-vips.ts'
 import { rolloutMs } from '../../timeouts.ts'
 import type { SpeakerEvent } from '../history.ts'
 import type { Messages } from '../messages.ts'
@@ -22,6 +23,7 @@ export interface EligibilityReportOptions {
   readonly messages: Messages
   readonly peers: Peers
   readonly links: () => readonly Link[] | undefined
+  readonly leasedVips?: (() => LeasedVips | undefined) | undefined
   readonly report: (event: Omit<SpeakerEvent, 'at'>) => void
 }
 
@@ -100,7 +102,7 @@ export class EligibilityReport {
     const ofPeer = metadata && (facts?.inability ?? metadata)
     const conditions = self ? own : ofPeer
     const hasEmptyConfig = self ? hasNoPools : metadata !== undefined && isEmptyConfig(metadata.knows)
-    return ineligibleReasonsOf({
+    const reasons = ineligibleReasonsOf({
       facts: facts && lacksConfig ? { ...facts, apart: false } : facts,
       plan,
       conditions: conditions && this.#spanned(conditions, plan),
@@ -113,6 +115,17 @@ export class EligibilityReport {
       lacksConfig: self ? lacksConfig : divergentNodes.has(name) && hasEmptyConfig,
       isWitness: hasEmptyConfig && conditions?.drained === true,
     })
+    return reasons.filter(reason => !this.#isReplica(reason))
+  }
+
+  /** Whether the backend of a node merely declines a leased VIP. */
+  #isReplica({ addresses = '', healthCheck }: IneligibleReason): boolean {
+    const leased = this.#options.leasedVips?.()?.addresses
+    if (!leased || !isDeclined(healthCheck)) return false
+    return addresses
+      .replace(/\/\d+$/, '')
+      .split('-')
+      .every(address => leased.has(address))
   }
 
   /** A check that many VIPs share is reported once, also if their addresses are not adjacent. */

@@ -1,4 +1,5 @@
 import type { Unannounced } from '@carillon/model'
+import { isDeclined, type LeasedVips, missingVotersAdvice } from '../../leased-vips.ts'
 import type { AddressFault } from '../faults/fault-message.ts'
 import type { Outcome } from '../outcomes/outcome.ts'
 
@@ -28,6 +29,7 @@ export interface VipVerdict {
     | 'isolated'
     | 'notReported'
     | 'lastNode'
+    | 'quorum'
     | 'noEndpoints'
     | 'unknownTargetPort'
   /** The cause as a sentence. Empty with `serving`. */
@@ -38,6 +40,8 @@ export interface VipVerdict {
   readonly nodes: readonly string[]
   /** Set if the VIP would go down without this node, as after a drain. `why` says what keeps the other nodes from serving. */
   readonly lastNode?: { readonly node: string; readonly why: string }
+  /** For a leased VIP: the voters without which it would go down. */
+  readonly neededVoters?: readonly string[]
 }
 
 /** What is known about one node, for one VIP. */
@@ -188,6 +192,21 @@ export function verdictOf(findings: VipFindings): VipVerdict {
   if (why === undefined) return { state: 'serving', message: '', advice: '', nodes }
   const message = `only ${first} can serve it: ${why}`
   return { state: 'noStandby', cause: 'lastNode', message, advice: 'add or repair a second node', ...known }
+}
+
+/** Corrects the verdict of a leased VIP, which depends on the voters, and whose standbys are expected to decline it. Pure. */
+export function withQuorum(verdict: VipVerdict, { unhealthy }: VipFindings, leased: LeasedVips): VipVerdict {
+  if (verdict.state === 'down' || verdict.state === 'unknown') return verdict
+  const { needed, present, missing } = leased
+  const known = { ...verdict, ...(present.length <= needed && { neededVoters: present }) }
+  if (verdict.state === 'degraded') return known
+  if (missing.length > 0) {
+    const message = `${present.length} of ${present.length + missing.length} voters answer, and the lease needs ${needed}; missing voters: ${missing.join(', ')}`
+    return { ...known, state: 'degraded', cause: 'quorum', message, advice: missingVotersAdvice }
+  }
+  if (!unhealthy.some(({ failingCheck }) => isDeclined(failingCheck))) return known
+  const { cause: _, ...rest } = known
+  return { ...rest, state: 'serving', message: '', advice: '' }
 }
 
 /** Orders verdicts from best to worst. */

@@ -1,9 +1,10 @@
 import type { Plan } from '@carillon/model'
 import { type Clock, type Metrics, noMetrics } from '@carillon/runtime'
 import { Debounce, sameList, VersionedMap } from '@carillon/runtime/unstable'
+import type { LeasedVips } from '../../leased-vips.ts'
 import type { AddressFault } from '../faults/fault-message.ts'
 import { replannedAddresses } from '../replanned-addresses.ts'
-import { type VipVerdict, verdictOf } from './verdict.ts'
+import { type VipFindings, type VipVerdict, verdictOf, withQuorum } from './verdict.ts'
 import { VerdictMetrics } from './verdict-metrics.ts'
 import { findingsFor, type Observations } from './vip-findings.ts'
 
@@ -17,6 +18,7 @@ export interface VerdictsOptions extends Pick<Observations, 'node' | 'messages' 
   readonly probes: () => Observations['probeOf']
   /** Changes if the labels of a node may have changed a verdict. */
   readonly selection: () => unknown
+  readonly leasedVips?: (() => LeasedVips | undefined) | undefined
 }
 
 /** The metrics follow after this time, so that they do not slow down a failover. */
@@ -40,9 +42,11 @@ function byAddress(faults: readonly AddressFault[]): Observations['faults'] {
   return found
 }
 
-/** Equal for equal verdicts. `serving` is by far the most frequent, and has nothing but its nodes. */
+/** Equal for equal verdicts. `serving` is by far the most frequent, and without a lease has nothing but its nodes. */
 const keyOf = (verdict: VipVerdict): string =>
-  verdict.state === 'serving' ? verdict.nodes.join('\n') : JSON.stringify(verdict)
+  verdict.state === 'serving' && !verdict.lastNode && !verdict.neededVoters
+    ? verdict.nodes.join('\n')
+    : JSON.stringify(verdict)
 
 /** Keeps the verdict of each VIP. A verdict is decided again when it is read, if one of its inputs has changed. */
 export class Verdicts implements Disposable {
@@ -105,7 +109,7 @@ export class Verdicts implements Disposable {
     for (const address of stale) {
       const findings = findingsFor(address, observations)
       const before = this.#verdicts.get(address)
-      const after = findings && this.#intern(verdictOf(findings))
+      const after = findings && this.#intern(this.#decide(address, findings))
       if (before !== after) changes.set(address, after)
 
       // The metrics also follow an unchanged verdict, because the key of its VIP may have changed.
@@ -117,11 +121,24 @@ export class Verdicts implements Disposable {
     this.#metrics.publish()
   }
 
+  #decide(address: string, findings: VipFindings): VipVerdict {
+    const verdict = verdictOf(findings)
+    const leased = this.#options.leasedVips?.()
+    return leased?.addresses.has(address) ? withQuorum(verdict, findings, leased) : verdict
+  }
+
   #takeStale(plan: Plan): ReadonlySet<string> {
     const { isUnconfirmed, selection, outcomes, rivals } = this.#options
     const last = this.#last
     const faults = this.#options.faults()
-    const conditions = [isUnconfirmed(), outcomes.areExchanged, selection(), rivals(), ...conditionsIn(plan)]
+    const conditions = [
+      isUnconfirmed(),
+      outcomes.areExchanged,
+      selection(),
+      rivals(),
+      this.#options.leasedVips?.(),
+      ...conditionsIn(plan),
+    ]
     this.#last = { plan, faults, conditions }
     const stale = new Set([...this.#stale, ...replannedAddresses(last?.plan, plan)])
     this.#stale.clear()

@@ -1,0 +1,20 @@
+/** What a node knows about the VIPs that need a lease. Immutable. */
+export interface LeasedVips {
+  readonly addresses: ReadonlySet<string>
+  /** The node that has each lease. It keeps its VIP as a sticky owner does. */
+  readonly holders: ReadonlyMap<string, string>
+  /** The number of votes that a lease needs. */
+  readonly needed: number
+  /** The voters that answer this node, and those that do not. */
+  readonly present: readonly string[]
+  readonly missing: readonly string[]
+}
+
+/**
+ * Whether a failing check got an answer from its backend, as from a database replica. For a leased VIP, that is the normal state of
+ * every host but one. Peers receive only the text of a failure.
+ */
+export const isDeclined = (why: string | undefined): boolean =>
+  why !== undefined && / answers \d{3}$| exited with code \d/.test(why)
+
+export const missingVotersAdvice = 'start the missing voters, and open their ports for the lease'
