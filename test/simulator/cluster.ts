@@ -50,6 +50,8 @@ export class Cluster {
   readonly external: ExternalSystem
   /** With a lease: the node whose term began last. */
   leader: string | undefined
+  /** The number of terms that have begun. */
+  terms = 0
   store: StoredList
   readonly #formedAt: number
 
@@ -97,6 +99,7 @@ export class Cluster {
   onTerm(leader: string): void {
     this.trace.add(`  the term of ${leader} begins`)
     this.leader = leader
+    this.terms++
     this.checkFences()
   }
 

@@ -1,10 +1,32 @@
 import type { Cluster } from './cluster.ts'
 import { inject } from './faults.ts'
-import { describeFault } from './scenario.ts'
+import { describeFault, type Fault, nameOf, type Scenario } from './scenario.ts'
 
 const checkMs = 20
 /** After the last fault. It includes the cooldown of a task that has failed for lack of a link. */
 const recoveryMs = 10_000
+
+/** The faults that affect only their own node. */
+const localKinds: readonly Fault['kind'][] = [
+  ...([
+    'crash',
+    'kill',
+    'stop',
+    'pause',
+    'freeze',
+    'blockMainThread',
+    'blockNetworkThread',
+    'overload',
+  ] as const),
+  ...(['unplug', 'isolate', 'dropInbound', 'dropOutbound', 'blockGossip', 'blockInboundGossip'] as const),
+]
+
+/** Whether the leader stays healthy, keeps a majority, and has no reason to hand over. */
+function mustKeepTerm({ faults, nodes, sticky }: Scenario, leader: string | undefined): boolean {
+  const affected = new Set(faults.map(({ node }) => nameOf(node)))
+  const areLocal = faults.every(({ kind }) => localKinds.includes(kind))
+  return sticky === true && areLocal && !affected.has(leader ?? '') && nodes - affected.size > nodes / 2
+}
 
 /** Injects the faults into a group with a leased VIP, and checks its invariants. Returns the outages. */
 export async function runLeaseFaults(cluster: Cluster): Promise<readonly number[]> {
@@ -19,8 +41,16 @@ export async function runLeaseFaults(cluster: Cluster): Promise<readonly number[
   let lostAt: number | undefined
   let servedAt = clock.now()
 
+  const { leader: firstLeader, terms: firstTerms } = cluster
+  const isUndisturbed = firstLeader !== undefined && mustKeepTerm(scenario, firstLeader)
+
   function check(): void {
     cluster.checkFences()
+    if (isUndisturbed && cluster.terms > firstTerms)
+      trace.violate(
+        'needlessTerm',
+        `${firstLeader} has lost its term, although it was healthy and had a majority`,
+      )
     const { leader = '' } = cluster
     const isServed = client.cache.get(vip) === leader && cluster.node(leader).machine.accepts(vip)
     if (isServed && lostAt !== undefined) outagesMs.push(clock.now() - lostAt)
