@@ -261,6 +261,21 @@ describeLab('a cluster with a real kube-proxy', ['kubernetes', 'nft', 'iptables'
       expect((await lab.speakers.carillon('node-a', ...command)).stdout).toContain('its Node is not Ready')
   })
 
+  it('a node without the API server is not elected for a Service that it has never seen', {
+    timeout,
+  }, async () => {
+    await settle()
+    const end = await (stops['API connection'] as Fault)('node-a')
+    onTestFinished(async () => void (await end()))
+    await lab.apply(service('later', '10.77.0.115'), slice('later', generation))
+    await eventually(
+      'the new Service to be served',
+      async () => (await lab.speakers.carillon('node-b', 'status')).stdout,
+      status => /default\/later .* node-[bc] .* (serving|no standby)/.test(status),
+      { withinMs: 45_000 },
+    )
+  })
+
   it('an outage of the API server moves nothing, and the commands mention it', { timeout }, async () => {
     await settle()
     const moves = () => nodes.map(node => lab.log(node).split('address owners changed').length)

@@ -67,6 +67,7 @@ export function nodeHealth({ node, client, source, network, checks }: NodeHealth
     hostUptimeMs: uptimeMsOf(network),
     changed() {
       readOwners()
+      health.staleReason = forwarding.isStale ? forwarding.failure : undefined
       health.events.emit('health:changed')
     },
   })

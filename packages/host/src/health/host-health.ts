@@ -29,6 +29,8 @@ export interface Ports extends Disposable {
 /** The health of this host for each Service, from the `--check` health checks and the listening ports. */
 export class HostHealth implements ServiceHealth, Disposable {
   readonly events: EventEmitter<ServiceHealthEvents> = new EventEmitter()
+  /** See `ServiceHealth`. Emit `health:changed` after setting it. */
+  staleReason?: string | undefined
   #loops: readonly CheckLoop[]
   readonly #ports: Ports | undefined
   readonly #readDrained: (() => boolean) | undefined

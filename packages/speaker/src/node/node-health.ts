@@ -25,6 +25,9 @@ export function nodeHealth(
       return health?.selfChecked ?? []
     },
     recheck: async addresses => health?.recheck?.(addresses),
+    get staleReason() {
+      return health?.staleReason
+    },
     get isDrained() {
       return isWitness || drain.isDrained || health?.isDrained === true
     },

@@ -52,6 +52,22 @@ export function exactRanges(byAddress: ReadonlyMap<string, HealthFailure>): read
   )
 }
 
+const lastAddresses = { 4: 2n ** 32n - 1n, 6: 2n ** 128n - 1n } as const
+
+/** Adds all other addresses to these ranges, as failing. */
+export function withAllAddresses(ranges: readonly HealthRange[], why: string): readonly HealthRange[] {
+  const all: HealthRange[] = []
+  for (const family of [4, 6] as const) {
+    let first = 0n
+    for (const range of ranges.filter(each => each.family === family && each.effect !== 'failing')) {
+      all.push({ family, first, last: range.first - 1n, effect: 'failing', why }, range)
+      first = range.last + 1n
+    }
+    all.push({ family, first, last: lastAddresses[family], effect: 'failing', why })
+  }
+  return all.filter(({ first, last }) => first <= last)
+}
+
 export function healthRangesOf({ unserved, lost, strict }: NodeConditions): readonly HealthRange[] {
   const effectOf = (text: string): HealthEffect => {
     if (strict?.has(text)) return 'strict'

@@ -3,7 +3,7 @@ import { protocolVersions, type VipSpecs } from '@carillon/model/unstable'
 import { sameList, sameSet } from '@carillon/runtime/unstable'
 import type { ConfigRollout } from '../config-rollout.ts'
 import type { Peers } from '../peers.ts'
-import { exactRanges, type HealthFailure, type HealthRange } from './health-ranges.ts'
+import { exactRanges, type HealthFailure, type HealthRange, withAllAddresses } from './health-ranges.ts'
 import { type AppliedPlan, keptForLegacyRanking, LastHealthyOwner } from './last-healthy-owner.ts'
 import { type Failures, UnhealthyAddresses } from './unhealthy-addresses.ts'
 
@@ -60,7 +60,15 @@ export class LocalHealth implements Disposable {
     this.#byAddress = new Map([...this.#deletedAddresses(), ...this.#failingAddresses(toleratesBusy)])
 
     const texts = Array.from(this.#byAddress, ([address, { effect, why }]) => `${address} ${effect} ${why}`)
-    if (!sameList(texts, this.#texts)) this.#ranges = exactRanges(this.#byAddress)
+    // MetalLB's election has no priorities.
+    const staleReason = this.#context.peers.isCompatibilityMode
+      ? undefined
+      : this.#context.health?.staleReason
+    if (staleReason !== undefined) texts.push(staleReason)
+    if (sameList(texts, this.#texts)) return this.#ranges
+
+    const exact = exactRanges(this.#byAddress)
+    this.#ranges = staleReason === undefined ? exact : withAllAddresses(exact, staleReason)
     this.#texts = texts
     return this.#ranges
   }

@@ -7,6 +7,8 @@ const maxListed = 3
 export function formatRange(range: string, plan?: Partial<Pick<Plan, 'addresses'>>): string {
   const [first = '', last = first] = range.split('-')
   if (first === last) return first
+  if (range === '0.0.0.0-255.255.255.255') return 'all IPv4 VIPs'
+  if (first === '::' && /^(ffff:?){8}$/.test(last)) return 'all IPv6 VIPs'
   const ranges = segmentsOf([range])
   const vips: string[] = []
   for (const vip of plan?.addresses?.keys() ?? [])
