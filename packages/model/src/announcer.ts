@@ -59,6 +59,8 @@ export interface PeerRoute {
    * above 0, so that routers prefer any healthy node.
    */
   readonly lastResort?: boolean
+  /** MULTI_EXIT_DISC, with the option `rankRoutes`. Routers prefer the lowest. */
+  readonly med?: number
 }
 
 /** An ARP or NDP probe for an address, like the request of a client on the local segment. */

@@ -313,8 +313,15 @@ export class BgpPeersAnnouncer implements BgpAnnouncer {
 const lastResortPrepend = 5
 
 function routeOf({ address }: Entry, route: PeerRoute): BgpRoute {
-  const { localPref, communities, asPathPrepend = 0, gracefulShutdown = false } = route
-  const planned = { prefix: address, localPref, communities, asPathPrepend, gracefulShutdown }
+  const { localPref, communities, asPathPrepend = 0, gracefulShutdown = false, med } = route
+  const planned = {
+    prefix: address,
+    localPref,
+    communities,
+    asPathPrepend,
+    gracefulShutdown,
+    ...(med !== undefined && { med }),
+  }
   if (!route.lastResort) return planned
   return { ...planned, localPref: 1, asPathPrepend: Math.min(asPathPrepend + lastResortPrepend, MAX_PREPEND) }
 }

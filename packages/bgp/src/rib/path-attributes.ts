@@ -46,7 +46,7 @@ export function readCommunities(texts: readonly string[]): Communities {
 }
 
 /** The settings of a route that make routers prefer other paths. */
-type Depreference = Pick<PeerRoute, 'asPathPrepend' | 'gracefulShutdown'>
+type Depreference = Pick<PeerRoute, 'asPathPrepend' | 'gracefulShutdown' | 'med'>
 
 /** The community 65535:0. */
 export const GRACEFUL_SHUTDOWN = 0xffff0000
@@ -57,14 +57,17 @@ export const MAX_PREPEND = 254
 function makeAttributes(
   localPref: number,
   texts: readonly string[],
-  { asPathPrepend, gracefulShutdown }: Required<Depreference>,
+  { asPathPrepend = 0, gracefulShutdown, med }: Depreference,
 ): PathAttributes {
   if (!(Number.isInteger(asPathPrepend) && asPathPrepend >= 0 && asPathPrepend <= MAX_PREPEND))
     throw new CarillonError(
       'BAD_ROUTE',
       `asPathPrepend is ${JSON.stringify(asPathPrepend)}: expected a whole number from 0 to ${MAX_PREPEND}`,
     )
+  if (med !== undefined && med !== med >>> 0)
+    throw new CarillonError('BAD_ROUTE', `med is ${JSON.stringify(med)}: expected a whole number of 32 bits`)
   const attributes = {
+    ...(med !== undefined && { med }),
     ...(localPref !== 0 && { localPref }),
     ...(asPathPrepend !== 0 && { asPathPrepend }),
     ...readCommunities(texts),
@@ -92,27 +95,24 @@ export class PathAttributesPool {
   of(
     localPref: number,
     communities: readonly string[],
-    { asPathPrepend = 0, gracefulShutdown = false }: Depreference = preferred,
+    depreference: Depreference = preferred,
   ): PathAttributes {
-    if (asPathPrepend !== 0 || gracefulShutdown)
-      return this.#find(localPref, communities, asPathPrepend, gracefulShutdown)
+    const { asPathPrepend = 0, gracefulShutdown = false, med } = depreference
+    if (asPathPrepend !== 0 || gracefulShutdown || med !== undefined)
+      return this.#find(localPref, communities, depreference)
     const last = this.#last
     if (last?.localPref === localPref && sameList(last.communities, communities)) return last.attributes
-    const attributes = this.#find(localPref, communities, 0, false)
+    const attributes = this.#find(localPref, communities, preferred)
     this.#last = { localPref, communities: communities.slice(), attributes }
     return attributes
   }
 
-  #find(
-    localPref: number,
-    communities: readonly string[],
-    asPathPrepend: number,
-    gracefulShutdown: boolean,
-  ): PathAttributes {
-    const key = `${localPref} ${asPathPrepend} ${gracefulShutdown} ${communities.join(' ')}`
+  #find(localPref: number, communities: readonly string[], depreference: Depreference): PathAttributes {
+    const { asPathPrepend = 0, gracefulShutdown = false, med } = depreference
+    const key = `${localPref} ${asPathPrepend} ${gracefulShutdown} ${med} ${communities.join(' ')}`
     const known = this.#known.get(key)
     if (known !== undefined) return known
-    const attributes = makeAttributes(localPref, communities, { asPathPrepend, gracefulShutdown })
+    const attributes = makeAttributes(localPref, communities, depreference)
     if (this.#known.size >= MAX_POOL_SIZE) this.#known.clear()
     this.#known.set(key, attributes)
     return attributes

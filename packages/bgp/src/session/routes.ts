@@ -22,6 +22,8 @@ export interface BgpRoute {
   readonly asPathPrepend?: number
   /** Adds the GRACEFUL_SHUTDOWN community, and sets LOCAL_PREF to 0 (RFC 8326). @default false */
   readonly gracefulShutdown?: boolean
+  /** MULTI_EXIT_DISC. Of otherwise equal routes from one AS, routers prefer the lowest. @default none, which they read as 0 */
+  readonly med?: number
 }
 
 /** Negotiated parameters that routes depend on. */

@@ -1,5 +1,6 @@
 import type { Family } from '@carillon/runtime'
 import { isRecord, parseRecord, sameMap, sameSet, type UnknownRecord } from '@carillon/runtime/unstable'
+import { decodeRouteRank, encodeRouteRank, type RouteRank } from './bgp/route-rank.ts'
 import { latestProtocolVersion, protocolVersions } from './protocol-version.ts'
 import { joinSegments } from './segments.ts'
 
@@ -73,6 +74,8 @@ export interface NodeMetadata extends NodeConditions {
   readonly sticky?: true
   /** The speaker can act as a VRRP backup router. Takes effect only if all speakers set it. */
   readonly standsBy?: true
+  /** Unstable. Set if the speaker has `rankRoutes`, which takes effect only if all speakers set it. */
+  readonly rank?: RouteRank | undefined
   /** The node accepts connections that other nodes forward to its Pods for direct server return (DSR). */
   readonly direct?: true
   /** Hash of the complete conditions if they exceed the metadata limit. The speaker sends them on request. */
@@ -200,6 +203,7 @@ export function encodeNodeMetadata(metadata: NodeMetadata): Uint8Array {
       ...(sticky && { sticky }),
       ...(standsBy && { standsBy }),
       ...(direct && { direct }),
+      rank: metadata.rank && encodeRouteRank(metadata.rank),
       ...(details !== undefined && { details }),
       packed,
       truncated,
@@ -288,6 +292,7 @@ export function decodeNodeMetadata(meta: Uint8Array | undefined): NodeMetadata |
   } = document
   if (typeof carillon !== 'number' || carillon < 1 || typeof knows !== 'string') return undefined
   if (!isRecord(unable) || !isRecord(without)) return undefined
+  const rank = decodeRouteRank(document.rank)
   return {
     knows,
     ...(isRevision(revision) && { revision }),
@@ -298,6 +303,7 @@ export function decodeNodeMetadata(meta: Uint8Array | undefined): NodeMetadata |
     ...(sticky === true && { sticky }),
     ...(standsBy === true && { standsBy }),
     ...(direct === true && { direct }),
+    ...(rank && { rank }),
     ...(typeof details === 'string' && { details }),
     ...(typeof packed === 'string' && { packed }),
     ...(truncated === true && { truncated }),
