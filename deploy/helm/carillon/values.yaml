@@ -111,6 +111,8 @@ speaker:
   ignoreExcludeLB: false
   # Spread addresses evenly across the eligible nodes.
   spread: false
+  # Fail over BGP routes in a fraction of a second without BFD: the survivors outrank a dead node by their MED.
+  rankRoutes: false
   # Most ARP and NDP frames per second and interface, at least 5; 10 suits dynamic ARP inspection. 0: no limit.
   frameBudget: 0
   # Direct server return (DSR): connections survive a failover, and the client source IP is preserved.

@@ -28,6 +28,7 @@ export interface ComposeOptions {
   readonly avoidCordoned?: boolean
   readonly holdDownMs?: number
   readonly bgpDrainTimeMs?: number
+  readonly rankRoutes?: boolean
   readonly checkOwners?: boolean
   readonly health?: ServiceHealth
   readonly sticky?: ClusterChannel

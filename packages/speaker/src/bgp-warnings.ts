@@ -26,7 +26,7 @@ export const noOwnerMessage =
 
 const routersIgnoreOwnerMessage =
   'applies only to ARP and NDP: BGP announces the VIP from every healthy node, so routers also send clients to the standbys. ' +
-  'Set bgp: false, or layer2: {} if that is intended'
+  'Set bgp.singleOwner or bgp: false, or layer2: {} if that is intended'
 
 const isInternal = ({ spec }: BGPPeer): boolean =>
   spec.peerASN === spec.myASN || spec.dynamicASN === 'internal'
@@ -56,7 +56,7 @@ export function bgpWarnings(entry: RoutedEntry, routers: Snapshot['bgpPeers']): 
       message: 'has no effect: only a peer in another AS receives a path',
     })
 
-  if (layer2 === 'requested' || unrouted.length === addresses.length) return warnings
+  if (bgp.singleOwner || layer2 === 'requested' || unrouted.length === addresses.length) return warnings
   const message = layer2 === 'off' ? noOwnerMessage : routersIgnoreOwnerMessage
   return [...warnings, ...ownerFields.map(field => ({ field, message }))]
 }

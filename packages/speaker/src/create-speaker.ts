@@ -2,7 +2,7 @@ import type { ReadsData, Source } from '@carillon/core'
 import { maxDrainTimeMs } from '@carillon/core/unstable'
 import { type ProfileName, profiles } from '@carillon/gossip'
 import type { AnnouncerFactory } from '@carillon/model'
-import { canonicalAddress } from '@carillon/runtime'
+import { canonicalAddress, familyOf } from '@carillon/runtime'
 import { checkKnownOptions, definedFields } from '@carillon/runtime/unstable'
 import { AddressHealth } from './address-health.ts'
 import { AddressList } from './addresses/address-list.ts'
@@ -67,6 +67,8 @@ export interface CreateSpeakerOptions<Data = unknown>
        * 60,000. @default 1500
        */
       bgpDrainTimeMs: number
+      /** BGP fails over in a fraction of a second without BFD: the survivors outrank a dead host by their MED. Every node needs this option. */
+      rankRoutes: boolean
       /**
        * If an announcer has failed for an address for this many milliseconds, this node takes the lowest priority for that address
        * for ten minutes. @default none: the owner keeps retrying
@@ -87,7 +89,7 @@ const optionNames: readonly (keyof CreateSpeakerOptions)[] = [
   ...hostOptionNames,
   ...(['peers', 'bind', 'advertise', 'keyFile', 'label', 'profile', 'sticky', 'spread'] as const),
   ...(['holdDownMs', 'whenIsolated', 'ignoreExcludeLb', 'source', 'standalone'] as const),
-  ...(['bgpDrainTimeMs', 'failOverAfterMs', 'key'] as const),
+  ...(['bgpDrainTimeMs', 'rankRoutes', 'failOverAfterMs', 'key'] as const),
 ]
 const aliases = {
   seeds: 'peers',
@@ -127,6 +129,7 @@ export async function createSpeaker<Data = unknown>(
     whenIsolated,
     ignoreExcludeLb,
     bgpDrainTimeMs,
+    rankRoutes,
     accept = !source && hasLoopback(options),
   } = options
   const bind = { address: '0.0.0.0', port: 7946, ...definedFields(options.bind ?? {}) }
@@ -146,9 +149,21 @@ export async function createSpeaker<Data = unknown>(
       return entry !== undefined && impliesLayer2(entry)
     },
   }
+  const singleOwners = {
+    has: (address: string): boolean =>
+      list?.entries.get(list.keyOf(address) ?? '')?.policies[familyOf(address)].bgp?.singleOwner === true,
+  }
   const node = await openGuestNode({
     ...environment,
-    ...definedFields({ sticky, spread, holdDownMs, whenIsolated, ignoreExcludeLb, bgpDrainTimeMs }),
+    ...definedFields({
+      sticky,
+      spread,
+      holdDownMs,
+      whenIsolated,
+      ignoreExcludeLb,
+      bgpDrainTimeMs,
+      rankRoutes,
+    }),
     ...(accept && { accept: { how: 'local' } }),
     gossip: {
       bind,
@@ -166,9 +181,10 @@ export async function createSpeaker<Data = unknown>(
     health,
     barred: () => health.barred,
     impliedLayer2: () => impliedLayer2,
+    singleOwners: () => singleOwners,
   })
   const own = announcersOf(node.speaker, environment)
-  list = addresses && new AddressList(protocolsOf(own))
+  list = addresses && new AddressList({ ...protocolsOf(own), ranksRoutes: rankRoutes === true })
   const embedded = new EmbeddedSpeaker({
     node,
     clock,
@@ -213,6 +229,8 @@ function checkOptions<Data>(options: CreateSpeakerOptions<Data>): void {
   const arePeers =
     Array.isArray(peers) &&
     peers.every(peer => typeof peer === 'string' && /^[^\s,]+$/.test(peer) && !peer.includes('://'))
+  const { rankRoutes = false } = options
+  expectOption(typeof rankRoutes === 'boolean', 'rankRoutes', 'true or false', rankRoutes)
   expectOption(arePeers, 'peers', "a list such as ['10.0.0.2', 'node-c:7946']", peers)
   expectOption(
     Object.hasOwn(profiles, profile),

@@ -58,6 +58,7 @@ const ofListEverywhere: Texts = {
 const options = {
   sticky: 'the option sticky',
   spread: 'the option spread',
+  rankRoutes: 'the option rankRoutes',
   vrrp: 'the announcer vrrp',
   name: 'the option name',
   gossipKey: 'key',

@@ -32,6 +32,8 @@ export type BgpAnnouncing = Optional<{
   localPref: number
   /** AS path prepending: how many extra times, from 1 to 10, routers in another AS see the local AS. */
   asPathPrepend: number
+  /** Routers send all traffic to the elected owner, instead of to every healthy node. Needs `rankRoutes`, and ARP or NDP for the election. */
+  singleOwner: boolean
   /** The peers, by `name`. @default all peers */
   peers: readonly string[]
 }>

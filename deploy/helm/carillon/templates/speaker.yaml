@@ -41,6 +41,9 @@ spec:
             {{- if $own.ignoreExcludeLB }}
             - --ignore-exclude-lb
             {{- end }}
+            {{- if $own.rankRoutes }}
+            - --rank-routes
+            {{- end }}
             {{- if $own.spread }}
             - --spread
             {{- end }}

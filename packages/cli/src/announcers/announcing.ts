@@ -25,13 +25,23 @@ export function announcing(
   | 'ignoreExcludeLb'
   | 'bgp'
   | 'bgpDrainTimeMs'
+  | 'rankRoutes'
   | 'layer2'
   | 'vrrp'
 > {
   const { whenIsolated, holdDown, ignoreExcludeLb, excludeInterfaces, sticky, spread, ...others } = options
   const { avoidCordoned, vrrp, vrrpVersion, bgpListen, bgpImport, bgpImportTable, bgpDrainTime, ...more } =
     others
-  const { checkOwners, garpCount, garpInterval, garpRefresh, frameBudget, probeAddresses, ...rest } = more
+  const {
+    checkOwners,
+    garpCount,
+    garpInterval,
+    garpRefresh,
+    frameBudget,
+    probeAddresses,
+    rankRoutes,
+    ...rest
+  } = more
   assertNoFieldsLeft(rest)
   if (sticky && spread)
     throw conflictError(
@@ -49,7 +59,7 @@ export function announcing(
     ignoreExcludeLb,
     ...(avoidCordoned && { avoidCordoned }),
     checkOwners: checkOwners === 'on',
-    ...definedFields({ holdDownMs: holdDown, bgpDrainTimeMs: bgpDrainTime }),
+    ...definedFields({ holdDownMs: holdDown, bgpDrainTimeMs: bgpDrainTime, rankRoutes }),
     ...(vrrp === undefined
       ? {}
       : {

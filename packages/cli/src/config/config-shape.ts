@@ -108,6 +108,9 @@ const entry: Shape = {
         communities: texts('such as `65000:1`, `large:65000:1:2` or `no-export`'),
         localPref: count('LOCAL_PREF, for routers in the same AS'),
         asPathPrepend: count('how many extra times routers in another AS see the local AS', 1, 10),
+        singleOwner: flag(
+          'routers send all traffic to the [elected owner](../bgp.md#one-owner); needs `rankRoutes`',
+        ),
         peers: texts('the routers, by name'),
       },
     },

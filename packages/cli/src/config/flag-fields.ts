@@ -58,6 +58,7 @@ export const fieldOfFlag: Readonly<Record<SettingKey, string>> = {
   bgpImport: 'bgp.importRoutes.prefixes',
   bgpImportTable: 'bgp.importRoutes.table',
   bgpDrainTime: 'bgpDrainTimeMs',
+  rankRoutes: 'rankRoutes',
   manifests: 'manifests',
   recursive: 'recursive',
   accept: 'accept',

@@ -10,6 +10,14 @@ const finding = findingsOf('speaker')
 const resultOf = (because: string): Result =>
   because === 'cannotAnnounce' ? 'error' : expectedReasons.has(because) ? 'ok' : 'warning'
 
+/** Without BFD or ranked routes, a router keeps the route of a dead host for the hold time. */
+function checkFailoverTime(status: SpeakerStatus & { readonly ranksRoutes?: boolean }): readonly Finding[] {
+  const peers = (status.sessions ?? []).filter(({ state, bfd }) => state === 'Established' && !bfd)
+  if (peers.length === 0 || status.ranksRoutes) return []
+  const message = `without BFD, a dead host keeps its share of the traffic for the hold time; rankRoutes on every node ends that within a second`
+  return [findingsOf('bgp')(peers.map(({ peer }) => peer).join(', '), 'ok', message)]
+}
+
 /**
  * Findings from the running speaker, which may have fewer privileges than this process: why it is ineligible,
  * hook, egress and DSR failures, and kernel state that the kernel refuses or other programs keep removing.
@@ -41,6 +49,7 @@ export function checkSpeaker(status: SpeakerStatus | undefined): readonly Findin
           finding(duty, resultOf(because), message, advice),
         )),
     ...[...local.values()].map(({ code, message, advice }) => finding(code, 'error', message, advice)),
+    ...checkFailoverTime(status),
     ...egress.flatMap(({ service, because }) =>
       because === undefined ? [] : [finding(`egress of ${service}`, 'warning', because)],
     ),

@@ -137,6 +137,7 @@ async function announce(
     barred: () => vipLeases.barred,
     leasedVips: () => vipLeases.state,
     impliedLayer2: () => running.impliedLayer2,
+    singleOwners: () => running.singleOwners,
     namedHosts: () => running.namedHosts,
     messages: hostMessages(() => running.settings, isListed),
     hooks,

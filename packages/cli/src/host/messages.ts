@@ -6,6 +6,7 @@ import { type HostSettings, hostListsOf, nameOf } from './settings.ts'
 const keys = {
   sticky: 'sticky',
   spread: 'spread',
+  rankRoutes: 'rankRoutes',
   vrrp: 'vrrp',
   name: 'node',
   gossipKey: 'gossipKeyFile',

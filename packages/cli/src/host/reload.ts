@@ -16,6 +16,8 @@ const prerequisitesOf = (settings: RunSettings): Readonly<Record<string, unknown
   'the addresses from DHCP': settings.dhcpLeases.toSorted(),
   'the password files': settings.passwords.paths,
   'quorum and quorumLeaseMs': settings.quorum,
+  // Without it, the standbys of a VIP with a single owner would get traffic.
+  rankRoutes: settings.values.rankRoutes === true,
 })
 
 function changedPrerequisite(before: RunSettings, after: RunSettings): string | undefined {

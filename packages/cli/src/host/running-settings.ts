@@ -24,6 +24,9 @@ const impliedLayer2Of = ({ vips = [] }: RunSettings): ReadonlySet<string> =>
 const allLeasedOf = ({ vips = [] }: RunSettings): readonly string[] =>
   vips.flatMap(({ address, lease }) => (lease ? address : []))
 
+const singleOwnersOf = ({ vips = [] }: RunSettings): ReadonlySet<string> =>
+  new Set(vips.flatMap(({ address, bgp }) => (bgp?.singleOwner ? address : [])))
+
 const namedHostsOf = (settings: RunSettings): readonly string[] =>
   hostListsOf(settings).flatMap(({ names }) => names)
 
@@ -36,6 +39,7 @@ export class RunningSettings implements ChangingObjects {
   /** See `SpeakerOptions`. */
   impliedLayer2: ReadonlySet<string>
   namedHosts: readonly string[]
+  singleOwners: ReadonlySet<string>
   #settings: RunSettings
   #objects: readonly object[] = []
   #onInterfaces: InterfaceVips | undefined
@@ -54,6 +58,7 @@ export class RunningSettings implements ChangingObjects {
     this.#settings = settings
     this.impliedLayer2 = impliedLayer2Of(settings)
     this.namedHosts = namedHostsOf(settings)
+    this.singleOwners = singleOwnersOf(settings)
     this.#health = health
     this.#leases = leases
     this.#followed = new Promise(resolve => {
@@ -139,6 +144,7 @@ export class RunningSettings implements ChangingObjects {
     this.#settings = next
     this.impliedLayer2 = impliedLayer2Of(next)
     this.namedHosts = namedHostsOf(next)
+    this.singleOwners = singleOwnersOf(next)
     if (this.read() !== before) {
       const isRead = new Promise(resolve => source.events.once('snapshot:changed', resolve))
       this.#changed()

@@ -17,9 +17,14 @@ type Refuse = (field: string, message: string) => void
 const written = <Key extends SettingKey>(settings: HostSettings, key: Key): Values[Key] | undefined =>
   settings.origins[key] === 'file' ? settings.values[key] : undefined
 
-function checkEntry(vip: HostVip, { quorum }: HostSettings, refuse: Refuse): void {
+function checkEntry(vip: HostVip, { quorum, values }: HostSettings, refuse: Refuse): void {
   const { address, layer2, bgp, lease, nodes, preferredNodes } = vip
   if (layer2 === 'off' && !bgp) refuse('layer2', 'without BGP, no protocol would announce the VIP')
+  if (bgp?.singleOwner && !values.rankRoutes)
+    refuse('bgp.singleOwner', 'needs rankRoutes: true at the top level')
+  if (bgp?.singleOwner && layer2 === 'off')
+    refuse('bgp.singleOwner', 'needs the election of layer 2: remove layer2: false')
+  if (bgp?.singleOwner && isLease(address)) refuse('bgp.singleOwner', 'needs a fixed IP, not one from DHCP')
   if (lease && !quorum) refuse('lease', 'needs the field quorum, with the names of the voting hosts')
   if (lease && bgp) refuse('bgp', 'a VIP with a lease is announced only by ARP or NDP')
   if (lease && vip.strictHealthCheck === false)

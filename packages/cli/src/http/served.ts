@@ -72,6 +72,7 @@ export function servedBy(
       const restored = losses.map(({ at, ...loss }) => ({ ...loss, at: dateOf(at) }))
       const status = {
         ...speaker.status(of),
+        ...(speaker.ranksRoutes && { ranksRoutes: true }),
         ...(egress.length > 0 && { egress }),
         ...(directReturn.length > 0 && { directReturn }),
         ...(restored.length > 0 && { restored }),

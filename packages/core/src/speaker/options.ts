@@ -116,6 +116,10 @@ export interface SpeakerOptions {
    * @default 1500
    */
   readonly bgpDrainTimeMs?: number
+  /** Gives BGP routes a MED by which the survivors outrank a dead host, without BFD. Takes effect once every node has it. @default false */
+  readonly rankRoutes?: boolean
+  /** Unstable: with `rankRoutes`, the VIPs whose layer 2 owner gets all routed traffic. */
+  readonly singleOwners?: () => Pick<ReadonlySet<string>, 'has'>
   /**
    * The words of logs, faults and the status.
    * @default those of the `carillon` program

@@ -20,6 +20,7 @@ import { StandbyNotifier } from './announcers/standby-notifier.ts'
 import { Reconciler } from './election/reconciler.ts'
 import { NodeInputs } from './inputs/node-inputs.ts'
 import { OwnerChecks } from './inputs/owner-checks/owner-checks.ts'
+import { RouteRanks } from './inputs/route-ranks.ts'
 import { VipInputs, type Vips } from './inputs/vip-inputs.ts'
 import type { SpeakerEvents, SpeakerOptions } from './options.ts'
 import type { IneligibleReason } from './reports/eligibility/ineligible-reason.ts'
@@ -70,6 +71,7 @@ export class Speaker implements AsyncDisposable {
   readonly #inputs: NodeInputs
   readonly #vips: VipInputs
   readonly #ownerChecks: OwnerChecks
+  readonly #ranks: RouteRanks | undefined
   // Election
   readonly #reconciler: Reconciler
   // Announcers
@@ -132,7 +134,11 @@ export class Speaker implements AsyncDisposable {
       replan,
     })
     const { peers, rejoin, uplinks, linkStates, hostPrefixes } = inputs
+    const option = (): string => messages.option('rankRoutes')
+    const ranks = options.rankRoutes ? new RouteRanks(options, { peers, option, changed }) : undefined
+    this.#ranks = ranks
     const reconciler = new Reconciler(options, {
+      ranks,
       run: runIdOf(options.claims ?? {}, startedAt),
       links: linkStates,
       uplinks,
@@ -171,6 +177,7 @@ export class Speaker implements AsyncDisposable {
       events,
       inputs,
       reconciler,
+      ranks,
       announcers,
       finderFor: protocol => this.announcementFinder(protocol),
     })
@@ -279,6 +286,7 @@ export class Speaker implements AsyncDisposable {
     const liveness = this.#inputs.aliveNodes.update()
     this.#reports.beforePlan(liveness.alive)
     const vips = this.#vips.update()
+    this.#ranks?.update(vips)
     // 2. Election
     const plan = this.#reconciler.update(vips, liveness, this.#ownerChecks.suppressed)
     this.#plan = plan
@@ -301,7 +309,8 @@ export class Speaker implements AsyncDisposable {
     const { isPaused, probesFirst, isIsolated } = rejoin.policy
     const { standsBy } = this.#reconciler
     const labels = plan.nodes.get(this.node)?.labels ?? noLabels
-    this.#announcers.apply(plan, { config, labels }, { isPaused, probesFirst, isIsolated, standsBy })
+    const rank = this.#ranks?.isActive ? this.#ranks.own : undefined
+    this.#announcers.apply(plan, { config, labels }, { isPaused, probesFirst, isIsolated, standsBy, rank })
     this.#standbyNotifier.update(isPaused)
     const { vips } = this.#announcers
     const { subnets } = this.#reconciler.conditions
@@ -348,6 +357,11 @@ export class Speaker implements AsyncDisposable {
   /** What clients get from each VIP, by address. A new map after each change. */
   get verdicts(): ReadonlyMap<string, VipVerdict> {
     return this.#reports.verdicts.all
+  }
+
+  /** Unstable: whether this node has `rankRoutes`. */
+  get ranksRoutes(): boolean {
+    return this.#ranks !== undefined
   }
 
   /** Unstable: what each node really announces. */
@@ -494,6 +508,7 @@ export class Speaker implements AsyncDisposable {
   async [Symbol.asyncDispose](): Promise<void> {
     if (this.#closed) return
     this.#closed = true
+    this.#ranks?.[Symbol.dispose]()
     this.#plans.cancel()
     const { source, membership } = this.#options
     source.events.off('snapshot:changed', this.#scheduleEdit)

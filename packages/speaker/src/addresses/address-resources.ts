@@ -178,7 +178,7 @@ export function poolResources(
   { hostnames, joinsRanges }: PoolOptions = {},
 ): readonly object[] {
   const { nodeSelector, preferredNodes = [], layer2, bgp } = policy
-  const { prefixLength, ...attributes } = bgp ?? {}
+  const { prefixLength, singleOwner: _, ...attributes } = bgp ?? {}
   const resource = (kind: string, spec: object): object => ({
     apiVersion: 'metallb.io/v1beta1',
     metadata: { name },

@@ -44,7 +44,10 @@ export interface Entry {
 }
 
 /** The address families for which a speaker has an announcer. */
-export type Protocols = Readonly<Record<Protocol, readonly Family[]>>
+export type Protocols = Readonly<Record<Protocol, readonly Family[]>> & {
+  /** The speaker has `rankRoutes`. */
+  readonly ranksRoutes?: boolean
+}
 
 export type FieldError = Omit<InvalidAddress, 'key'>
 
@@ -75,7 +78,10 @@ const aliases = {
   prefer: 'preferredNodes',
   check: 'healthCheck',
 }
-const protocolFields = { layer2: ['interfaces'], bgp: ['communities', 'localPref', 'asPathPrepend', 'peers'] }
+const protocolFields = {
+  layer2: ['interfaces'],
+  bgp: ['communities', 'localPref', 'asPathPrepend', 'singleOwner', 'peers'],
+}
 
 /** The field of a `VirtualAddress` behind each field of the generated advertisements. */
 const sourceFields: Readonly<Record<string, string>> = {
@@ -157,7 +163,8 @@ export class EntryReader {
       6: policyOf(raw, this.#protocols, 6),
       written: raw,
     }
-    return policyError({ ...policies[4], ...policies[6] }) ?? policies
+    const policy = { ...policies[4], ...policies[6] }
+    return singleOwnerError(policy, this.#protocols) ?? policyError(policy) ?? policies
   }
 }
 
@@ -301,6 +308,20 @@ function policyOf(
     ...(protocols.layer2.includes(family) && layer2 && { layer2 }),
     ...(protocols.bgp.includes(family) && bgp && { bgp }),
   }
+}
+
+function singleOwnerError(
+  { bgp, layer2 }: AddressPolicy,
+  { ranksRoutes }: Protocols,
+): FieldError | undefined {
+  const field = 'bgp.singleOwner'
+  const { singleOwner = false } = bgp ?? {}
+  if (typeof singleOwner !== 'boolean') return expected(field, 'true or false', singleOwner)
+  if (!singleOwner) return undefined
+  if (!ranksRoutes) return { field, message: 'needs the option rankRoutes of createSpeaker' }
+  if (!layer2)
+    return { field, message: 'needs the election of arp() or ndp(): add them, and omit layer2: false' }
+  return undefined
 }
 
 function policyError(policy: AddressPolicy): FieldError | undefined {

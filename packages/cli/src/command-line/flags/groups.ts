@@ -44,7 +44,7 @@ const groups: Readonly<Record<string, readonly string[]>> = {
     'vrrp',
     'vrrpVersion',
   ],
-  'BGP:': ['bgpDrainTime', 'bgpImport', 'bgpImportTable', 'bgpListen', 'bgpPasswordFile'],
+  'BGP:': ['rankRoutes', 'bgpDrainTime', 'bgpImport', 'bgpImportTable', 'bgpListen', 'bgpPasswordFile'],
   'Gossip (failure detection):': [
     'gossipBind',
     'gossipAdvertise',

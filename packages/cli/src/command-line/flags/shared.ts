@@ -176,6 +176,10 @@ export const announcingFlags = {
       'on drain, exclusion or shutdown, announce routes with GRACEFUL_SHUTDOWN for this long before withdrawing them (default: 1500)',
     type: 'count',
   },
+  rankRoutes: {
+    description:
+      'fail over BGP routes in a fraction of a second without BFD: the survivors outrank a dead host by their MED; needed on every node',
+  },
   bgpImport: {
     value: '<prefix>',
     description:

@@ -9,7 +9,14 @@ import type {
   SessionStatus,
   Shutdown,
 } from '@carillon/model'
-import { answersLocally, isForThisNode, isStandingBy, roleOf } from '@carillon/model/unstable'
+import {
+  answersLocally,
+  isForThisNode,
+  isStandingBy,
+  medOf,
+  type RouteRank,
+  roleOf,
+} from '@carillon/model/unstable'
 import { diffLists, within } from '@carillon/runtime/unstable'
 import type { AnnouncePolicy } from '../inputs/rejoin/policy.ts'
 import type { SpeakerOptions } from '../options.ts'
@@ -21,6 +28,7 @@ import { AnnouncerRunner } from './announcer-runner.ts'
 import { HeldVips } from './held-vips.ts'
 import { LastResortGate } from './last-resort-gate.ts'
 import { Layer2Acceptance, runsInThread } from './layer2-acceptance.ts'
+import { RankedRoutes } from './ranked-routes.ts'
 import { hasStaleRoutes, RetentionTracker } from './retention-tracker.ts'
 import { hasRoutes, RouteDrain } from './route-drain.ts'
 
@@ -40,6 +48,8 @@ interface AnnouncerSetContext {
 export interface ApplyOptions extends Pick<AnnouncePolicy, 'isPaused' | 'probesFirst' | 'isIsolated'> {
   /** Whether this node may act as a VRRP backup; see `options.standsBy` of an `Advertisement`. */
   readonly standsBy: boolean
+  /** Set while `rankRoutes` is active. */
+  readonly rank?: RouteRank | undefined
 }
 
 /** Timeout for the announcers' `prepare`. */
@@ -90,6 +100,7 @@ export class AnnouncerSet implements AsyncDisposable {
   readonly #routers: readonly AnnouncerRunner[]
   readonly #gate: AcceptanceGate | undefined
   readonly #lastResorts = new LastResortGate()
+  readonly #ranked = new RankedRoutes()
   readonly #drain: RouteDrain
   readonly #retention: RetentionTracker | undefined
   #plan: Plan | undefined
@@ -193,7 +204,7 @@ export class AnnouncerSet implements AsyncDisposable {
     // Order matters: enable conflict detection before adding addresses, and disable it only after withdrawing
     // the addresses that peers own.
     if (probesFirst) for (const runner of this.runners) runner.setProbesFirst(true)
-    const routes = this.#routesOf(plan, isIsolated)
+    const routes = this.#withRank(this.#routesOf(plan, isIsolated), plan, options.rank)
     for (const runner of this.#applyOrder) {
       const role = roleOf(runner.announcer)
       // Only single-owner protocols are paused. With BGP, several nodes announce an address by design.
@@ -254,6 +265,22 @@ export class AnnouncerSet implements AsyncDisposable {
     const { node } = this.#options
     const planned = this.#lastResorts.filter(plan.advertisementsFor(node, 'each'), isIsolated)
     return this.#drain.routes(this.#gate?.filter(planned) ?? planned, isExcluded(plan.nodes.get(node)))
+  }
+
+  #withRank(
+    routes: readonly Advertisement[],
+    plan: Plan,
+    rank: RouteRank | undefined,
+  ): readonly Advertisement[] {
+    if (!rank) return routes
+    const { node, singleOwners } = this.#options
+    const elected = singleOwners?.()
+    return this.#ranked.rank(routes, route => {
+      const address = withoutHostPrefix(route.address)
+      if (!elected?.has(address)) return medOf(rank, 'anycast')
+      const isOwner = plan.addresses.get(address)?.node === node && !this.vips.withholds(address)
+      return medOf(rank, isOwner ? 'owner' : 'standby')
+    })
   }
 
   /** See `Speaker.drainRoutes`. */

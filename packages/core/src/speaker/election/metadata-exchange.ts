@@ -26,6 +26,8 @@ export interface MetadataExchangeOptions {
   readonly peers: Peers
   /** See `NodeMetadata.run`. */
   readonly run?: string
+  /** See `NodeMetadata.rank`. */
+  readonly rank?: () => NodeMetadata['rank']
   readonly standalone: boolean
   readonly list?: SourceList | undefined
   readonly classes: ClassOptions
@@ -116,7 +118,8 @@ export class MetadataExchange {
     this.#hasDynamicPrefix = ownConfig.pools.some(({ prefixOf }) => prefixOf !== undefined)
     const hasOlderPeers = peers.protocolVersion < protocolVersions.exactConditions
     const spansRanges = hasOlderPeers && conditions.unserved !== undefined
-    const inputs = [conditions, config.digest, inHoldDown, hasOlderPeers, spansRanges && specs]
+    const rank = this.#options.rank?.()
+    const inputs = [conditions, rank, config.digest, inHoldDown, hasOlderPeers, spansRanges && specs]
     const before = this.#published?.metadata
     const hasChanged = !before || !sameList(inputs, this.#publishedFor)
     if (hasChanged || isRevisionDue(this.#options.list, before, peers, this.#configs.newestRevision)) {
@@ -129,6 +132,7 @@ export class MetadataExchange {
         revision: this.#options.list?.revision,
         informers: this.#options.list?.informers,
         run: this.#options.run,
+        rank,
         ...(spread && { spread }),
         ...(sticky && { sticky }),
         ...(standsBy && { standsBy }),

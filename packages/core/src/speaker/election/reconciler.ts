@@ -13,6 +13,7 @@ import type { LinkStates } from '../inputs/links/link-states.ts'
 import type { UplinkMonitor } from '../inputs/links/uplink-monitor.ts'
 import type { Peers } from '../inputs/peers.ts'
 import { isUnconfirmedPeer, type Rejoin } from '../inputs/rejoin/rejoin.ts'
+import type { RouteRanks } from '../inputs/route-ranks.ts'
 import type { Vips } from '../inputs/vip-inputs.ts'
 import type { SpeakerOptions } from '../options.ts'
 import type { SpeakerEvent } from '../reports/history.ts'
@@ -33,6 +34,7 @@ interface ReconcilerContext {
   readonly classes: ClassOptions
   readonly runners: readonly AnnouncerRunner[]
   readonly peers: Peers
+  readonly ranks?: Pick<RouteRanks, 'own'> | undefined
   readonly rejoin: Rejoin
   readonly links: LinkStates
   readonly uplinks: UplinkMonitor
@@ -127,6 +129,7 @@ export class Reconciler implements Disposable {
       standalone,
       list: options.source.addressList,
       run: context.run,
+      rank: () => context.ranks?.own,
       classes,
       spread: Boolean(spread),
       sticky: Boolean(sticky),

@@ -25,7 +25,7 @@ export interface Messages {
   /** Why no node announces an address. */
   unannounced(cause: UnannouncedCause): ReasonText
   /** How the user sets an option. */
-  option(name: 'sticky' | 'spread' | 'vrrp' | 'name' | 'gossipKey' | 'gossipLabel'): string
+  option(name: 'sticky' | 'spread' | 'rankRoutes' | 'vrrp' | 'name' | 'gossipKey' | 'gossipLabel'): string
   /** What all nodes must agree on, in the plural. */
   readonly configNoun: string
   /** Where the user has configured the address of a Service. */
@@ -54,6 +54,7 @@ export interface Messages {
 const flags = {
   sticky: '--sticky',
   spread: '--spread',
+  rankRoutes: '--rank-routes',
   vrrp: '--vrrp',
   name: '--node',
   gossipKey: '--gossip-key-file',

@@ -4,6 +4,7 @@ import type { EventEmitter } from 'eventemitter3'
 import type { AnnouncerSet } from '../announcers/announcer-set.ts'
 import type { Reconciler } from '../election/reconciler.ts'
 import type { NodeInputs } from '../inputs/node-inputs.ts'
+import type { RouteRanks } from '../inputs/route-ranks.ts'
 import type { Vips } from '../inputs/vip-inputs.ts'
 import type { SpeakerEvents, SpeakerOptions } from '../options.ts'
 import { announcementProblems } from './announcement-problems.ts'
@@ -28,6 +29,7 @@ interface ReportsContext {
   readonly startedAt: Date
   readonly classes: ClassOptions
   readonly messages: Messages
+  readonly ranks: Pick<RouteRanks, 'problems'> | undefined
   readonly journal: Journal
   readonly events: EventEmitter<SpeakerEvents>
   readonly inputs: NodeInputs
@@ -196,6 +198,7 @@ export class Reports implements Disposable {
       ...reconciler.problems(),
       ...(active ? announcementProblems(this.#options.node, active.plan, active.vips, messages) : []),
       ...(this.#preferredHosts?.problems ?? []),
+      ...(this.#context.ranks?.problems ?? []),
     ]
   }
 
