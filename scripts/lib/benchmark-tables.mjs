@@ -271,6 +271,15 @@ a new process, so Carillon's times include the warm-up of V8's compiler.`,
     })),
   },
   {
+    title: 'BGP failover without BFD',
+    topic: 'silent-cut',
+    method: `Three hosts announce a VIP by eBGP to FRR or BIRD. One host's switch port then drops all frames. The time ends when the router's kernel
+no longer forwards to that host. Carillon has [\`rankRoutes\`](bgp.md#fast-failover-without-bfd) and a hold time of 90 s. BFD has three intervals of 300 ms.
+Other tests kept both cores busy during this run.`,
+    products: ['Carillon', 'BIRD with BFD', 'BIRD with a hold time of 3 s'],
+    rows: ['FRR', 'BIRD'].map(router => ({ name: `behind ${router}`, label: `behind ${router}` })),
+  },
+  {
     title: 'Routed VIP',
     topic: 'routed',
     method: `Three hosts announce a VIP to FRR or BIRD, which forwards with ECMP. The hosts run \`carillon run\`, or BIRD with a health script of the same

@@ -20,7 +20,7 @@ while sleep 1; do
 done`
 
 /** The hold time and the BFD intervals are Carillon's defaults. Other timers are BIRD's. */
-const configOf = (host: Host, { bfd, gracefulRestart }: SessionOptions): string => `
+const configOf = (host: Host, { bfd, gracefulRestart, holdTimeSeconds = 90 }: SessionOptions): string => `
 router id ${addressOf(host)};
 protocol device { }
 protocol bfd { interface "eth0" { interval 300 ms; multiplier 3; }; }
@@ -28,7 +28,7 @@ protocol static vip { ipv4; route ${site.vip}/32 blackhole; }
 protocol bgp upstream {
   local as ${site.hostAs};
   neighbor ${site.gateway} as ${site.routerAs};
-  hold time 90;
+  hold time ${holdTimeSeconds};
   bfd ${bfd ? 'on' : 'off'};
   graceful restart ${gracefulRestart ? 'on' : 'aware'};
   ipv4 { import none; export all; };

@@ -6,6 +6,7 @@ import { hosts } from '../../../test/interop/support/anycast/site.ts'
 export interface SessionOptions {
   readonly bfd?: boolean
   readonly gracefulRestart?: boolean
+  readonly holdTimeSeconds?: number
 }
 
 /** A row of the benchmark. */
