@@ -40,7 +40,7 @@ export function explainAddress(
   })
   return {
     owner: plan.services.get(service)?.owner,
-    failoverOrder: explanation.succession.map(({ node }) => node),
+    failoverOrder: plan.services.get(service)?.succession() ?? [],
     nodes,
     ...(explanation.reason && { problem: explanation.reason.message }),
     ...(state?.state === 'failed' && { problem: state.message }),

@@ -23,7 +23,7 @@ export interface FailoverCandidate {
   readonly score: number
   /** SHA-256 of `node#address`, 64 hexadecimal digits. */
   readonly digest: string
-  /** Why the candidate ranks above the next: a higher score or a smaller digest. Undefined for the last candidate. */
+  /** Why the candidate ranks above the next: a higher score or a smaller digest. Undefined for the last candidate, and where sticky owners or spreading decide. */
   readonly aheadBy: 'score' | 'digest' | undefined
 }
 
@@ -54,6 +54,20 @@ export const explainRanking = (ranking: readonly RankedCandidate[]): readonly Fa
     return { node, score, digest: hex(digest), aheadBy }
   })
 
+/** The ranked candidates in failover order. `aheadBy` is undefined where something other than the ranks decides. */
+function explainOrder(
+  ranking: readonly RankedCandidate[],
+  order: readonly string[],
+): readonly FailoverCandidate[] {
+  const explained = explainRanking(ranking)
+  const places = new Map(ranking.map(({ node }, place) => [node, place]))
+  const ranked = order.flatMap(node => places.get(node) ?? [])
+  return ranked.map((place, i) => {
+    const candidate = explained[place] as FailoverCandidate
+    return ranked[i + 1] === place + 1 ? candidate : { ...candidate, aheadBy: undefined }
+  })
+}
+
 /** Explains a Service, by `namespace/name`; undefined when the plan does not have it. */
 export function explain(plan: Plan, key: string): Explanation | undefined {
   const service = plan.services.get(key)
@@ -68,7 +82,7 @@ export function explain(plan: Plan, key: string): Explanation | undefined {
     addresses: assigned ? service.addresses.flatMap(address => plan.addresses.get(address) ?? []) : [],
     protocols: service.protocols,
     electedBy: ranking.length > 0 ? service.placement.electedBy : undefined,
-    succession: explainRanking(ranking),
+    succession: explainOrder(ranking, service.succession()),
     nodes: assigned
       ? service.protocols.flatMap(protocol =>
           [...plan.nodes.keys()].sort().map((node): NodeExplanation => {

@@ -1,7 +1,7 @@
 import { type Candidate, familyOf, type RankedCandidate, rank } from '@carillon/runtime'
 import type { Cluster } from './cluster.ts'
 import { candidatesFor } from './layer2/candidate-set.ts'
-import { type Election, electionFor } from './layer2/elect-owner.ts'
+import { type Election, type ElectionOverrides, electionFor } from './layer2/elect-owner.ts'
 import { layer2IneligibleReason } from './layer2/intent.ts'
 import { preferenceOf } from './layer2/node-matcher.ts'
 import type { PreferredOwners } from './layer2/preferred-owner.ts'
@@ -12,6 +12,13 @@ import { heldBy, ownerOf, type ServiceRecord } from './record.ts'
 interface Nodes {
   readonly cluster: Cluster
   readonly claimants: PreferredOwners | undefined
+  readonly rivals?: ElectionOverrides['rivals']
+}
+
+/** The node with another configuration that would hold an address without its owner, as during a rolling reload. */
+export function rivalOf({ rivals }: Nodes, address: string, owner: string): string | undefined {
+  const rival = rivals?.get(address)?.node
+  return rival === owner ? undefined : rival
 }
 
 /** The addresses of a Service that share one election, and their owner. */
@@ -43,7 +50,7 @@ export class Placement {
     this.#syncElection = elections?.find(({ sync }) => sync)
   }
 
-  /** The candidates with score and digest, in failover order. Empty if no election is held. */
+  /** The candidates with score and digest, in the order of their ranks. Sticky owners and spreading can override that: see `succession`. Empty if no election is held. */
   standings(): readonly RankedCandidate[] {
     return this.#tiers().flat()
   }
@@ -97,7 +104,7 @@ export class Placement {
     return [...tiers].sort(([a], [b]) => b - a).map(([, candidates]) => rank(first, candidates))
   }
 
-  /** The names of the candidates in failover order, starting with the owner. */
+  /** The failover order, which all reports use: the owner, the other candidates, and then a node with another configuration. */
   succession(): readonly string[] {
     const names = this.standings().map(({ node }) => node)
     const { owner } = this
@@ -109,7 +116,8 @@ export class Placement {
       ? claimants.without(owner)?.get(first)?.node
       : claimants?.get(first)?.backup
     const next = nextOwner !== undefined && names.includes(nextOwner) ? [nextOwner] : []
-    return [...new Set([owner, ...next, ...names])]
+    const rival = rivalOf(this.#nodes, this.addresses[0] ?? '', owner) ?? []
+    return [...new Set([owner, ...next, ...names].concat(rival))]
   }
 }
 

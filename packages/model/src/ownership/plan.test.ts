@@ -975,6 +975,38 @@ describe('over any sequence of edits', () => {
     )
   })
 
+  it('gives each address to the second name of its failover order when the owner fails', () => {
+    fc.assert(
+      fc.property(fc.array(anyEdit, { maxLength: 12 }), edits => {
+        const { incumbents: _, ...edited } = edits.reduce((so, edit) => edit(so), initial)
+        const alive = edited.alive ?? new Set(nodeNames)
+        const planned = plan({ ...edited, alive })
+        for (const { address, node: owner, services } of planned.addresses.values()) {
+          const [key = '', other] = services
+          const service = planned.services.get(key)
+          // For a shared address, or several of one family, another election may decide after the failure.
+          if (owner === undefined || other !== undefined || service?.addresses.length !== 1) continue
+          const order = service.succession()
+          const afterwards = plan({ ...edited, alive: new Set([...alive].filter(name => name !== owner)) })
+          expect([owner, afterwards.addresses.get(address)?.node]).toEqual([order[0], order[1]])
+          expect(explain(planned, key)?.succession.map(({ node }) => node)).toEqual(order)
+          expect(planned.standbyFor(address) === undefined).toBe(order.length === 1)
+        }
+      }),
+      { numRuns: 100 },
+    )
+  })
+
+  it('names a node with another configuration as the standby, if no other is left', () => {
+    const [owner = ''] = nodeNames
+    const alone = { ...initial, alive: new Set([owner]) }
+    const [planned] = [...plan(alone).addresses.values()].filter(({ node }) => node === owner)
+    const { address = '', decidedBy = '' } = planned ?? {}
+    const rivalled = plan({ ...alone, rivals: new Map([[address, { node: 'edited', score: -1, head: 0 }]]) })
+    expect(rivalled.services.get(decidedBy)?.succession()).toEqual([owner, 'edited'])
+    expect(rivalled.standbyFor(address)).toBe('edited')
+  })
+
   it('matches the reference BGP plan, overall and per node', () => {
     fc.assert(
       fc.property(fc.array(anyEdit, { maxLength: 12 }), edits => {

@@ -9,11 +9,11 @@ import { bgpChecks, bgpIneligibleReason, canServeFrom, prefixesWith } from './bg
 import type { BgpAdvertisement, RoutePlan } from './bgp/route-plan.ts'
 import type { Cluster, NodeFacts } from './cluster.ts'
 import type { AddressPlan, Layer2Advertisement } from './layer2/address-plan.ts'
-import { canHold, electionFor } from './layer2/elect-owner.ts'
+import { canHold, type ElectionOverrides, electionFor } from './layer2/elect-owner.ts'
 import { type Interfaces, layer2Checks, layer2IneligibleReason, layer2Interfaces } from './layer2/intent.ts'
 import type { PreferredOwners } from './layer2/preferred-owner.ts'
 import { isInSubnet } from './layer2/subnet-index.ts'
-import { type Placement, placementsOf } from './placement.ts'
+import { type Placement, placementsOf, rivalOf } from './placement.ts'
 import type { Protocol } from './protocol.ts'
 import { heldBy, isSynced, ownerOf, type ServiceRecord } from './record.ts'
 import {
@@ -63,6 +63,7 @@ export interface PlanState {
   readonly pools: Allocation['pools']
   /** See `ElectionOverrides`. */
   readonly claimants: PreferredOwners | undefined
+  readonly rivals?: ElectionOverrides['rivals']
 }
 
 const noPeers: ReadonlyMap<string, ReadonlySet<string>> = new Map()
@@ -435,7 +436,9 @@ export class Plan {
     const planned = this.addresses.get(address)
     const record = this.#state.records.get(planned?.decidedBy ?? '')
     const election = record && electionFor(address, record.elections, record.assignment)
-    return election?.group.electorate.bestWithout(planned?.node ?? '').find(node => canHold(election, node))
+    const owner = planned?.node ?? ''
+    const local = election?.group.electorate.bestWithout(owner).find(node => canHold(election, node))
+    return local ?? rivalOf(this.#state, address, owner)
   }
 
   #ownedAddresses(node: string): readonly Layer2Advertisement[] {
@@ -502,7 +505,8 @@ export class Plan {
       own.addresses === state.addresses &&
       own.routes === state.routes &&
       own.pools === state.pools &&
-      own.claimants === state.claimants
+      own.claimants === state.claimants &&
+      own.rivals === state.rivals
     )
   }
 }

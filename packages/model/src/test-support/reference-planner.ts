@@ -73,6 +73,7 @@ export function referencePlan(inputs: EngineInputs): ReferencePlan {
     routeLists: new AdvertisementLists(),
     pools: inputs.pools,
     claimants,
+    rivals: inputs.rivals,
   }
   return {
     plan: new Plan(state, []),

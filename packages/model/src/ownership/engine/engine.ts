@@ -102,6 +102,7 @@ export class Engine {
       routes,
       pools: inputs.pools,
       claimants,
+      rivals: inputs.rivals,
     }
     this.#forgetUnused(changedNodes)
     const isSame = this.#plan?.shows(this.#state) && this.#plan.changed.length === 0

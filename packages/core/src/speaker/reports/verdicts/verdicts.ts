@@ -13,7 +13,8 @@ export interface VerdictsOptions extends Pick<Observations, 'node' | 'messages' 
   readonly metrics: Metrics
   readonly faults: () => readonly AddressFault[]
   readonly isUnconfirmed: () => boolean
-  readonly rivals: () => Observations['rivals']
+  /** Changes with the owners among the nodes that have another configuration. */
+  readonly rivals: () => unknown
   /** Returns `Observations.probeOf` for this moment. */
   readonly probes: () => Observations['probeOf']
   /** Changes if the labels of a node may have changed a verdict. */
@@ -94,7 +95,7 @@ export class Verdicts implements Disposable {
   #update(): void {
     const plan = this.#plan
     if (!plan) return
-    const { faults, isUnconfirmed, probes, rivals } = this.#options
+    const { faults, isUnconfirmed, probes } = this.#options
     const stale = this.#takeStale(plan)
     if (stale.size === 0) return
     const observations = {
@@ -102,7 +103,6 @@ export class Verdicts implements Disposable {
       plan,
       faults: byAddress(faults()),
       isUnconfirmed: isUnconfirmed(),
-      rivals: rivals(),
       probeOf: probes(),
     }
     const changes = new Map<string, VipVerdict | undefined>()

@@ -16,8 +16,6 @@ export interface Observations {
   readonly outcomes: Pick<ClusterOutcomes, 'of' | 'routeOf' | 'isRoutedOnly' | 'areExchanged'>
   /** By address. */
   readonly faults: ReadonlyMap<string, readonly AddressFault[]>
-  /** For each address, the best of the nodes with another election config. */
-  readonly rivals: ReadonlyMap<string, { readonly node: string }> | undefined
   /** This node is isolated, or was paused. */
   readonly isUnconfirmed: boolean
   /** The result of this node's probes for a VIP. */
@@ -51,7 +49,7 @@ export function findingsFor(address: string, observations: Observations): VipFin
     outcome: outcomeOf(node),
   })
   const names = owner === undefined ? routersOf(address, services, observations) : [owner]
-  const standby = owner === undefined ? undefined : standbyOf(address, owner, observations)
+  const standby = owner === undefined ? undefined : plan.standbyFor(address)
   const announcers = names.map(findingsOf)
   // A peer keeps a VIP until it has received the change that this node already has.
   const isUnannounced = names.length === 0 && !isAnnouncedByPeer(outcomeOf, observations)
@@ -92,12 +90,6 @@ function impairedRouteTo(address: string, observations: Observations): VipFindin
     if (outcome?.state === 'failed') first = { node, outcome }
   }
   return first
-}
-
-/** A node with another configuration takes over too, as during a rolling reload. */
-function standbyOf(address: string, owner: string, { plan, rivals }: Observations): string | undefined {
-  const rival = rivals?.get(address)?.node
-  return plan.standbyFor(address) ?? (rival === owner ? undefined : rival)
 }
 
 /** The nodes that should announce an address by BGP. */
