@@ -288,8 +288,8 @@ the next hops also rehashes connections to healthy hosts. FRR's order of the nex
 
 One speaker is killed, or stalled with SIGSTOP for 15 s. One backend dies just after a health check. The cut is silent, and BFD has three
 intervals of 300 ms. The rolling restart uses graceful restart. The router restarts without closing its connections, and then connects to
-the hosts every second. Carillon's hosts notice that one after another, and open connections that send in the meantime are rehashed: between
-none and all of them break. Other tests kept both cores busy during this run.`,
+the hosts every second. FRR then orders the next hops as their routes arrive. If that differs from the order before the restart, it rehashes
+open connections: between none and all of them break. Other tests kept both cores busy during this run.`,
     products: ['FRR', 'BIRD'].flatMap(router => [`Carillon behind ${router}`, `BIRD behind ${router}`]),
     rows: ['kill', 'stall', 'dead backend', 'cut with BFD', 'rolling restart', 'router restart'].flatMap(
       event => [

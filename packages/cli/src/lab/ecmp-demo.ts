@@ -45,7 +45,7 @@ export interface BgpLabReport {
 
 class RoutedLab implements AsyncDisposable {
   readonly net = new LabNet('lab')
-  readonly speakers = new LabSpeakers(this.net, nodes)
+  readonly speakers = new LabSpeakers(this.net, nodes, ['--rank-routes'])
   readonly #program: RouterProgram
   readonly #ports = new Map<string, LabPort>()
   #folder = ''
@@ -178,7 +178,7 @@ async function run(
   )
   await lab.build()
   print(
-    `  nodes ${[...nodes.keys()].join(', ')}: each runs "carillon run", which announces by BGP to the router`,
+    `  nodes ${[...nodes.keys()].join(', ')}: each runs "carillon run --rank-routes", which announces by BGP to the router`,
   )
   print(`  the Service default/web has the addresses ${addresses.join(' and ')}\n`)
   await lab.until('three next hops at the router', everyNode)
@@ -237,7 +237,7 @@ function faults(lab: RoutedLab): readonly Fault[] {
       repair: () => speakers.restart('node-a'),
     },
     {
-      what: 'The link of node-b is cut: BFD detects it',
+      what: 'The link of node-b is cut: without BFD, the others outrank its route',
       node: 'node-b',
       inject: () => lab.cut('node-b', true),
       repair: () => lab.cut('node-b', false),

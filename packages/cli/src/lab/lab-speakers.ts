@@ -15,12 +15,15 @@ export class LabSpeakers implements AsyncDisposable {
   readonly #net: LabNet
   /** Address by node. */
   readonly #nodes: ReadonlyMap<string, string>
+  /** Further flags of `carillon run`. */
+  readonly #flags: readonly string[]
   readonly #speakers = new Map<string, ChildProcess>()
   #folder = ''
 
-  constructor(net: LabNet, nodes: ReadonlyMap<string, string>) {
+  constructor(net: LabNet, nodes: ReadonlyMap<string, string>, flags: readonly string[] = []) {
     this.#net = net
     this.#nodes = nodes
+    this.#flags = flags
   }
 
   /** Replaces the manifests atomically. */
@@ -39,7 +42,7 @@ export class LabSpeakers implements AsyncDisposable {
     const peers = [...this.#nodes]
       .filter(([other]) => other !== node)
       .flatMap(([, address]) => ['--gossip-join', address])
-    const what = ['run', '--node', node, '--manifests', this.#folder, ...peers]
+    const what = ['run', '--node', node, '--manifests', this.#folder, ...peers, ...this.#flags]
     const args = [bin, ...what, '--log-level', 'error', '--log-format', 'pretty']
     const stdio = ['ignore', 'ignore', 'inherit'] as const
     this.#speakers.set(node, this.#net.spawn(node, process.execPath, args, { stdio: [...stdio] }))

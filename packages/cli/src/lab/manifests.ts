@@ -36,7 +36,7 @@ spec:
   )
 }
 
-/** Manifests with a pool, a BGPAdvertisement, a BGPPeer with BFD, a Service and the nodes. */
+/** Manifests with a pool, a BGPAdvertisement, a BGPPeer, a Service and the nodes. */
 export function bgpManifests({ asn, router, ...lab }: BgpManifests): string {
   return cluster(
     lab,
@@ -45,11 +45,6 @@ kind: BGPAdvertisement
 metadata: { name: lab }
 spec:
   ipAddressPools: [lab]
----
-apiVersion: metallb.io/v1beta1
-kind: BFDProfile
-metadata: { name: fast }
-spec: { receiveInterval: 50, transmitInterval: 50, detectMultiplier: 3 }
 ---
 apiVersion: metallb.io/v1beta2
 kind: BGPPeer
@@ -60,7 +55,6 @@ spec:
   peerAddress: ${router.address}
   connectTime: 1s
   dualStackAddressFamily: true
-  bfdProfile: fast
 `,
   )
 }

@@ -7,7 +7,7 @@ export interface RouterTask {
   readonly host: string
   readonly asn: number
   readonly routerId: string
-  /** Speakers with sessions for IPv4 and IPv6, and BFD at 3 × 50 ms. */
+  /** Speakers with sessions for IPv4 and IPv6. The router offers them BFD at 3 × 50 ms. */
   readonly neighbours: readonly { readonly name: string; readonly address: string }[]
   readonly neighbourAsn: number
   /** For configuration files and sockets. */
