@@ -11,6 +11,7 @@ import {
 import { Layer2Announcer } from '../announcer.ts'
 import { parseOptions } from '../options.ts'
 import { arpProtocol, ndpProtocol } from '../protocols.ts'
+import { AcceptanceRequests } from './acceptance-requests.ts'
 import { ChangeQueue } from './change-queue.ts'
 import { type AnnouncerChange, FastFailover } from './fast-failover.ts'
 import type {
@@ -19,7 +20,6 @@ import type {
   SerializedAddresses,
   SerializedStatus,
 } from './procedures.ts'
-import { VipClaims } from './vip-claims.ts'
 
 const noServices: readonly string[] = []
 
@@ -36,7 +36,7 @@ export function serve(port: ThreadPort, host: NetworkThreadHost): void {
   const failover = new FastFailover()
   let announcer: Layer2Announcer | undefined
   /** Undefined if another program makes this host accept the VIPs. */
-  let claims: VipClaims | undefined
+  let acceptance: AcceptanceRequests | undefined
   let unwatchMembers = (): void => {}
   const statuses: AnnouncementStatus[] = []
   /** The last `askFirst` value from the main thread. */
@@ -47,7 +47,7 @@ export function serve(port: ThreadPort, host: NetworkThreadHost): void {
   const queue = new ChangeQueue(({ set, removed }) => {
     announcer?.change(set, removed)
     for (const address of removed) {
-      claims?.release(address)
+      acceptance?.release(address)
       // The main thread caches the status of standby addresses too.
       report({ address, state: 'pending', via: [] })
     }
@@ -69,8 +69,8 @@ export function serve(port: ThreadPort, host: NetworkThreadHost): void {
   }
   const statusChanged = (status: AnnouncementStatus): void => {
     // Local programs must reach the host that this node defers to. Any other VIP is accepted while it is probed for.
-    if (status.vip?.name === 'deferring') claims?.defer(status.address)
-    else claims?.claim(status.address)
+    if (status.vip?.name === 'deferring') acceptance?.defer(status.address)
+    else acceptance?.request(status.address)
     report(status)
   }
 
@@ -90,14 +90,14 @@ export function serve(port: ThreadPort, host: NetworkThreadHost): void {
       const context = { node, clock, network, log, metrics, random }
       const isSilent = (address: string): boolean =>
         host.mayBeReplaced.get(node)?.() || host.stalls.has(node, address)
-      if (acceptanceId !== undefined) claims = new VipClaims(host.acceptanceOf(acceptanceId))
+      if (acceptanceId !== undefined) acceptance = new AcceptanceRequests(host.acceptanceOf(acceptanceId))
       const opened = new Layer2Announcer(
         protocol === 'arp' ? arpProtocol : ndpProtocol,
         parseOptions(options),
         context,
         isSilent,
         () => host.runQueueDelay.ms,
-        claims,
+        acceptance,
       )
       announcer = opened
       opened.onClaimed = onClaimed
@@ -151,7 +151,7 @@ export function serve(port: ThreadPort, host: NetworkThreadHost): void {
       unwatchMembers()
       await announcer?.[Symbol.asyncDispose]()
       announcer = undefined
-      claims?.close()
+      acceptance?.close()
     },
   }
   const mainThread = new Channel<MainThreadProcedures>(port, procedures, {

@@ -12,7 +12,7 @@ import { type AddressEntry, type ConfigDocument, defaultLeaseMs } from '../confi
 import { flagFields, isSwitch, valueAt } from '../config/flag-fields.ts'
 import { attempt, type Mistake } from '../config/mistake.ts'
 import type { HostVip, PartialSettings } from './settings.ts'
-import { isLease, parseVip } from './vip-text.ts'
+import { isFromDhcp, parseVip } from './vip-text.ts'
 
 function readRoute(
   route: NonNullable<AddressEntry['routes']>[number],
@@ -65,14 +65,14 @@ function readEntry(
   if (parsed.interfaces && named)
     refuse('.layer2.interfaces', 'the address names an interface too: keep one of them')
   if (bgp && !hasRouters) refuse('.bgp', 'the file has no bgp.peers')
-  if (routes.length > 0 && isLease(vip.address)) refuse('.routes', 'a VIP from DHCP can have no routes')
+  if (routes.length > 0 && isFromDhcp(vip.address)) refuse('.routes', 'a VIP from DHCP can have no routes')
   return {
     ...rest,
     ...vip,
     field,
     layer2: layer2Of(entry, vip.interfaces),
     bgp: bgp === true ? {} : bgp || undefined,
-    routes: (isLease(vip.address) ? [] : routes).map((route, i) =>
+    routes: (isFromDhcp(vip.address) ? [] : routes).map((route, i) =>
       readRoute(route, vip, (inner, message) => refuse(`.routes[${i}]${inner}`, message)),
     ),
   }

@@ -11,7 +11,7 @@ import { checkJoinTargets } from '../join-targets.ts'
 import { PasswordFiles } from '../manifests/password-files.ts'
 import { allChecksOf, allHooksOf, eligibleVips } from './checks-and-hooks.ts'
 import { type HostSettings, nameOf, type Values } from './settings.ts'
-import { isLease } from './vip-text.ts'
+import { isFromDhcp } from './vip-text.ts'
 
 /** The settings of a host, with the options of its node that follow from them. */
 export interface RunSettings extends HostSettings {
@@ -60,7 +60,7 @@ export function runSettings(settings: HostSettings): RunSettings {
   const name = (key: SettingKey): string => nameOf(settings, key)
   const addresses = vips?.map(({ address }) => address) ?? []
   // A reload may add VIPs to the file.
-  const hostAddresses = settings.origins.vips === 'file' ? 'all' : addresses.filter(each => !isLease(each))
+  const hostAddresses = settings.origins.vips === 'file' ? 'all' : addresses.filter(each => !isFromDhcp(each))
   const announced = announcing(values, name)
   const passwordSetting = values.bgpPasswordFile ? name('bgpPasswordFile') : 'bgp.peers'
   return {
@@ -75,7 +75,7 @@ export function runSettings(settings: HostSettings): RunSettings {
     accept: values.accept ?? (vips && 'local'),
     checks: allChecksOf(settings),
     hooks: allHooksOf(settings),
-    dhcpLeases: addresses.filter(isLease),
+    dhcpLeases: addresses.filter(isFromDhcp),
     leased: eligibleVips(settings).flatMap(({ address, lease }) => (lease ? address : [])),
   }
 }

@@ -8,7 +8,7 @@ import type { SpeakerNode, VipLeases } from '@carillon/speaker/unstable'
 import type { RunSettings } from './run-settings.ts'
 import { hostListsOf } from './settings.ts'
 import { type ChangingObjects, objectsOf, servicesOf } from './source.ts'
-import { isLease } from './vip-text.ts'
+import { isFromDhcp } from './vip-text.ts'
 
 /** A source that cannot read its other manifests passes on no change. */
 const sourceTimeoutMs = 5000
@@ -125,7 +125,7 @@ export class RunningSettings implements ChangingObjects {
   }
 
   #setKernelState(): void {
-    const vips = this.#settings.vips?.filter(({ address }) => !isLease(address)) ?? []
+    const vips = this.#settings.vips?.filter(({ address }) => !isFromDhcp(address)) ?? []
     this.#routes?.set(vips)
     this.#onInterfaces?.set(
       vips.flatMap(({ address, onInterface, interfaces = [] }) =>

@@ -4,14 +4,14 @@ import type { VipSelector } from '@carillon/host/unstable'
 import { compareText, definedFields } from '@carillon/runtime/unstable'
 import { addressNames, addressResources, hostsSelector } from '@carillon/speaker/unstable'
 import type { HostVip, PartialSettings } from './settings.ts'
-import { isLease } from './vip-text.ts'
+import { isFromDhcp } from './vip-text.ts'
 
 /** A name for each address or lease. */
 function namesOf(vips: readonly HostVip[]): ReadonlyMap<string, string> {
   const addresses = vips.map(({ address }) => address)
-  const fixed = addresses.filter(address => !isLease(address))
+  const fixed = addresses.filter(address => !isFromDhcp(address))
   const names = new Map(addressNames(fixed).map((name, i) => [fixed[i] as string, name]))
-  for (const lease of addresses.filter(isLease))
+  for (const lease of addresses.filter(isFromDhcp))
     names.set(lease, lease.replace(/^dhcp:/, '').replace(/^dhcp6:/, '6-'))
   return names
 }
@@ -22,7 +22,7 @@ export const servicesOf = (vips: readonly HostVip[]): ReadonlyMap<string, string
 
 /** Selects a VIP for its checks and hooks. The IP of a lease is not known yet, so that is selected by its Service. */
 export const selectorOf = (vip: HostVip): VipSelector =>
-  isLease(vip.address) ? { service: servicesOf([vip]).get(vip.address) } : { address: vip.address }
+  isFromDhcp(vip.address) ? { service: servicesOf([vip]).get(vip.address) } : { address: vip.address }
 
 /**
  * Equal VIPs get equal objects, whether they come from flags or from a file.
@@ -40,7 +40,7 @@ export function objectsOf(
     if (syncGroup !== undefined) firstAddresses.set(syncGroup, address)
   const present = vips.flatMap(vip => {
     const { interfaces, preferredNodes, nodes, bgp, layer2, syncGroup } = vip
-    const address = isLease(vip.address) ? leased.get(vip.address) : vip.address
+    const address = isFromDhcp(vip.address) ? leased.get(vip.address) : vip.address
     if (address === undefined) return []
     const policy = definedFields({
       layer2: layer2 === 'off' ? undefined : definedFields({ interfaces }),

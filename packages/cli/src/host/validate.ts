@@ -9,7 +9,7 @@ import { vipChecksOf, vipHooksOf } from './checks-and-hooks.ts'
 import { runSettings } from './run-settings.ts'
 import type { HostSettings, HostVip, Values } from './settings.ts'
 import { objectsOf, servicesOf } from './source.ts'
-import { isLease } from './vip-text.ts'
+import { isFromDhcp } from './vip-text.ts'
 
 type Refuse = (field: string, message: string) => void
 
@@ -24,12 +24,13 @@ function checkEntry(vip: HostVip, { quorum, values }: HostSettings, refuse: Refu
     refuse('bgp.singleOwner', 'needs rankRoutes: true at the top level')
   if (bgp?.singleOwner && layer2 === 'off')
     refuse('bgp.singleOwner', 'needs the election of layer 2: remove layer2: false')
-  if (bgp?.singleOwner && isLease(address)) refuse('bgp.singleOwner', 'needs a fixed IP, not one from DHCP')
+  if (bgp?.singleOwner && isFromDhcp(address))
+    refuse('bgp.singleOwner', 'needs a fixed IP, not one from DHCP')
   if (lease && !quorum) refuse('lease', 'needs the field quorum, with the names of the voting hosts')
   if (lease && bgp) refuse('bgp', 'a VIP with a lease is announced only by ARP or NDP')
   if (lease && vip.strictHealthCheck === false)
     refuse('strictHealthCheck', 'the checks of a VIP with a lease are strict')
-  if (lease && isLease(address)) refuse('lease', 'needs a fixed IP, not one from DHCP')
+  if (lease && isFromDhcp(address)) refuse('lease', 'needs a fixed IP, not one from DHCP')
   if (nodes?.length === 0) refuse('nodes', 'no host could hold the VIP')
   const excluded = preferredNodes?.find(name => nodes?.includes(name) === false)
   if (excluded !== undefined) refuse('preferredNodes', `${excluded} is not in nodes`)
@@ -43,7 +44,7 @@ function whyNotOnInterface(vip: HostVip, { values }: HostSettings): string | und
   if (vip.layer2 === 'off') return 'needs ARP or NDP: the kernel of every host would answer for the VIP'
   if (vip.interfaces?.length !== 1) return `needs one interface, as in ${vip.address}%eth1`
   if (vip.lease) return "cannot be combined with a lease, which does not stop the kernel's ARP replies"
-  if (isLease(vip.address)) return 'needs a fixed IP, not one from DHCP'
+  if (isFromDhcp(vip.address)) return 'needs a fixed IP, not one from DHCP'
   return values.accept === 'forward' ? 'needs accept: local' : undefined
 }
 
@@ -76,7 +77,7 @@ function checkAttributes(
   { routers = [], routerObjects = [] }: HostSettings,
   refuse: Refuse,
 ): void {
-  if (routers.length === 0 || Object.keys(vip.bgp ?? {}).length === 0 || isLease(vip.address)) return
+  if (routers.length === 0 || Object.keys(vip.bgp ?? {}).length === 0 || isFromDhcp(vip.address)) return
   const names = routers.map(({ name }) => name)
   const unknown = vip.bgp?.peers?.find(name => !names.includes(name))
   const [error] = configErrors(objectsOf({ vips: [vip], routerObjects }))

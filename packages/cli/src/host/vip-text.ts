@@ -4,14 +4,16 @@ import { settingError } from '../setting-error.ts'
 import type { HostVip } from './settings.ts'
 
 /** The name must be a DNS label, and short enough to be part of a Service name. */
-const lease = /^dhcp6?:[a-z]([-a-z0-9]{0,50}[a-z0-9])?$/
+const dhcpName = /^dhcp6?:[a-z]([-a-z0-9]{0,50}[a-z0-9])?$/
 const zone = /%([^\s/%,:]{1,15})(?=$|\/)/
-export const isLease = (text: string): boolean => lease.test(text)
+
+/** Whether a canonical VIP is a name such as `dhcp:web`, whose IP a DHCP server assigns. */
+export const isFromDhcp = (text: string): boolean => dhcpName.test(text)
 
 /** The canonical form of an address or a `dhcp:` name; undefined for other text. */
 export function canonical(text: string): string | undefined {
   const named = /^dhcp6?$/.test(text) ? `${text}:carillon` : text
-  if (isLease(named)) return named
+  if (isFromDhcp(named)) return named
   return canonicalAddress(text.replace(zone, '').replace(/\/\d+$/, ''))
 }
 

@@ -5,7 +5,7 @@ import { bgpWarnings, noOwnerMessage } from '@carillon/speaker/unstable'
 import { fieldOfFlag } from '../config/flag-fields.ts'
 import type { Mistake } from '../config/mistake.ts'
 import { type HostSettings, hostListsOf } from './settings.ts'
-import { isLease } from './vip-text.ts'
+import { isFromDhcp } from './vip-text.ts'
 
 /** The settings of an entry, and those of the whole file, that concern an elected owner. */
 const entryOwnerFields = ['preferredNodes', 'syncGroup', 'onMove', 'onRelease'] as const
@@ -23,7 +23,7 @@ function* ignoredByBgp(settings: HostSettings, hasManifests: boolean): Iterable<
   const peers = resources.filter(resource => resource.kind === 'BGPPeer')
   for (const vip of vips) {
     const { address, bgp, layer2 = 'requested' } = vip
-    if (!bgp || isLease(address)) continue
+    if (!bgp || isFromDhcp(address)) continue
     const ownerFields = entryOwnerFields.filter(name => isSet(vip[name]))
     for (const { field, message } of bgpWarnings({ addresses: [address], bgp, layer2, ownerFields }, peers))
       yield { field: `${vip.field}.${field}`, message }

@@ -54,7 +54,7 @@ export function serve(port: ThreadPort, host: NetworkThreadHost): void {
       {
         loopback,
         clock,
-        claims: acceptance.claims,
+        requested: acceptance.requested,
         isSuspended: address => stalls.has(node, address),
         isStalled: () => stalls.has(node),
         changed(states) {
@@ -77,17 +77,17 @@ export function serve(port: ThreadPort, host: NetworkThreadHost): void {
     await opened.start()
     addresses = opened
     acceptance.isAccepted = address => opened.isAccepted(address)
-    acceptance.on('claimed', opened.update, opened)
+    acceptance.on('requested', opened.update, opened)
     stalls.on('changed', opened.updateAll, opened)
     detach = () => {
       detach = () => {}
       acceptance.isAccepted = () => false
-      acceptance.off('claimed', opened.update, opened)
+      acceptance.off('requested', opened.update, opened)
       stalls.off('changed', opened.updateAll, opened)
       opened.stop()
     }
     // After a restart of the thread, the announcers may already wait for the adopted VIPs.
-    acceptance.emit('changed', [...acceptance.claims])
+    acceptance.emit('changed', [...acceptance.requested])
     opened.updateAll()
   }
 
@@ -108,7 +108,7 @@ export function serve(port: ThreadPort, host: NetworkThreadHost): void {
 }
 
 /**
- * Runs the `AddressReconciler` in the network thread, where ARP and NDP can claim a VIP without the main thread, and where the
+ * Runs the `AddressReconciler` in the network thread, where ARP and NDP can request a VIP without the main thread, and where the
  * VIPs are renewed for as long as that thread answers for them. Undefined without such a thread.
  */
 export function acceptInThread(context: AnnouncerContext): OpenInThread | undefined {

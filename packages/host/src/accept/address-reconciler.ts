@@ -43,7 +43,7 @@ interface ReconcilerContext extends ReconcilerEvents {
   readonly loopback: Loopback
   readonly clock: Clock
   /** VIPs that are wanted besides those of `want`. Call `update` after a change. */
-  readonly claims?: ReadonlySet<string>
+  readonly requested?: ReadonlySet<string>
   /** Whether a VIP must leave the host, although it is wanted: at once, unless it is routed. Call `updateAll` after a change. */
   readonly isSuspended?: (address: string) => boolean
   /** Whether the main thread is stalled, which suspends all VIPs. Call `updateAll` after a change. */
@@ -119,7 +119,7 @@ export class AddressReconciler implements AcceptedAddresses {
     this.#report(adopted)
     // A leftover may be about to expire.
     this.#renew(adopted)
-    this.update([...(this.#context.claims ?? [])])
+    this.update([...(this.#context.requested ?? [])])
   }
 
   isAccepted(address: string): boolean {
@@ -127,11 +127,11 @@ export class AddressReconciler implements AcceptedAddresses {
   }
 
   #isWanted(address: string): boolean {
-    const { claims, isSuspended } = this.#context
+    const { requested, isSuspended } = this.#context
     if (this.#isClosed) return false
     if (this.#routed.isRetained(address)) return true
     if (isSuspended?.(address)) return false
-    return this.#wanted.has(address) || claims?.has(address) === true
+    return this.#wanted.has(address) || requested?.has(address) === true
   }
 
   want(added: readonly string[], removed: readonly string[], handedOver: readonly string[] = []): void {
@@ -169,9 +169,9 @@ export class AddressReconciler implements AcceptedAddresses {
 
   /** Call when the result of `isSuspended` may have changed. */
   updateAll(): void {
-    const { claims = [], isStalled } = this.#context
+    const { requested = [], isStalled } = this.#context
     this.#routed.setStalled(isStalled?.() === true)
-    this.update([...this.#wanted, ...claims])
+    this.update([...this.#wanted, ...requested])
   }
 
   #release(addresses: readonly string[]): void {

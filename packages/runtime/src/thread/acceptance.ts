@@ -1,8 +1,8 @@
 import { EventEmitter } from 'eventemitter3'
 
 interface AcceptanceEvents {
-  /** These VIPs were added to `claims`, or removed from it. */
-  claimed: (addresses: readonly string[]) => void
+  /** These VIPs were added to `requested`, or removed from it. */
+  requested: (addresses: readonly string[]) => void
   /** `isAccepted` may have changed for these VIPs. */
   changed: (addresses: readonly string[]) => void
 }
@@ -10,7 +10,7 @@ interface AcceptanceEvents {
 /** Connects the announcers of a speaker with its local delivery, inside the network thread. Either side may start first. */
 export class Acceptance extends EventEmitter<AcceptanceEvents> {
   /** The VIPs that ARP and NDP announce, or are about to. The host must accept them, whatever the main thread has planned. */
-  readonly claims: Set<string> = new Set()
+  readonly requested: Set<string> = new Set()
   /** Set by the local delivery. */
   isAccepted: (address: string) => boolean = () => false
 }

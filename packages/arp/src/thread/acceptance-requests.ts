@@ -1,18 +1,18 @@
 import { type Acceptance, coalesce } from '@carillon/runtime/unstable'
 import type { AcceptanceCheck } from '../interface-responder.ts'
 
-/** Frames per VIP that may wait for its acceptance. Clients repeat the requests beyond that. */
+/** Frames per VIP that may wait for its acceptance. Clients repeat their frames beyond that. */
 const maxWaiting = 32
 
 /** Makes the local delivery accept the VIPs of one announcer, and holds back each announcement and reply until it does. */
-export class VipClaims implements AcceptanceCheck {
+export class AcceptanceRequests implements AcceptanceCheck {
   readonly #acceptance: Acceptance
-  readonly #claims = new Set<string>()
+  readonly #requested = new Set<string>()
   /** Another host answers the clients for these. A frame on a second interface must not bring them back. */
   readonly #deferred = new Set<string>()
   readonly #waiting = new Map<string, Map<unknown, () => void>>()
   readonly #unsent: string[] = []
-  readonly #send = coalesce(() => this.#acceptance.emit('claimed', this.#unsent.splice(0)))
+  readonly #send = coalesce(() => this.#acceptance.emit('requested', this.#unsent.splice(0)))
 
   constructor(acceptance: Acceptance) {
     this.#acceptance = acceptance
@@ -22,7 +22,7 @@ export class VipClaims implements AcceptanceCheck {
   isAccepted(address: string): boolean {
     if (this.#deferred.has(address)) return false
     // A VIP that is still on lo from an earlier time must not be removed now.
-    this.claim(address)
+    this.request(address)
     return this.#acceptance.isAccepted(address)
   }
 
@@ -32,17 +32,17 @@ export class VipClaims implements AcceptanceCheck {
     if (!waiting.has(key) && waiting.size < maxWaiting) waiting.set(key, retry)
   }
 
-  claim(address: string): void {
-    if (this.#claims.has(address)) return
-    this.#claims.add(address)
+  request(address: string): void {
+    if (this.#requested.has(address)) return
+    this.#requested.add(address)
     this.#deferred.delete(address)
-    this.#acceptance.claims.add(address)
+    this.#acceptance.requested.add(address)
     this.#notify(address)
     // No report will follow for a VIP that has stayed on lo during its deferral.
     this.#resume([address])
   }
 
-  /** Releases a VIP until the next `claim`. */
+  /** Releases a VIP until the next `request`. */
   defer(address: string): void {
     this.release(address)
     this.#deferred.add(address)
@@ -51,9 +51,9 @@ export class VipClaims implements AcceptanceCheck {
   release(address: string): void {
     this.#deferred.delete(address)
     this.#waiting.delete(address)
-    if (!this.#claims.has(address)) return
-    this.#claims.delete(address)
-    this.#acceptance.claims.delete(address)
+    if (!this.#requested.has(address)) return
+    this.#requested.delete(address)
+    this.#acceptance.requested.delete(address)
     this.#notify(address)
   }
 
@@ -73,6 +73,6 @@ export class VipClaims implements AcceptanceCheck {
 
   close(): void {
     this.#acceptance.off('changed', this.#resume)
-    for (const address of this.#claims) this.release(address)
+    for (const address of this.#requested) this.release(address)
   }
 }
