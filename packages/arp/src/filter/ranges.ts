@@ -22,14 +22,13 @@ export function toRanges(values: readonly number[]): Range[] {
 /** Reduces ascending `ranges` to at most `limit` by merging across the smallest gaps. */
 export function mergeNearest(ranges: readonly Range[], limit: number): readonly Range[] {
   if (ranges.length <= limit) return ranges
-  // Each key holds the width of a gap and its index, so that a native sort puts the widest first, and of equal gaps the lowest.
-  const keys = new Float64Array(ranges.length - 1)
-  for (let at = 1; at < ranges.length; at++) {
-    const width = (ranges[at] as Range).first - (ranges[at - 1] as Range).last
-    keys[at - 1] = (2 ** 32 - width) * ranges.length + at
-  }
-  const splits = keys.sort().subarray(0, limit - 1)
-  const starts = [0, ...splits.map(key => key % ranges.length).sort()]
+
+  // A merged range starts after each of the widest gaps. The sort is stable, so of equal gaps the lowest stays.
+  const gapBefore = (index: number): number =>
+    (ranges[index] as Range).first - (ranges[index - 1] as Range).last
+  const widestFirst = [...ranges.keys()].slice(1).sort((a, b) => gapBefore(b) - gapBefore(a))
+  const starts = [0, ...widestFirst.slice(0, limit - 1)].sort((a, b) => a - b)
+
   return starts.map((start, i) => ({
     first: (ranges[start] as Range).first,
     last: (ranges[(starts[i + 1] ?? ranges.length) - 1] as Range).last,
