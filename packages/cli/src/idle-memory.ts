@@ -6,8 +6,6 @@ import { trimMemory } from '@carillon/sockets/unstable'
 const intervalMs = 10_000
 /** Heap growth that justifies a garbage collection, in bytes. Only thousands of objects cause that much. */
 const growthBytes = 24 * 2 ** 20
-/** The start leaves garbage too. An earlier collection would compete with the join for CPU time. */
-const checksAfterStart = 3
 /** Time for V8's background threads to free the off-heap memory of the garbage. */
 const sweepMs = 1000
 
@@ -39,14 +37,14 @@ const ownMemory: Memory = {
  */
 export function releaseAfterGrowth({ heapBytes, release }: Memory): () => Promise<void> {
   let baseline = heapBytes()
-  let checks = 0
-  let dueCheck = checksAfterStart
+  let hadGrown = false
   return async () => {
     baseline = Math.min(baseline, heapBytes())
     const hasGrown = heapBytes() >= baseline + growthBytes
-    checks++
-    if (!hasGrown && checks !== dueCheck) return
-    if (hasGrown) dueCheck = checks + 1
+    const isDue = hasGrown || hadGrown
+    hadGrown = hasGrown
+    if (!isDue) return
+
     // A Node without the inspector keeps the memory until V8 collects on its own.
     await release().catch(() => {})
     baseline = heapBytes()
