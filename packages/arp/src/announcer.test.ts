@@ -392,6 +392,20 @@ describe('interface handling', () => {
     expect(await listen(60_000)).toEqual([])
   })
 
+  it('announces again once the switch port of an interface that appeared later can forward', async () => {
+    const { announcer, node, listen } = await setUp()
+    node.removeLink('eth0')
+    await announcer.start()
+    announcer.announce([advertise('10.0.0.1')])
+    expect(await listen(60_000)).toEqual([])
+
+    node.setLink({ name: 'eth0', mac: mac('02:00:00:00:00:01') })
+    expect(await listen()).toEqual(gratuitous('10.0.0.1'))
+    await listen(30_000)
+    expect(await listen(10_000)).toEqual(gratuitous('10.0.0.1'))
+    expect(await listen(60_000)).toEqual([])
+  })
+
   it('announces and replies with the new MAC after a MAC change', async () => {
     const { announcer, node, listen, ask } = await setUp()
     await announcer.start()
