@@ -18,8 +18,8 @@ export const peers = ['bird2', 'frr']
 
 const products: Readonly<Record<string, { readonly speaker: HostSpeaker; readonly bfd?: boolean }>> = {
   Carillon: { speaker: carillonRun({ top: { rankRoutes: true } }) },
-  'BIRD with BFD': { speaker: birdHost({ bfd: true }), bfd: true },
-  'BIRD with a hold time of 3 s': { speaker: birdHost({ holdTimeSeconds: 3 }) },
+  'BIRD with BFD': { speaker: birdHost({ bfd: true, reconnectsSoon: true }), bfd: true },
+  'BIRD with a hold time of 3 s': { speaker: birdHost({ holdTimeSeconds: 3, reconnectsSoon: true }) },
 }
 
 /**

@@ -20,7 +20,10 @@ while sleep 1; do
 done`
 
 /** The hold time and the BFD intervals are Carillon's defaults. Other timers are BIRD's. */
-const configOf = (host: Host, { bfd, gracefulRestart, holdTimeSeconds = 90 }: SessionOptions): string => `
+const configOf = (
+  host: Host,
+  { bfd, gracefulRestart, holdTimeSeconds = 90, reconnectsSoon }: SessionOptions,
+): string => `
 router id ${addressOf(host)};
 protocol device { }
 protocol bfd { interface "eth0" { interval 300 ms; multiplier 3; }; }
@@ -29,6 +32,7 @@ protocol bgp upstream {
   local as ${site.hostAs};
   neighbor ${site.gateway} as ${site.routerAs};
   hold time ${holdTimeSeconds};
+  ${reconnectsSoon ? 'error wait time 1, 2; connect retry time 1;' : ''}
   bfd ${bfd ? 'on' : 'off'};
   graceful restart ${gracefulRestart ? 'on' : 'aware'};
   ipv4 { import none; export all; };

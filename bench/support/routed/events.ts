@@ -7,6 +7,8 @@ export interface SessionOptions {
   readonly bfd?: boolean
   readonly gracefulRestart?: boolean
   readonly holdTimeSeconds?: number
+  /** Shortens BIRD's wait of a minute after an error, for a benchmark that does not measure the recovery. */
+  readonly reconnectsSoon?: boolean
 }
 
 /** A row of the benchmark. */
