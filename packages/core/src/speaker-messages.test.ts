@@ -3,7 +3,7 @@ import fc from 'fast-check'
 import { expect, it } from 'vitest'
 import { readElectionConfigMessage } from './speaker/election/election-config-message.ts'
 import { readMonitorMessage } from './speaker/inputs/owner-checks/monitor-message.ts'
-import { readFaults } from './speaker/reports/faults/fault-message.ts'
+import { readFaults } from './speaker/fault-message.ts'
 import { encodeMessage, topics as limits, SpeakerMessages, type Topic } from './speaker-messages.ts'
 
 const topics = Object.keys(limits) as Topic[]

@@ -14,7 +14,7 @@ export const topics = {
   view: 64 << 20,
   /** ARP and NDP monitoring of address owners: `speaker/inputs/owner-checks/monitor-message.ts`. */
   witness: 4096,
-  /** The faults of addresses that a node has detected, pushed to every speaker: `speaker/reports/faults/fault-message.ts`. */
+  /** The faults of addresses that a node has detected, pushed to every speaker: `speaker/fault-message.ts`. */
   faults: 1 << 20,
   /** A VIP for which the receiver has never replied to the sender: `speaker/inputs/owner-checks/neighbour-vote.ts`. */
   neverReplied: 4096,

@@ -33,9 +33,9 @@ export { defineAnnouncer } from './announcers/define-announcer.ts'
 export type { Delivery } from './announcers/delivery.ts'
 export type { SpeakerEvents, SpeakerOptions } from './options.ts'
 export type { IneligibleReason } from './reports/eligibility/ineligible-reason.ts'
-export type { AddressFault } from './reports/faults/fault-message.ts'
+export type { AddressFault } from './fault-message.ts'
 export { Faults, type FaultsOptions } from './reports/faults/faults.ts'
-export type { SpeakerEvent } from './reports/history.ts'
+export type { SpeakerEvent } from './speaker-event.ts'
 export { PoolGauges } from './reports/pool-gauges.ts'
 export type {
   AnnouncerStatus,

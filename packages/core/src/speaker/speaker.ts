@@ -26,7 +26,7 @@ import type { SpeakerEvents, SpeakerOptions } from './options.ts'
 import type { IneligibleReason } from './reports/eligibility/ineligible-reason.ts'
 import type { Faults } from './reports/faults/faults.ts'
 import { Journal } from './reports/journal.ts'
-import { operatorMessages } from './reports/messages.ts'
+import { operatorMessages } from './messages.ts'
 import type { SpeakerOutcomes } from './reports/outcomes/cluster-outcomes.ts'
 import { Reports } from './reports/reports.ts'
 import {

@@ -14,7 +14,7 @@ import type {
 import { answersLocally, type StatusLookup } from '@carillon/model/unstable'
 import { type CarillonError, type Clock, familyOf, type Logger } from '@carillon/runtime'
 import { backOffMs, retryBackOff, sortedIndexOf } from '@carillon/runtime/unstable'
-import type { SpeakerEvent } from '../reports/history.ts'
+import type { SpeakerEvent } from '../speaker-event.ts'
 
 interface RunnerContext {
   readonly clock: Clock

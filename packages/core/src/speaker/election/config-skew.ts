@@ -4,7 +4,7 @@ import type { Clock } from '@carillon/runtime'
 import { Debounce } from '@carillon/runtime/unstable'
 import { decodeRevision } from '../../source/list-revision.ts'
 import { skewMs } from '../timeouts.ts'
-import type { ElectionConfig } from './election-config.ts'
+import type { ElectionConfig } from '../inputs/election-config/election-config.ts'
 import type { PublishedRevision } from './informer-lag.ts'
 import { LastingDifference } from './lasting-difference.ts'
 

@@ -2,10 +2,10 @@ import { emptySnapshot, type NodeMetadata } from '@carillon/model'
 import { FakeClock, RecordingLogger } from '@carillon/runtime/testing'
 import { describe, expect, it } from 'vitest'
 import { ad } from '../../../../model/src/test-support/plan-fixtures.ts'
-import { type ElectionConfig, readElectionConfig } from './election-config.ts'
-import { ElectionConfigWriter } from './election-config-writer.ts'
+import { type ElectionConfig, readElectionConfig } from '../inputs/election-config/election-config.ts'
+import { ElectionConfigWriter } from '../inputs/election-config/election-config-writer.ts'
 import { ElectionConfigs } from './election-configs.ts'
-import { digestOfItems } from './item-sum.ts'
+import { digestOfItems } from '../inputs/election-config/item-sum.ts'
 
 const configOf = (name: string): ElectionConfig =>
   new ElectionConfigWriter().write({

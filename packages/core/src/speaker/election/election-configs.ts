@@ -5,11 +5,11 @@ import { Debounce, sameList, sameSet, type UnknownRecord } from '@carillon/runti
 import { decodeRevision, type EncodedRevision } from '../../source/list-revision.ts'
 import { isUnconfirmedPeer } from '../inputs/rejoin/rejoin.ts'
 import { toleratedRevisions } from './config-skew.ts'
-import type { ElectionConfig } from './election-config.ts'
+import type { ElectionConfig } from '../inputs/election-config/election-config.ts'
 import { type ElectionConfigMessage, readElectionConfigMessage } from './election-config-message.ts'
 import { type ElectionContext, GroupElection } from './group-election.ts'
 import type { PublishedRevision } from './informer-lag.ts'
-import { digestOfItems } from './item-sum.ts'
+import { digestOfItems } from '../inputs/election-config/item-sum.ts'
 import { JoiningNodes } from './joining-nodes.ts'
 import { NewestList, type RevisedList } from './newest-list.ts'
 

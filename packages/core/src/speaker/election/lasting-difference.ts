@@ -1,4 +1,4 @@
-import type { ElectionConfig } from './election-config.ts'
+import type { ElectionConfig } from '../inputs/election-config/election-config.ts'
 
 /** `ElectionConfig.items` may be computed on each read, and all peers are compared with the same config of this node. */
 const itemSets = new WeakMap<ElectionConfig, ReadonlySet<string>>()

@@ -1,7 +1,7 @@
 import { protocolVersions } from '@carillon/model/unstable'
 import { MemoryMembership } from '@carillon/runtime/testing'
 import { expect, it } from 'vitest'
-import { ElectionConfigWriter } from '../election/election-config-writer.ts'
+import { ElectionConfigWriter } from './election-config/election-config-writer.ts'
 import { Peers } from './peers.ts'
 
 const empty = new ElectionConfigWriter().write({ config: { pools: [] }, ignoreExcludeLb: false }).digest

@@ -1,7 +1,7 @@
 import { decodeNodeMetadata, type NodeMetadata } from '@carillon/model'
 import { latestProtocolVersion, protocolVersions } from '@carillon/model/unstable'
 import { isAliveMember, type Member, type Membership } from '@carillon/runtime'
-import { isEmptyConfig } from '../election/election-config.ts'
+import { isEmptyConfig } from './election-config/election-config.ts'
 
 /** Access to the alive gossip members and their decoded metadata. */
 export class Peers {

@@ -1,7 +1,7 @@
 import type { Plan, Problem } from '@carillon/model'
 import { externalIpProblems } from '@carillon/model/unstable'
 import type { Vips } from '../inputs/vip-inputs.ts'
-import type { Messages } from './messages.ts'
+import type { Messages } from '../messages.ts'
 
 /** Warns if the exclusion label is on every node with a speaker, as on a single-node kubeadm or Talos cluster. */
 function exclusionProblems(node: string, { nodes }: Plan, message: string): readonly Problem[] {

@@ -2,7 +2,7 @@ import { createHash } from 'node:crypto'
 import type { Advertisement } from '@carillon/model'
 import type { Clock, Logger } from '@carillon/runtime'
 import { withoutHostPrefix } from '../announcers/announcement.ts'
-import type { SpeakerEvent } from './history.ts'
+import type { SpeakerEvent } from '../speaker-event.ts'
 import { describeFailure } from './owner-failure.ts'
 
 /** The newly acquired addresses of one announcer, tracked until all are announced or have failed. */

@@ -1,6 +1,6 @@
 import type { Counter, Gauge, Metrics } from '@carillon/runtime'
-import type { AddressFault } from './faults/fault-message.ts'
-import type { SpeakerEvent } from './history.ts'
+import type { AddressFault } from '../fault-message.ts'
+import type { SpeakerEvent } from '../speaker-event.ts'
 
 type Reason = NonNullable<SpeakerEvent['failure']> | 'handover'
 

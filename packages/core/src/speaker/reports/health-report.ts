@@ -3,7 +3,7 @@ import { SegmentIndex, segmentsOf } from '@carillon/model/unstable'
 import type { Counter, Gauge, Labels, Metrics } from '@carillon/runtime'
 import { listed, sameList } from '@carillon/runtime/unstable'
 import { formatRange } from './eligibility/format-range.ts'
-import type { SpeakerEvent } from './history.ts'
+import type { SpeakerEvent } from '../speaker-event.ts'
 
 /** Address ranges (`a-b`) whose health check fails, each with the result of the check, which may be empty. */
 type Failures = ReadonlyMap<string, string>

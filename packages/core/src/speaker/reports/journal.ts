@@ -2,7 +2,8 @@ import type { EventEmitter } from 'eventemitter3'
 import type { SpeakerEvents, SpeakerOptions } from '../options.ts'
 import { FailoverLog } from './failover-log.ts'
 import { FailoverMetrics } from './failover-metrics.ts'
-import { History, type SpeakerEvent } from './history.ts'
+import type { SpeakerEvent } from '../speaker-event.ts'
+import { History } from './history.ts'
 import { mergeMoves } from './merged-moves.ts'
 
 /** Up to this many moves with one cause stay single entries, which name their Services. */

@@ -1,4 +1,4 @@
-import type { SpeakerEvent } from './history.ts'
+import type { SpeakerEvent } from '../speaker-event.ts'
 
 /** Moves this far apart can belong to one failover. */
 const sameFailoverMs = 100

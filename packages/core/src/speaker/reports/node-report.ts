@@ -1,6 +1,6 @@
 import type { Plan } from '@carillon/model'
 import type { Clock, Gauge, Member, Membership, Metrics } from '@carillon/runtime'
-import type { SpeakerEvent } from './history.ts'
+import type { SpeakerEvent } from '../speaker-event.ts'
 
 export interface NodeReportOptions {
   readonly node: string

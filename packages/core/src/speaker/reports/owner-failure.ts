@@ -1,6 +1,6 @@
 import type { NodeFacts, SilenceReason } from '@carillon/model'
 import { SegmentIndex } from '@carillon/model/unstable'
-import type { SpeakerEvent } from './history.ts'
+import type { SpeakerEvent } from '../speaker-event.ts'
 import { linkProblemOf } from './link-problems.ts'
 
 /** What is known about the previous owner of an address. */

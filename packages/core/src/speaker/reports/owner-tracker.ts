@@ -1,7 +1,7 @@
 import type { Plan, ServicePlan, SilenceReason } from '@carillon/model'
 import type { Clock } from '@carillon/runtime'
 import { Interner } from '@carillon/runtime/unstable'
-import type { SpeakerEvent } from './history.ts'
+import type { SpeakerEvent } from '../speaker-event.ts'
 import { ownerFailure, type PreviousOwner } from './owner-failure.ts'
 
 interface Ownership {

@@ -3,7 +3,7 @@ import { isGeneratedPool } from '@carillon/model/unstable'
 import type { Clock, Logger } from '@carillon/runtime'
 import { Debounce, listed, nearest, sameList } from '@carillon/runtime/unstable'
 import type { Vips } from '../inputs/vip-inputs.ts'
-import type { Messages } from './messages.ts'
+import type { Messages } from '../messages.ts'
 
 interface PreferredHostsContext {
   readonly node: string

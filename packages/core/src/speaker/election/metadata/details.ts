@@ -8,8 +8,8 @@
 //   {"without": name, "role"}  an unusable interface
 import type { NodeConditions, SpeakerRole } from '@carillon/model'
 import { isRecord } from '@carillon/runtime/unstable'
-import type { ElectionConfig } from '../election-config.ts'
-import { digestOfItems } from '../item-sum.ts'
+import type { ElectionConfig } from '../../inputs/election-config/election-config.ts'
+import { digestOfItems } from '../../inputs/election-config/item-sum.ts'
 
 const layer2Roles: readonly SpeakerRole[] = ['ipv4', 'ipv6']
 

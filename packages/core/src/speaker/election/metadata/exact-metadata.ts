@@ -9,7 +9,7 @@ import {
   withHealthRanges,
 } from '../../inputs/eligibility/health-ranges.ts'
 import { detailsTimeoutMs } from '../../timeouts.ts'
-import type { ElectionConfig } from '../election-config.ts'
+import type { ElectionConfig } from '../../inputs/election-config/election-config.ts'
 import { readDetails } from './details.ts'
 import { lacksReasons } from './fit-metadata.ts'
 import { unpackRanges } from './packed-ranges.ts'

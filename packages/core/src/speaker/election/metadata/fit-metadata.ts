@@ -6,7 +6,7 @@ import {
   joinHealthRanges,
   withHealthRanges,
 } from '../../inputs/eligibility/health-ranges.ts'
-import type { ElectionConfig } from '../election-config.ts'
+import type { ElectionConfig } from '../../inputs/election-config/election-config.ts'
 import { writeDetails } from './details.ts'
 import { packRanges } from './packed-ranges.ts'
 

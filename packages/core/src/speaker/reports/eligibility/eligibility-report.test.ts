@@ -11,7 +11,7 @@ import {
   peer,
 } from '../../../../../model/src/test-support/plan-fixtures.ts'
 import { Peers } from '../../inputs/peers.ts'
-import { operatorMessages } from '../messages.ts'
+import { operatorMessages } from '../../messages.ts'
 import { EligibilityReport } from './eligibility-report.ts'
 
 const able: NodeConditions = { unable: {}, without: {} }

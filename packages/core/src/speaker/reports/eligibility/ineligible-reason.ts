@@ -3,7 +3,7 @@ import { dutyOf, everyAddress, isGeneratedPool } from '@carillon/model/unstable'
 import type { Link } from '@carillon/runtime'
 import { listed } from '@carillon/runtime/unstable'
 import { isolatedReasonPrefix } from '../../inputs/rejoin/policy.ts'
-import type { Messages } from '../messages.ts'
+import type { Messages } from '../../messages.ts'
 import { formatRange } from './format-range.ts'
 import { type NodeRoles, unusableAds } from './node-roles.ts'
 

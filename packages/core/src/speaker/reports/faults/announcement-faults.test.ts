@@ -4,7 +4,7 @@ import { FakeClock } from '@carillon/runtime/testing'
 import { expect, it } from 'vitest'
 import { assigned, inputs, service } from '../../../../../model/src/test-support/plan-fixtures.ts'
 import { loneFaults } from '../../../test-support/lone-faults.ts'
-import { operatorMessages } from '../messages.ts'
+import { operatorMessages } from '../../messages.ts'
 import { AnnouncementFaults } from './announcement-faults.ts'
 
 const advertisement = (address: string, ...services: readonly string[]): Advertisement => ({

@@ -2,7 +2,7 @@ import type { AddressConflict, Advertisement, AnnouncementStatus, Plan } from '@
 import type { Clock, Membership } from '@carillon/runtime'
 import { Debounce, Timers } from '@carillon/runtime/unstable'
 import { addressesBehind } from '../../announcers/announcement.ts'
-import type { Messages } from '../messages.ts'
+import type { Messages } from '../../messages.ts'
 import type { ConflictDiagnoser } from './conflict-diagnoser.ts'
 import type { Faults } from './faults.ts'
 

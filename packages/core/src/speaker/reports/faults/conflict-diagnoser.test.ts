@@ -1,7 +1,7 @@
 import type { Member } from '@carillon/runtime'
 import { MemoryMembership, settle } from '@carillon/runtime/testing'
 import { describe, expect, it } from 'vitest'
-import { operatorMessages } from '../messages.ts'
+import { operatorMessages } from '../../messages.ts'
 import { ConflictDiagnoser } from './conflict-diagnoser.ts'
 
 const vip = '192.168.1.240'

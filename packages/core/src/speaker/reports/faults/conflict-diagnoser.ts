@@ -2,8 +2,8 @@ import type { AddressAnswer, AddressConflict, AddressQuery } from '@carillon/mod
 import { hostOf } from '@carillon/model/unstable'
 import { canonicalAddress, type Membership, type Neighbour } from '@carillon/runtime'
 import { uniqueNodeIpAdvice } from '../eligibility/ineligible-reason.ts'
-import type { Messages } from '../messages.ts'
-import type { AddressFault } from './fault-message.ts'
+import type { Messages } from '../../messages.ts'
+import type { AddressFault } from '../../fault-message.ts'
 
 interface ConflictDiagnoserContext {
   readonly node: string

@@ -3,7 +3,7 @@ import { FakeClock } from '@carillon/runtime/testing'
 import { EventEmitter } from 'eventemitter3'
 import { expect, it } from 'vitest'
 import { loneFaults } from '../../../test-support/lone-faults.ts'
-import { operatorMessages } from '../messages.ts'
+import { operatorMessages } from '../../messages.ts'
 import { AnnouncementFaults } from './announcement-faults.ts'
 
 it('ignores a conflict just after a membership change, and reports it if it persists', async () => {

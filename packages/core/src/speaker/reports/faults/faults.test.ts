@@ -2,7 +2,7 @@ import type { Membership } from '@carillon/runtime'
 import { FakeClock, RecordingMetrics } from '@carillon/runtime/testing'
 import { expect, it } from 'vitest'
 import { MemoryGossip } from '../../../test-support/memory-gossip.ts'
-import { type AddressFault, encodeFaults, faultReport, readFaults } from './fault-message.ts'
+import { type AddressFault, encodeFaults, faultReport, readFaults } from '../../fault-message.ts'
 import { Faults } from './faults.ts'
 
 type Found = Omit<AddressFault, 'foundBy' | 'since'>

@@ -2,7 +2,7 @@ import type { Clock, Gauge, Member, Membership, Metrics } from '@carillon/runtim
 import { compareText, Debounce, sameList, type UnknownRecord } from '@carillon/runtime/unstable'
 import { type Delivered, type Outgoing, PeerDelivery } from '../../../peer-delivery.ts'
 import { SpeakerMessages } from '../../../speaker-messages.ts'
-import type { SpeakerEvent } from '../history.ts'
+import type { SpeakerEvent } from '../../speaker-event.ts'
 import {
   type AddressFault,
   encodeFaults,
@@ -12,7 +12,7 @@ import {
   faultReport,
   readFaults,
   truncateFaultText,
-} from './fault-message.ts'
+} from '../../fault-message.ts'
 
 /** Options of `Faults`. */
 export interface FaultsOptions {

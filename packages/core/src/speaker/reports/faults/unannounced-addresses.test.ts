@@ -14,7 +14,7 @@ import {
   service,
 } from '../../../../../model/src/test-support/plan-fixtures.ts'
 import { MemoryGossip } from '../../../test-support/memory-gossip.ts'
-import { operatorMessages } from '../messages.ts'
+import { operatorMessages } from '../../messages.ts'
 import { Faults } from './faults.ts'
 import { UnannouncedAddresses } from './unannounced-addresses.ts'
 

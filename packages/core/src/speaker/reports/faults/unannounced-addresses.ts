@@ -2,7 +2,7 @@ import type { Plan, Unannounced } from '@carillon/model'
 import { describeUnannounced } from '@carillon/model/unstable'
 import type { Clock, Member, Membership } from '@carillon/runtime'
 import { Debounce } from '@carillon/runtime/unstable'
-import type { Messages } from '../messages.ts'
+import type { Messages } from '../../messages.ts'
 import type { Faults } from './faults.ts'
 
 export interface UnannouncedAddressesOptions {

@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest'
-import type { AddressFault } from '../faults/fault-message.ts'
+import type { AddressFault } from '../../fault-message.ts'
 import { type NodeFindings, type VipFindings, verdictOf } from './verdict.ts'
 
 const node = (name: string, fields: Partial<NodeFindings> = {}): NodeFindings => ({

@@ -1,6 +1,6 @@
 import { canonicalAddress } from '@carillon/runtime'
 import { isCount, isRecord, truncate, type UnknownRecord } from '@carillon/runtime/unstable'
-import { encodeMessage } from '../../../speaker-messages.ts'
+import { encodeMessage } from '../speaker-messages.ts'
 
 /** A reason why clients may be unable to reach an address. */
 export interface AddressFault {

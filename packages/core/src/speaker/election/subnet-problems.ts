@@ -3,7 +3,7 @@ import { hostOf, protocolVersions, segmentsOf } from '@carillon/model/unstable'
 import { isAliveMember, type Member } from '@carillon/runtime'
 import { listed } from '@carillon/runtime/unstable'
 import type { Peers } from '../inputs/peers.ts'
-import type { Messages } from './messages.ts'
+import type { Messages } from '../messages.ts'
 
 /** Maximum number of nodes, and of subnets, listed in the message. */
 const maxNodes = 8
