@@ -75,6 +75,8 @@ const testsOfSources = [
   'test/lab/closed-tunnel.test.ts',
   'test/lab/programs/both-families.ts',
 ]
+/** The folders of core/src/speaker, in the order in which data flows. A stage imports only earlier ones. */
+const speakerStages = ['inputs', 'election', 'announcers', 'reports']
 /** A wire/ folder imports only these files of `runtime`. */
 const wireFiles = ['address.ts', 'bytes.ts', 'errors.ts']
 
@@ -178,6 +180,8 @@ function checkImport(name, folder, file, { from, typeOnly, names }, declared) {
       report(file, `${from} leaves the package; import it by its name`)
     else if (wireRoot !== undefined && !isTest && !within(wireRoot, target))
       report(file, `${from} lies outside of wire/, which may depend only on bytes, addresses and errors`)
+    else if (!isTest && isLaterStage(target, file))
+      report(file, `${from} belongs to a later stage of the speaker; use an interface of speaker/feedback.ts`)
     return
   }
   if (from.startsWith('node:')) {
@@ -205,6 +209,19 @@ function checkImport(name, folder, file, { from, typeOnly, names }, declared) {
   } else if (wireRoot !== undefined && !isTest) report(file, `wire/ may not import ${from}`)
   if (!declared.includes(dependency) && !(isTest && rootDevDependencies.includes(dependency)))
     report(file, `${dependency} is not among the dependencies in packages/${name}/package.json`)
+}
+
+/**
+ * Whether both files belong to stages of the speaker, and the stage of `file` comes after that of `other`.
+ *
+ * @param {string} file
+ * @param {string} other
+ */
+function isLaterStage(file, other) {
+  /** @param {string} path */
+  const stageOf = path =>
+    speakerStages.findIndex(stage => within(at('packages/core/src/speaker', stage), path))
+  return stageOf(other) >= 0 && stageOf(file) > stageOf(other)
 }
 
 /**

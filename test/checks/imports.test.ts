@@ -98,3 +98,15 @@ test('reports each violation with its file', () => {
     expect(found.filter(line => line.startsWith(`${where}: `) && line.includes(complaint))).toHaveLength(1)
   }
 })
+
+test('a stage of the speaker imports only earlier stages and shared files', () => {
+  write('packages/core/package.json', '{}')
+  write('packages/core/tsconfig.json', '{}')
+  write('packages/core/src/speaker/speaker.ts', "import './reports/status.ts'")
+  write('packages/core/src/speaker/election/plan.ts', "import '../inputs/peers.ts'\nimport '../feedback.ts'")
+  write(
+    'packages/core/src/speaker/inputs/links/link.ts',
+    "import type { Plan } from '../../election/plan.ts'",
+  )
+  expect(violations()).toEqual([expect.stringMatching(/link\.ts: .*plan\.ts belongs to a later stage/)])
+})

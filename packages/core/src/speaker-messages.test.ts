@@ -2,8 +2,8 @@ import type { UnknownRecord } from '@carillon/runtime/unstable'
 import fc from 'fast-check'
 import { expect, it } from 'vitest'
 import { readElectionConfigMessage } from './speaker/election/election-config-message.ts'
-import { readMonitorMessage } from './speaker/inputs/owner-checks/monitor-message.ts'
 import { readFaults } from './speaker/fault-message.ts'
+import { readMonitorMessage } from './speaker/inputs/owner-checks/monitor-message.ts'
 import { encodeMessage, topics as limits, SpeakerMessages, type Topic } from './speaker-messages.ts'
 
 const topics = Object.keys(limits) as Topic[]

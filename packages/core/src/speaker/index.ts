@@ -31,11 +31,10 @@ export type {
 } from './announcers/announcer-definition.ts'
 export { defineAnnouncer } from './announcers/define-announcer.ts'
 export type { Delivery } from './announcers/delivery.ts'
+export type { AddressFault } from './fault-message.ts'
 export type { SpeakerEvents, SpeakerOptions } from './options.ts'
 export type { IneligibleReason } from './reports/eligibility/ineligible-reason.ts'
-export type { AddressFault } from './fault-message.ts'
 export { Faults, type FaultsOptions } from './reports/faults/faults.ts'
-export type { SpeakerEvent } from './speaker-event.ts'
 export { PoolGauges } from './reports/pool-gauges.ts'
 export type {
   AnnouncerStatus,
@@ -50,3 +49,4 @@ export type {
   SpeakerStatus,
 } from './reports/status.ts'
 export { Speaker } from './speaker.ts'
+export type { SpeakerEvent } from './speaker-event.ts'

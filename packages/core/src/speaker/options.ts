@@ -6,9 +6,9 @@ import type { Source } from '../source/source.ts'
 import type { ClaimSettings } from './announcers/claim-order.ts'
 import type { Delivery } from './announcers/delivery.ts'
 import type { LeasedVips } from './leased-vips.ts'
-import type { SpeakerEvent } from './speaker-event.ts'
 import type { Messages } from './messages.ts'
 import type { ImpliedLayer2 } from './reports/outcomes/routed-only.ts'
+import type { SpeakerEvent } from './speaker-event.ts'
 
 /** Options of a `Speaker`. */
 export interface SpeakerOptions {

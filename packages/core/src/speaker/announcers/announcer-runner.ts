@@ -11,7 +11,7 @@ import type {
   SessionStatus,
   StandbyAddress,
 } from '@carillon/model'
-import { answersLocally, type StatusLookup } from '@carillon/model/unstable'
+import type { StatusLookup } from '@carillon/model/unstable'
 import { type CarillonError, type Clock, familyOf, type Logger } from '@carillon/runtime'
 import { backOffMs, retryBackOff, sortedIndexOf } from '@carillon/runtime/unstable'
 import type { SpeakerEvent } from '../speaker-event.ts'
@@ -284,13 +284,3 @@ export class AnnouncerRunner implements AsyncDisposable {
     await this.announcer[Symbol.asyncDispose]()
   }
 }
-
-/** Returns the running announcer that answers ARP or NDP for this address. */
-export const layer2Runner = (
-  runners: readonly AnnouncerRunner[],
-  address: string,
-): AnnouncerRunner | undefined =>
-  runners.find(
-    ({ started, announcer }) =>
-      started && answersLocally(announcer) && announcer.families.includes(familyOf(address)),
-  )

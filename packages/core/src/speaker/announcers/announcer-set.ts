@@ -18,9 +18,9 @@ import {
   roleOf,
 } from '@carillon/model/unstable'
 import { diffLists, within } from '@carillon/runtime/unstable'
+import type { FailoverProgress } from '../feedback.ts'
 import type { AnnouncePolicy } from '../inputs/rejoin/policy.ts'
 import type { SpeakerOptions } from '../options.ts'
-import type { FailoverLog } from '../reports/failover-log.ts'
 import type { SpeakerEvent } from '../speaker-event.ts'
 import { AcceptanceGate } from './acceptance-gate.ts'
 import { addressesBehind, withoutHostPrefix } from './announcement.ts'
@@ -34,7 +34,7 @@ import { hasRoutes, RouteDrain } from './route-drain.ts'
 
 /** Dependencies of `AnnouncerSet` besides the speaker's options. */
 interface AnnouncerSetContext {
-  readonly failoverLog: FailoverLog
+  readonly failoverLog: FailoverProgress
   readonly report: (event: Omit<SpeakerEvent, 'at'>) => void
   /** Called with the VIPs whose desired advertisements or states have changed. */
   readonly changed: (addresses: readonly string[]) => void

@@ -4,8 +4,8 @@ import { describe, expect, it } from 'vitest'
 import { ad } from '../../../../model/src/test-support/plan-fixtures.ts'
 import { type ElectionConfig, readElectionConfig } from '../inputs/election-config/election-config.ts'
 import { ElectionConfigWriter } from '../inputs/election-config/election-config-writer.ts'
-import { ElectionConfigs } from './election-configs.ts'
 import { digestOfItems } from '../inputs/election-config/item-sum.ts'
+import { ElectionConfigs } from './election-configs.ts'
 
 const configOf = (name: string): ElectionConfig =>
   new ElectionConfigWriter().write({

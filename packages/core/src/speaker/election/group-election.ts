@@ -8,7 +8,11 @@ import {
 } from '@carillon/model'
 import { Engine, ResourceCompiler, type VipSpecs } from '@carillon/model/unstable'
 import type { Winner } from '@carillon/runtime'
-import { type ElectionConfig, type ElectionConfigInputs, readElectionConfig } from '../inputs/election-config/election-config.ts'
+import {
+  type ElectionConfig,
+  type ElectionConfigInputs,
+  readElectionConfig,
+} from '../inputs/election-config/election-config.ts'
 
 /** The election inputs that all nodes share, regardless of their election config, and the resources and specifications of this node. */
 export interface ElectionContext

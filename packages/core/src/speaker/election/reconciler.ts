@@ -1,8 +1,7 @@
 import { channel } from 'node:diagnostics_channel'
 import type { ClassOptions, NodeConditions, Plan, PlanInputs, Problem, StandbyAddress } from '@carillon/model'
 import { Engine, type EngineInputs, isStandingBy, protocolVersions, roleOf } from '@carillon/model/unstable'
-import type { AnnouncerRunner } from '../announcers/announcer-runner.ts'
-import type { HeldVips } from '../announcers/held-vips.ts'
+import type { AnnouncerView, HeldVipsView } from '../feedback.ts'
 import { ConfigRollout } from '../inputs/config-rollout.ts'
 import type { NodeLiveness } from '../inputs/eligibility/alive-nodes.ts'
 import type { AppliedPlan } from '../inputs/eligibility/last-healthy-owner.ts'
@@ -15,16 +14,16 @@ import type { Peers } from '../inputs/peers.ts'
 import { isUnconfirmedPeer, type Rejoin } from '../inputs/rejoin/rejoin.ts'
 import type { RouteRanks } from '../inputs/route-ranks.ts'
 import type { Vips } from '../inputs/vip-inputs.ts'
+import type { Messages } from '../messages.ts'
 import type { SpeakerOptions } from '../options.ts'
 import type { SpeakerEvent } from '../speaker-event.ts'
-import type { Messages } from '../messages.ts'
-import { subnetProblems } from './subnet-problems.ts'
 import { EarlyOwners } from './early-owners.ts'
 import type { ElectionContext } from './group-election.ts'
 import { MetadataExchange } from './metadata-exchange.ts'
 import type { OutdatedList } from './newest-list.ts'
 import { SharedFlag, spreadFlag, stickyFlag, vrrpFlag } from './shared-flag.ts'
 import { StickyOwners } from './sticky-owners.ts'
+import { subnetProblems } from './subnet-problems.ts'
 import { UnreportedChecks } from './unreported-checks.ts'
 
 /** Dependencies of `Reconciler` besides the speaker's options. */
@@ -32,7 +31,7 @@ interface ReconcilerContext {
   /** See `NodeMetadata.run`. */
   readonly run: string
   readonly classes: ClassOptions
-  readonly runners: readonly AnnouncerRunner[]
+  readonly runners: readonly AnnouncerView[]
   readonly peers: Peers
   readonly ranks?: Pick<RouteRanks, 'own'> | undefined
   readonly rejoin: Rejoin
@@ -88,7 +87,7 @@ export class Reconciler implements Disposable {
   /** False while the plan lacks outdated or unreported addresses. */
   #isPlanComplete = true
   /** Undefined until a plan has been applied. */
-  #heldVips: HeldVips | undefined
+  #heldVips: HeldVipsView | undefined
   #outdated: OutdatedList | undefined
   #rivals: AppliedPlan['rivals']
   #divergentNodes = noNames
@@ -359,7 +358,7 @@ export class Reconciler implements Disposable {
   }
 
   /** Call once the announcers have the plan. With sticky ownership, this claims the addresses that this node holds. */
-  applied(plan: Plan, vips: HeldVips): void {
+  applied(plan: Plan, vips: HeldVipsView): void {
     this.#stickyOwners?.update(plan, vips)
     // The first plan has had no such call, because the warm-up plans before it are never applied.
     if (!this.#heldVips) this.#health.elected({ plan, vips, rivals: this.#rivals })

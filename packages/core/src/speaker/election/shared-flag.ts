@@ -3,8 +3,8 @@ import { protocolVersions } from '@carillon/model/unstable'
 import type { Clock, Logger, Membership } from '@carillon/runtime'
 import { Debounce, listed } from '@carillon/runtime/unstable'
 import type { Peers } from '../inputs/peers.ts'
-import type { SpeakerEvent } from '../speaker-event.ts'
 import type { Messages } from '../messages.ts'
+import type { SpeakerEvent } from '../speaker-event.ts'
 import { rolloutMs } from '../timeouts.ts'
 
 /** An option that changes the election, and so takes effect only if all speakers have it. */

@@ -4,7 +4,7 @@ import { Debounce, sameList } from '@carillon/runtime/unstable'
 import { type ClusterChannel, clusterChannel } from '../../cluster-channel.ts'
 import type { Blackboard } from '../../deprecated.ts'
 import { type Outgoing, PeerDelivery } from '../../peer-delivery.ts'
-import type { HeldVips } from '../announcers/held-vips.ts'
+import type { HeldVipsView } from '../feedback.ts'
 import type { UplinkMonitor } from '../inputs/links/uplink-monitor.ts'
 import type { Rejoin } from '../inputs/rejoin/rejoin.ts'
 import { challengeMs, defenceMs, settleMs } from '../timeouts.ts'
@@ -31,7 +31,7 @@ interface StickyOwnersContext {
   readonly changed: () => void
 }
 
-type Vips = Pick<HeldVips, 'withheld' | 'states'>
+type Vips = Pick<HeldVipsView, 'withheld' | 'states'>
 
 /** Maximum number of claims per broadcast, which must fit into a gossip packet. */
 const maxClaims = 12

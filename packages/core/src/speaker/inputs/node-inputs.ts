@@ -1,6 +1,6 @@
 import type { Plan } from '@carillon/model'
 import type { Link, Links } from '@carillon/runtime'
-import type { AnnouncerSet } from '../announcers/announcer-set.ts'
+import type { AnnouncersView } from '../feedback.ts'
 import type { SpeakerOptions } from '../options.ts'
 import type { SpeakerEvent } from '../speaker-event.ts'
 import { AliveNodes } from './eligibility/alive-nodes.ts'
@@ -12,7 +12,7 @@ import { HostPrefixes } from './prefixes/host-prefixes.ts'
 import { Rejoin } from './rejoin/rejoin.ts'
 
 interface NodeInputsContext {
-  readonly announcers: AnnouncerSet
+  readonly announcers: AnnouncersView
   readonly plan: () => Plan | undefined
   readonly report: (event: Omit<SpeakerEvent, 'at'>) => void
   /** Repeats the announcements, hooks and events for these VIPs, or for all, because a peer may have announced them. */

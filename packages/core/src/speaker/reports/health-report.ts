@@ -2,8 +2,8 @@ import type { NodeFacts, Plan } from '@carillon/model'
 import { SegmentIndex, segmentsOf } from '@carillon/model/unstable'
 import type { Counter, Gauge, Labels, Metrics } from '@carillon/runtime'
 import { listed, sameList } from '@carillon/runtime/unstable'
-import { formatRange } from './eligibility/format-range.ts'
 import type { SpeakerEvent } from '../speaker-event.ts'
+import { formatRange } from './eligibility/format-range.ts'
 
 /** Address ranges (`a-b`) whose health check fails, each with the result of the check, which may be empty. */
 type Failures = ReadonlyMap<string, string>

@@ -1,8 +1,8 @@
 import type { EventEmitter } from 'eventemitter3'
 import type { SpeakerEvents, SpeakerOptions } from '../options.ts'
+import type { SpeakerEvent } from '../speaker-event.ts'
 import { FailoverLog } from './failover-log.ts'
 import { FailoverMetrics } from './failover-metrics.ts'
-import type { SpeakerEvent } from '../speaker-event.ts'
 import { History } from './history.ts'
 import { mergeMoves } from './merged-moves.ts'
 

@@ -2,6 +2,7 @@ import type { NodeConditions, NodeMetadata } from '@carillon/model'
 import { protocolVersions } from '@carillon/model/unstable'
 import type { Clock } from '@carillon/runtime'
 import { Debounce, sameList } from '@carillon/runtime/unstable'
+import type { ElectionConfig } from '../../inputs/election-config/election-config.ts'
 import {
   type HealthRange,
   healthRangesOf,
@@ -9,7 +10,6 @@ import {
   withHealthRanges,
 } from '../../inputs/eligibility/health-ranges.ts'
 import { detailsTimeoutMs } from '../../timeouts.ts'
-import type { ElectionConfig } from '../../inputs/election-config/election-config.ts'
 import { readDetails } from './details.ts'
 import { lacksReasons } from './fit-metadata.ts'
 import { unpackRanges } from './packed-ranges.ts'

@@ -1,12 +1,12 @@
 import { decodeNodeMetadata, encodeNodeMetadata, type NodeMetadata } from '@carillon/model'
 import { sameSet } from '@carillon/runtime/unstable'
+import type { ElectionConfig } from '../../inputs/election-config/election-config.ts'
 import {
   type HealthRange,
   healthRangesOf,
   joinHealthRanges,
   withHealthRanges,
 } from '../../inputs/eligibility/health-ranges.ts'
-import type { ElectionConfig } from '../../inputs/election-config/election-config.ts'
 import { writeDetails } from './details.ts'
 import { packRanges } from './packed-ranges.ts'
 

@@ -1,13 +1,13 @@
 import type { Plan } from '@carillon/model'
 import { HealthCheckFailures, type VipSpecs } from '@carillon/model/unstable'
 import type { Winner } from '@carillon/runtime'
-import type { HeldVips } from '../../announcers/held-vips.ts'
+import type { HeldVipsView } from '../../feedback.ts'
 import type { Failure, Failures } from './unhealthy-addresses.ts'
 
 /** A plan that the announcers have applied. */
 export interface AppliedPlan {
   readonly plan: Plan
-  readonly vips: Pick<HeldVips, 'withholds'>
+  readonly vips: Pick<HeldVipsView, 'withholds'>
   /** For each address, the best of the nodes with another election config. They are no candidates of this plan. */
   readonly rivals: ReadonlyMap<string, Winner> | undefined
 }

@@ -9,13 +9,13 @@ import {
   type Network,
 } from '@carillon/runtime'
 import { localAddressFor } from '@carillon/runtime/unstable'
-import { type AnnouncerRunner, layer2Runner } from '../../announcers/announcer-runner.ts'
+import { type AnnouncerView, layer2Runner } from '../../feedback.ts'
 import { KnownMembers } from '../known-members.ts'
 
 interface LinkProberContext {
   readonly network: Network
   readonly membership: Membership | undefined
-  readonly runners: readonly AnnouncerRunner[]
+  readonly runners: readonly AnnouncerView[]
   readonly links: () => readonly Link[]
   /** A VIP is answered by a member, so it is no neighbour. */
   readonly isVip?: (address: string) => boolean

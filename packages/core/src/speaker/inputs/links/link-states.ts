@@ -2,7 +2,7 @@ import { type Plan, rangesHave } from '@carillon/model'
 import { segmentsOf } from '@carillon/model/unstable'
 import type { Clock } from '@carillon/runtime'
 import { backOffMs } from '@carillon/runtime/unstable'
-import type { HeldVips } from '../../announcers/held-vips.ts'
+import type { HeldVipsView } from '../../feedback.ts'
 import { flapBackOff, groupTakeoverMs, linkPollMs, settleMs } from '../../timeouts.ts'
 import type { Peers } from '../peers.ts'
 import type { Rejoin } from '../rejoin/rejoin.ts'
@@ -25,7 +25,7 @@ interface LinkStatesContext {
   readonly prober: LinkProber
   readonly peers: Peers
   readonly rejoin: Pick<Rejoin, 'policy'>
-  readonly vips: Pick<HeldVips, 'states'>
+  readonly vips: Pick<HeldVipsView, 'states'>
   /** Called when `bySubnet` has changed. */
   readonly changed: () => void
 }

@@ -1,24 +1,22 @@
 import { type Plan, rangesHave } from '@carillon/model'
 import { segmentsOf } from '@carillon/model/unstable'
 import { isAliveMember, type Link, type Member } from '@carillon/runtime'
-import { type AnnouncerRunner, layer2Runner } from '../../announcers/announcer-runner.ts'
+import { type AnnouncerView, type Diagnoser, type FaultList, layer2Runner } from '../../feedback.ts'
 import type { SpeakerOptions } from '../../options.ts'
-import type { ConflictDiagnoser } from '../../reports/faults/conflict-diagnoser.ts'
 import { LinkProber } from '../links/link-prober.ts'
 import { NeighbourVote } from './neighbour-vote.ts'
-import type { FaultList } from './owner-faults.ts'
 import { OwnerMonitor } from './owner-monitor.ts'
 import type { OwnerResponder } from './owner-responder.ts'
 
 interface OwnerMonitorContext {
-  readonly runners: readonly AnnouncerRunner[]
+  readonly runners: readonly AnnouncerView[]
   /** Whether a member runs Carillon, and so reads speaker messages. MetalLB speakers do not. */
   readonly isReader: (member: Member) => boolean
   readonly plan: () => Plan | undefined
   readonly links: () => readonly Link[]
   readonly responder: OwnerResponder
   readonly faults: FaultList
-  readonly diagnoser: Pick<ConflictDiagnoser, 'diagnose'>
+  readonly diagnoser: Diagnoser
 }
 
 /** Creates the `OwnerMonitor` of a speaker. Returns undefined if `checkOwners` is off or peers cannot be messaged. */

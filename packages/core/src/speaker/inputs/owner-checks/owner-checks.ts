@@ -1,23 +1,20 @@
 import type { Plan, StandbyAddress } from '@carillon/model'
 import type { Link } from '@carillon/runtime'
-import type { AnnouncerRunner } from '../../announcers/announcer-runner.ts'
+import type { AnnouncerView, Diagnoser, FaultList, ReleaseNotices } from '../../feedback.ts'
 import type { SpeakerOptions } from '../../options.ts'
-import type { ConflictDiagnoser } from '../../reports/faults/conflict-diagnoser.ts'
-import type { PeerReleases } from '../../reports/faults/peer-releases.ts'
 import type { Peers } from '../peers.ts'
 import { createOwnerMonitor } from './create-owner-monitor.ts'
-import type { FaultList } from './owner-faults.ts'
 import type { OwnerMonitor } from './owner-monitor.ts'
 import { OwnerResponder } from './owner-responder.ts'
 
 interface OwnerChecksContext {
-  readonly runners: readonly AnnouncerRunner[]
+  readonly runners: readonly AnnouncerView[]
   readonly links: () => readonly Link[]
   readonly peers: Peers
   readonly plan: () => Plan | undefined
   readonly faults: FaultList
-  readonly diagnoser: Pick<ConflictDiagnoser, 'diagnose'>
-  readonly releases: Pick<PeerReleases, 'events'>
+  readonly diagnoser: Diagnoser
+  readonly releases: ReleaseNotices
   /** False while this node is starting or shutting down. */
   readonly isRunning: () => boolean
   /** Called when `suppressed` has changed. */

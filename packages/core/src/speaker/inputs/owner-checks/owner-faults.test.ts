@@ -1,9 +1,9 @@
 import { FakeClock } from '@carillon/runtime/testing'
 import { expect, it } from 'vitest'
 import { loneFaults } from '../../../test-support/lone-faults.ts'
+import { operatorMessages } from '../../messages.ts'
 import { AnnouncementFaults } from '../../reports/faults/announcement-faults.ts'
 import { MisplacedAddresses } from '../../reports/faults/misplaced-addresses.ts'
-import { operatorMessages } from '../../messages.ts'
 import { OwnerFaults } from './owner-faults.ts'
 
 const owned = { address: '192.0.2.1', owner: 'a' }

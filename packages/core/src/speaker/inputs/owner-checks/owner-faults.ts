@@ -1,17 +1,13 @@
 import { type Clock, familyOf } from '@carillon/runtime'
-import type { ConflictDiagnoser } from '../../reports/faults/conflict-diagnoser.ts'
-import type { Faults } from '../../reports/faults/faults.ts'
+import type { Diagnoser, FaultList } from '../../feedback.ts'
 import type { Path } from './monitored-owner.ts'
 import type { ProbeTarget } from './probe-schedule.ts'
-
-/** The part of `Faults` that detectors write to. */
-export type FaultList = Pick<Faults, 'report' | 'resolve'>
 
 interface OwnerFaultsContext {
   readonly node: string
   readonly clock: Clock
   readonly faults: FaultList
-  readonly diagnoser: Pick<ConflictDiagnoser, 'diagnose'>
+  readonly diagnoser: Diagnoser
 }
 
 /** An address for which the owner's replies do not arrive. */

@@ -1,12 +1,12 @@
 import type { AddressAnswer, AddressQuery, Advertisement, StandbyAddress } from '@carillon/model'
 import { type Clock, familyOf, type Membership } from '@carillon/runtime'
-import type { ConflictDiagnoser } from '../../reports/faults/conflict-diagnoser.ts'
+import type { Diagnoser, FaultList } from '../../feedback.ts'
 import { ArpProber, type ProbeResult } from './arp-prober.ts'
 import { IndirectProbers } from './indirect-probers.ts'
 import { MonitorChannel } from './monitor-channel.ts'
 import type { Received } from './monitor-message.ts'
 import { MonitoredOwner, type Path } from './monitored-owner.ts'
-import { type FaultList, OwnerFaults } from './owner-faults.ts'
+import { OwnerFaults } from './owner-faults.ts'
 import { ProbeSchedule, type ProbeTarget } from './probe-schedule.ts'
 
 export interface OwnerMonitorOptions {
@@ -29,7 +29,7 @@ export interface OwnerMonitorOptions {
   /** Called for an address that its owner claims to announce, although no reply of that owner has ever arrived. */
   readonly onNeverReplied?: (owner: string, address: string) => void
   readonly faults: FaultList
-  readonly diagnoser: Pick<ConflictDiagnoser, 'diagnose'>
+  readonly diagnoser: Diagnoser
 }
 
 type Interfaces = AddressQuery['interfaces']

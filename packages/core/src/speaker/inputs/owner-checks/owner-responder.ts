@@ -1,13 +1,13 @@
 import { numberToAddress, parseAddressEntry, rangeOf, rangesHave } from '@carillon/model'
 import { type Clock, familyOf, formatAddress, formatMac, type Link } from '@carillon/runtime'
-import { type AnnouncerRunner, layer2Runner } from '../../announcers/announcer-runner.ts'
+import { type AnnouncerView, layer2Runner } from '../../feedback.ts'
 import { type FailureReport, FailureReports } from './failure-reports.ts'
 import { maxListed, type Received } from './monitor-message.ts'
 import { SuppressedAddresses } from './suppressed-addresses.ts'
 
 export interface OwnerResponderOptions {
   readonly clock: Clock
-  readonly runners: readonly AnnouncerRunner[]
+  readonly runners: readonly AnnouncerView[]
   readonly links: () => readonly Link[]
   /** False while this node is starting, shutting down, paused or isolated. Missing replies are expected then. */
   readonly isSettled: () => boolean

@@ -1,9 +1,9 @@
 import type { AddressAnswer, AddressConflict, AddressQuery } from '@carillon/model'
 import { hostOf } from '@carillon/model/unstable'
 import { canonicalAddress, type Membership, type Neighbour } from '@carillon/runtime'
-import { uniqueNodeIpAdvice } from '../eligibility/ineligible-reason.ts'
+import type { ConflictDiagnosis } from '../../feedback.ts'
 import type { Messages } from '../../messages.ts'
-import type { AddressFault } from '../../fault-message.ts'
+import { uniqueNodeIpAdvice } from '../eligibility/ineligible-reason.ts'
 
 interface ConflictDiagnoserContext {
   readonly node: string
@@ -16,9 +16,6 @@ interface ConflictDiagnoserContext {
   /** Returns the kernel's neighbour table. */
   readonly neighbours?: () => Promise<readonly Neighbour[] | undefined>
 }
-
-/** The fields of a conflict fault that describe the other device. */
-export type ConflictDiagnosis = Pick<AddressFault, 'on' | 'leftTo' | 'message' | 'advice'>
 
 type Host = readonly [name: string, at: string]
 

@@ -2,7 +2,6 @@ import type { Clock, Gauge, Member, Membership, Metrics } from '@carillon/runtim
 import { compareText, Debounce, sameList, type UnknownRecord } from '@carillon/runtime/unstable'
 import { type Delivered, type Outgoing, PeerDelivery } from '../../../peer-delivery.ts'
 import { SpeakerMessages } from '../../../speaker-messages.ts'
-import type { SpeakerEvent } from '../../speaker-event.ts'
 import {
   type AddressFault,
   encodeFaults,
@@ -13,6 +12,8 @@ import {
   readFaults,
   truncateFaultText,
 } from '../../fault-message.ts'
+import type { DetectedFault } from '../../feedback.ts'
+import type { SpeakerEvent } from '../../speaker-event.ts'
 
 /** Options of `Faults`. */
 export interface FaultsOptions {
@@ -48,8 +49,6 @@ interface EncodedReport {
 
 /** Maximum number of history events per batch. */
 const maxEvents = 10
-
-type DetectedFault = Omit<AddressFault, 'foundBy' | 'since'>
 
 /** The history event for each fault code. Local announcers record their own failures and conflicts. */
 const eventTypes = {

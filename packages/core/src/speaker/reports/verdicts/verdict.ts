@@ -1,6 +1,6 @@
 import type { Unannounced } from '@carillon/model'
-import { isDeclined, type LeasedVips, missingVotersAdvice } from '../../leased-vips.ts'
 import type { AddressFault } from '../../fault-message.ts'
+import { isDeclined, type LeasedVips, missingVotersAdvice } from '../../leased-vips.ts'
 import type { Outcome } from '../outcomes/outcome.ts'
 
 /** What clients get from a VIP, as far as one node can tell from the reports of all nodes. */
