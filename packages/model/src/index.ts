@@ -64,13 +64,9 @@ export {
 export type { AddressPlan, Layer2Advertisement } from './ownership/layer2/address-plan.ts'
 export type { Interfaces } from './ownership/layer2/intent.ts'
 export type { PreferredOwner } from './ownership/layer2/preferred-owner.ts'
-export {
-  decodeNodeMetadata,
-  encodeNodeMetadata,
-  type NodeConditions,
-  type NodeMetadata,
-  type SpeakerRole,
-} from './ownership/node-metadata.ts'
+export { decodeNodeMetadata, encodeNodeMetadata } from './ownership/metadata-format.ts'
+export type { NodeConditions, SpeakerRole } from './ownership/node-conditions.ts'
+export type { NodeMetadata } from './ownership/node-metadata.ts'
 export { Placement } from './ownership/placement.ts'
 export {
   type BgpAnnouncement,

@@ -1,7 +1,7 @@
 import { changedKeys } from '@carillon/runtime/unstable'
 import type { LabelMap } from '../config/config.ts'
 import type { Node } from '../resources/index.ts'
-import { conditionsForVersion, type NodeConditions, sameInability } from './node-metadata.ts'
+import { conditionsForVersion, type NodeConditions, sameInability } from './node-conditions.ts'
 import { latestProtocolVersion, protocolVersions } from './protocol-version.ts'
 
 /** The facts about a node that plans depend on. Unchanged nodes keep their identity between clusters. */

@@ -1,6 +1,7 @@
 import fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
-import { decodeNodeMetadata, encodeNodeMetadata, type NodeMetadata } from './node-metadata.ts'
+import { decodeNodeMetadata, encodeNodeMetadata } from './metadata-format.ts'
+import type { NodeMetadata } from './node-metadata.ts'
 import { latestProtocolVersion } from './protocol-version.ts'
 
 const text = (value: string): Uint8Array => new TextEncoder().encode(value)

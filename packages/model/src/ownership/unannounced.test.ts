@@ -12,7 +12,7 @@ import {
   service,
   slice,
 } from '../test-support/plan-fixtures.ts'
-import type { NodeConditions } from './node-metadata.ts'
+import type { NodeConditions } from './node-conditions.ts'
 import { plan } from './planner.ts'
 import { whyUnannounced } from './unannounced.ts'
 

@@ -1,5 +1,5 @@
 import type { Cluster, NodeFacts } from '../cluster.ts'
-import type { NodeConditions } from '../node-metadata.ts'
+import type { NodeConditions } from '../node-conditions.ts'
 import { SegmentIndex } from '../segment-index.ts'
 import { type BgpIntent, bgpIneligibleReason, prefixesWith } from './intent.ts'
 

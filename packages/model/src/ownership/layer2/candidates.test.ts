@@ -1,7 +1,7 @@
 import fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
 import { ad, assigned, config, four, inputs, node, service, slice } from '../../test-support/plan-fixtures.ts'
-import type { NodeConditions } from '../node-metadata.ts'
+import type { NodeConditions } from '../node-conditions.ts'
 import type { PlanInputs } from '../plan-inputs.ts'
 import { Planner, plan } from '../planner.ts'
 

@@ -1,6 +1,6 @@
 import type { Family } from '@carillon/runtime'
 import { isEligible, type NodeFacts } from '../cluster.ts'
-import { dutyOf } from '../node-metadata.ts'
+import { dutyOf } from '../node-conditions.ts'
 import type { ElectionScope } from './election-scope.ts'
 import type { Layer2Ad } from './node-matcher.ts'
 import type { AddressSubnets } from './subnet-index.ts'

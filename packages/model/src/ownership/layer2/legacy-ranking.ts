@@ -1,7 +1,7 @@
 // The ranking before `protocolVersions.rankingTable`. Older speakers compute the same scores, so this file must not change.
 import type { Family } from '@carillon/runtime'
 import type { NodeFacts } from '../cluster.ts'
-import { dutyOf, type NodeConditions } from '../node-metadata.ts'
+import { dutyOf, type NodeConditions } from '../node-conditions.ts'
 import type { ElectionScope } from './election-scope.ts'
 import { preferenceOf } from './node-matcher.ts'
 import type { AddressSubnets } from './subnet-index.ts'

@@ -1,5 +1,5 @@
 import type { NodeFacts } from '../cluster.ts'
-import { dutyOf, everyAddress, type NodeConditions } from '../node-metadata.ts'
+import { dutyOf, everyAddress, type NodeConditions } from '../node-conditions.ts'
 import type { ElectionScope } from './election-scope.ts'
 
 /** What a node's conditions say about one address. */

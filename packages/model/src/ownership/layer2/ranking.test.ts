@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest'
 import { ad, assigned, config, inputs } from '../../test-support/plan-fixtures.ts'
-import { everyAddress, type NodeConditions } from '../node-metadata.ts'
+import { everyAddress, type NodeConditions } from '../node-conditions.ts'
 import type { PlanInputs } from '../plan-inputs.ts'
 import { plan } from '../planner.ts'
 

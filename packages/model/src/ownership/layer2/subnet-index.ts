@@ -2,7 +2,7 @@ import { type Family, familyOf, formatAddress } from '@carillon/runtime'
 import { differingElements, sameSet } from '@carillon/runtime/unstable'
 import { numberToAddress } from '../../resources/ranges.ts'
 import type { Cluster } from '../cluster.ts'
-import type { NodeConditions } from '../node-metadata.ts'
+import type { NodeConditions } from '../node-conditions.ts'
 import { SegmentIndex } from '../segment-index.ts'
 import { segmentsOf } from '../segments.ts'
 

@@ -1,5 +1,5 @@
 import type { Cluster, NodeFacts } from '../cluster.ts'
-import { dutyOf, everyAddress } from '../node-metadata.ts'
+import { dutyOf, everyAddress } from '../node-conditions.ts'
 import { type CandidateSet, candidateSetOf } from './candidate-set.ts'
 import type { ElectionScope, SyncScope } from './election-scope.ts'
 import { canAnnounce } from './eligibility.ts'
