@@ -102,6 +102,7 @@ export class VipHooks implements Disposable {
     return [...this.#moves, ...this.#releases].flatMap(({ details }) => details.selector ?? [])
   }
 
+  /** The options that a move hook and a release hook have in common, and the faults that its failures become. */
   #optionsOf<Event extends { readonly address: string }>(
     kind: HookKind,
     notify: ((event: Event, signal: AbortSignal) => Promise<void>) & HookDetails,
@@ -110,6 +111,7 @@ export class VipHooks implements Disposable {
     const { node } = this.#speaker
     const { problem, setting = `--on-${kind}` } = notify
     const faults = new HookFaults(kind, problem, { node, clock, log, setting, faults: this.#speaker.faults })
+
     const tell: typeof notify = (event, signal) =>
       notify(
         this.#notifiers.perGroup ? { ...event, addresses: this.#groups.membersOf(event.address) } : event,
@@ -117,7 +119,7 @@ export class VipHooks implements Disposable {
       )
     const onResult = (address: string, failure?: string): void => {
       faults.onResult(address, failure)
-      // A release hook also cancels calls in the middle of its update.
+      // A release hook also reports cancelled calls, in the middle of its update. Its pending calls are known only afterwards.
       if (kind === 'release') queueMicrotask(() => this.#noteReleased(address))
     }
     const maxRetries = (): number | undefined => this.#notifiers.maxRetries
@@ -126,7 +128,7 @@ export class VipHooks implements Disposable {
 
   #startMove(notify: Notifiers['onMove'][number]): Running<MoveHook> {
     const { faults, options } = this.#optionsOf('move', notify)
-    const tell: MoveNotifier = (move, signal) => this.#claim(move, signal, options.tell)
+    const tell: MoveNotifier = (move, signal) => this.#callMoveHook(move, signal, options.tell)
     return {
       details: notify,
       faults,
@@ -134,12 +136,13 @@ export class VipHooks implements Disposable {
     }
   }
 
-  /** The call is on record before it begins, so that a crash cannot hide it from this host or from its peers. */
-  async #claim(move: Move, signal: AbortSignal, tell: MoveNotifier): Promise<void> {
+  /** Records the call before it begins, so that a crash cannot hide it from this host or from its peers. */
+  async #callMoveHook(move: Move, signal: AbortSignal, tell: MoveNotifier): Promise<void> {
     const { delivery } = this.#context
     const addresses = this.#groups.membersOf(move.address)
     if (delivery) for (const address of addresses) await delivery.settled(address, signal)
     if (signal.aborted) return
+
     const ends = addresses.map(address => this.#speaker.claims?.begin(address))
     const record = (): void =>
       this.#roles.set(move.address, { claimedAt: this.#context.clock.date().getTime() })
@@ -155,7 +158,8 @@ export class VipHooks implements Disposable {
 
   #startRelease(notify: Notifiers['onRelease'][number]): Running<ReleaseHook> {
     const { faults, options } = this.#optionsOf('release', notify)
-    // After the first plan, the hooks that ran until now have taken care of the earlier process.
+
+    // A hook that starts with the process releases what an earlier process left. One that a reload adds finds that done already.
     const unreleased = this.#plan ? [] : this.#roles.all().filter(({ needsRelease }) => needsRelease)
     const own = unreleased.filter(({ address, service }) =>
       selects(notify.selector ?? {}, { address, services: [service] }),
@@ -172,10 +176,11 @@ export class VipHooks implements Disposable {
     const addresses: Plan['addresses'] = this.#plan?.addresses ?? new Map()
     if (selector.address === undefined && selector.service === undefined) return { addresses }
     if (selector.address !== undefined && selector.service === undefined) {
-      // Each VIP may have hooks of its own, so a search would take quadratic time.
+      // A lookup, because each VIP may have hooks of its own, and a search for each would take quadratic time.
       const first = addresses.get(this.#groups.firstOf(selector.address))
       return { addresses: new Map(first ? [[first.address, first]] : []) }
     }
+
     const isSelected = (address: string): boolean =>
       selects(selector, this.#allAddresses.get(address) ?? { address, services: [] })
     return {
@@ -191,16 +196,20 @@ export class VipHooks implements Disposable {
     this.#plan = this.#notifiers.perGroup ? this.#reduce(plan) : plan
     const running = [...this.#moves, ...this.#releases]
     if (running.length === 0) return
+
     this.#noteHeld(this.#plan)
     for (const { details, hook, faults } of running) {
       const own = this.#planFor(details)
-      // The hook may belong to a VIP that has left the group. The other VIPs stay, and so does the role.
+      // The hook may belong to a VIP that has left the group. This host still holds the group, so no release is due.
       if (this.#notifiers.perGroup && hook instanceof ReleaseHook)
         hook.forget(address => this.#held.has(address))
       hook.update(own, this.#isWithheld)
+
+      // A hook that cannot run is a fault before its first call. One of its VIPs shows it.
       const [first] = own.addresses.keys()
       if (first !== undefined) faults.check(first)
     }
+
     for (const { address } of this.#roles.all()) this.#noteReleased(address)
   }
 
@@ -214,6 +223,7 @@ export class VipHooks implements Disposable {
     return reduced
   }
 
+  /** Records that each newly held VIP needs a release, which the next process makes up for after a crash. */
   #noteHeld({ addresses }: Pick<Plan, 'addresses'>): void {
     const held = new Set<string>()
     for (const { address, node, services } of addresses.values()) {
@@ -225,6 +235,7 @@ export class VipHooks implements Disposable {
     this.#held = held
   }
 
+  /** Clears that record, once this host no longer holds the VIP and no release hook has a call pending for it. */
   #noteReleased(address: string): void {
     const isOpen = this.#held.has(address) || this.#releases.some(({ hook }) => hook.isPending(address))
     if (isOpen || this.#state === 'stopped') return
@@ -245,6 +256,7 @@ export class VipHooks implements Disposable {
         details,
       )
     if (this.#state !== 'running') return () => {}
+
     const moves = notifiers.onMove.filter(isNew(this.#moves)).map(notify => this.#startMove(notify))
     const releases = notifiers.onRelease
       .filter(isNew(this.#releases))
@@ -254,6 +266,7 @@ export class VipHooks implements Disposable {
     this.#notifiers = { ...notifiers, perGroup: this.#notifiers.perGroup }
     this.#moves = [...this.#moves, ...moves]
     this.#releases = [...this.#releases, ...releases]
+
     return () => {
       const stop = ({ hook, faults }: Running<Disposable>): void => {
         hook[Symbol.dispose]()
@@ -275,12 +288,16 @@ export class VipHooks implements Disposable {
     const { clock, log } = this.#context
     this.#state = 'releasing'
     this.#held = new Set()
+
     const released = Promise.all(this.#releases.map(({ hook }) => hook.releaseAll()))
     const isInTime = await within(clock, releaseTimeoutMs, released)
     if (!isInTime)
       log.warn({ timeoutMs: releaseTimeoutMs }, 'the release hook did not succeed in time; stopping anyway')
-    for (const { address } of this.#plan && this.#releases.length > 0 ? this.#roles.all() : [])
-      this.#noteReleased(address)
+
+    // Without a plan or a release hook, nothing was released, and the records must stay for the next process.
+    if (this.#plan && this.#releases.length > 0)
+      for (const { address } of this.#roles.all()) this.#noteReleased(address)
+
     this.#state = 'stopped'
     for (const { hook } of this.#releases) hook[Symbol.dispose]()
     await this.#roles.saved

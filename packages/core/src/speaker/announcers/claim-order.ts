@@ -102,13 +102,15 @@ export class ClaimOrder implements Disposable {
       claim.running--
       claim.endedAt = this.#context.clock.now()
       if (this.#held.has(address)) return
-      // The claim has outlasted the release.
+
+      // The claim has outlasted the release, so it may now be newer than the owner's. The owner needs another report.
       claim.reported = undefined
       this.#unreported.add(address)
       this.#report()
     }
   }
 
+  /** Records that a claim starts now. */
   #note(address: string): Claim {
     const now = this.#context.clock.now()
     const claim = this.#claims.get(address) ?? { startedAt: now, endedAt: now, running: 0 }
@@ -122,18 +124,22 @@ export class ClaimOrder implements Disposable {
     const { removed, added } = diffLists(this.#list, held)
     this.#plan = plan
     this.#list = held
+
+    // An updated VIP is both removed and added. This node has held it throughout, so that is no new claim.
     const kept = new Set(added.map(({ address }) => address))
     for (const { address } of removed) if (!kept.has(address)) this.#held.delete(address)
     for (const address of kept) {
       if (!this.#held.has(address) && !this.#context.areExplicit) this.#note(address)
       this.#held.add(address)
     }
-    // An explicit claim needs a hook, and most nodes have none.
+
+    // With explicit claims, a node without hooks never claims. It has nothing to report, and skips the comparison of the plans.
     if (this.#claims.size > 0) {
       for (const { address } of removed) this.#unreported.add(address)
       for (const address of changedKeys(before?.addresses, plan.addresses)) this.#unreported.add(address)
       this.#report()
     }
+
     this.#restarts.update(connectivity.isIsolated)
     this.#missingPeers.update(connectivity)
   }
@@ -141,7 +147,9 @@ export class ClaimOrder implements Disposable {
   /** Call when a peer may have announced these VIPs of this node, or any. */
   contested(addresses: ReadonlySet<string> | undefined): void {
     const { peers } = this.#context
-    if (peers.others().some(peer => peers.metadataOf(peer)?.run === undefined)) this.#repeat(addresses)
+    // A current peer reports its claims, and `#receive` decides. An older one does not, so this node must assume the worst.
+    const hasOlderPeer = peers.others().some(peer => peers.metadataOf(peer)?.run === undefined)
+    if (hasOlderPeer) this.#repeat(addresses)
   }
 
   #repeatOlderThan(time: number): void {
@@ -153,6 +161,7 @@ export class ClaimOrder implements Disposable {
     return this.#claims.get(address)?.startedAt ?? Number.NEGATIVE_INFINITY
   }
 
+  /** Handles a peer's report, and claims again where the peer's claim may have been the last. */
   #receive(ages: unknown): void {
     if (!Array.isArray(ages)) return
     const now = this.#context.clock.now()
@@ -160,6 +169,7 @@ export class ClaimOrder implements Disposable {
     for (const row of ages) {
       const [address, ageMs] = Array.isArray(row) ? row : []
       if (!this.#held.has(address) || typeof ageMs !== 'number') continue
+      // Within `handoverMs`, the order of two claims is unknown, so the peer's counts as the later one.
       if (now - ageMs > this.#claimedAt(address) - handoverMs) overtaken.add(address)
     }
     if (overtaken.size > 0) this.#repeat(overtaken)
@@ -167,13 +177,17 @@ export class ClaimOrder implements Disposable {
 
   #repeat(addresses: ReadonlySet<string> | undefined): void {
     if (this.#isClosed) return
-    for (const address of this.#context.areExplicit ? [] : (addresses ?? this.#held))
-      if (this.#held.has(address)) this.#note(address)
+
+    // An explicit claim is recorded by `begin`, when the hook runs again.
+    if (!this.#context.areExplicit)
+      for (const address of addresses ?? this.#held) if (this.#held.has(address)) this.#note(address)
     this.#context.overtaken(addresses)
   }
 
+  /** Sends each owner one report of this node's unreported claims. */
   #report(): void {
     if (this.#isClosed) return
+
     const byOwner = new Map<string, string[]>()
     for (const address of this.#unreported) {
       this.#expire(address)
@@ -183,7 +197,8 @@ export class ClaimOrder implements Disposable {
         byOwner.set(owner, addresses)
       }
     }
-    // A later change of the owner adds a VIP again.
+
+    // A VIP without a recipient can be dropped too, because `update` adds it again when its owner changes.
     this.#unreported.clear()
     this.#forgetUnplanned()
     for (const [owner, addresses] of byOwner) void this.#send(owner, addresses)
@@ -205,7 +220,7 @@ export class ClaimOrder implements Disposable {
     const claim = this.#claims.get(address)
     if (!claim || this.#held.has(address)) return []
     const planned = this.#plan?.addresses.get(address)
-    // Any peer may own a VIP that this node withholds.
+    // An outdated plan lacks VIPs that exist. Any peer may own such a VIP, so all of them get the report.
     const owners = !planned && isOutdated() ? peers.others().map(({ name }) => name) : [planned?.node ?? node]
     return owners.filter(owner => owner !== node && owner !== claim.reported?.to)
   }
@@ -224,6 +239,7 @@ export class ClaimOrder implements Disposable {
     const at = clock.now()
     const claims = addresses.map(address => [address, this.#claims.get(address) as Claim] as const)
     for (const [, claim] of claims) claim.reported = { to, at }
+
     const send = async (reported: typeof claims): Promise<boolean> => {
       const now = clock.now()
       const ages = reported.map(([address, { running, endedAt }]) => [
@@ -233,11 +249,13 @@ export class ClaimOrder implements Disposable {
       return (await membership?.send?.(to, encodeMessage({ says: 'claimed', ages }))) !== false
     }
     const isSent = await this.#connections.run(async () => {
-      // A report that waits for the end of an outage makes old claims look new. So an empty report waits in its place.
+      // A message may wait for the end of an outage, and its ages would then make old claims look new. So an empty report goes
+      // first, and the real one is written only when that has arrived.
       const isReachable = await send([])
       return isReachable ? send(claims) : false
     })
     if (isSent || this.#isClosed) return
+
     for (const [address, claim] of claims) {
       claim.reported = undefined
       this.#unreported.add(address)
