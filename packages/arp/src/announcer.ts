@@ -1,5 +1,6 @@
 import type {
   AddressAnswer,
+  AddressConflict,
   AddressQuery,
   Advertisement,
   AnnouncementStatus,
@@ -48,7 +49,7 @@ import { VipMachines } from './vip/vip-machines.ts'
 const lateReplyMs = 1000
 /** Consecutive calls of the main thread arrive within this time. */
 const sameCallMs = 10
-/** Further VIPs are probed for only after the verdict of gossip, so that a false alarm costs few frames. */
+/** Further VIPs are probed for only once gossip has declared the peer dead, so that a false alarm costs few frames. */
 const maxEarlyProbes = 32
 
 /**
@@ -72,6 +73,8 @@ export class Layer2Announcer implements ClosableAnnouncer {
   readonly #conflicts: ConflictTracker
   readonly #sender: BurstSender
   readonly #followUps: FollowUps
+  readonly #ignoredReplies: IgnoredReplies
+  readonly #isSilent: (address: string) => boolean
   readonly #runQueueDelayMs: () => number
   /** Present while this node probes before it announces. */
   #machines: VipMachines | undefined
@@ -117,6 +120,8 @@ export class Layer2Announcer implements ClosableAnnouncer {
     this.#segments = new SharedSegments(protocol.family, context.network)
     this.#settings = settings
     this.#context = context
+    this.#isSilent = isSilent
+
     this.#log = context.log.child({ component: protocol.name })
     this.#conflictLog = new LimitedLog(
       context.clock,
@@ -129,6 +134,7 @@ export class Layer2Announcer implements ClosableAnnouncer {
       'more VIPs changed their state',
     )
     this.#counters = new Counters(protocol.name, context.metrics, context.clock)
+
     this.#sender = new BurstSender(context.clock, {
       rounds: settings.rounds,
       intervalMs: settings.roundIntervalMs,
@@ -136,26 +142,17 @@ export class Layer2Announcer implements ClosableAnnouncer {
     })
     this.#followUps = new FollowUps(context.clock, settings.probe)
     this.#runQueueDelayMs = runQueueDelayMs
-    const ignoredReplies = new IgnoredReplies(context.clock)
+    this.#ignoredReplies = new IgnoredReplies(context.clock)
+
     this.#conflicts = new ConflictTracker(context.clock, settings.conflictGraceMs, {
       probe: (owned, name) => this.#entryOn(name, owned)?.responder.probe(owned),
       defend: (owned, name) => {
-        const entry = this.#entryOn(name, owned)
-        if (settings.defend) entry?.responder.announce(owned)
+        if (settings.defend) this.#entryOn(name, owned)?.responder.announce(owned)
       },
-      reported: (owned, { interface: name, ...claim }, isNew) => {
-        const entry = this.#entryOn(name, owned)
-        const isLeft = entry !== undefined && !this.#holds(entry)
-        const conflict = { ...claim, interface: name }
-        const message = isLeft
-          ? 'address conflict: this node is isolated and defers to another host that uses the address'
-          : 'address conflict: another host uses an address that this node announces'
-        if (isNew) this.#conflictLog.write(conflict, message)
-        this.#updateStatus([owned.text])
-        this.events.emit('address:conflict', { ...conflict, ...(isLeft && { isLeft }) })
-      },
+      reported: (owned, conflict, isNew) => this.#reportConflict(owned, conflict, isNew),
       ended: owned => this.#updateStatus([owned.text]),
     })
+
     this.#responderContext = {
       protocol,
       network: context.network,
@@ -167,50 +164,73 @@ export class Layer2Announcer implements ClosableAnnouncer {
       routing: new HostRouting(context.network, context.clock),
       isCurrent: entry => !this.#isShuttingDown && !isSilent(entry.owned.text) && this.#holds(entry),
       isOwnMac: (frame, at) => this.#ownMacs.has(frame, at),
-      claimed: (responder, owned, frame, at) => {
-        owned.conflicts++
-        this.#counters.count(owned)
-        const entry = responder.entries.get(owned)
-        const holds = entry && this.#holds(entry)
-        const isFromDeafHost = entry && ignoredReplies.onClaim(entry, frame, at) && holds
-        if (entry && !isFromDeafHost)
-          this.#machines?.handle(entry, isMac(frame, 0, responder.link.mac) ? 'claim' : 'broadcastClaim')
-        // After `prepareShutdown`, a claim comes from the next owner and is not a conflict.
-        if (this.#isShuttingDown || this.#isLateReply(responder, owned, frame)) return
-        if (isFromDeafHost && settings.defend && !isSilent(owned.text)) responder.announceNow(owned)
-        this.#conflicts.claim(owned, responder.link.name, () => formatMac(frame.subarray(at, at + 6)))
-        if (!this.#machines && !isFromDeafHost) this.onClaimed(owned.text)
-      },
       // After a process pause, the sockets hold stale requests that the new owner has already answered.
       maySend: (entry, request) =>
         !isSilent(entry.owned.text) && (this.#machines?.allow(entry, request) ?? true),
-      probed: (entry, frame, at) => {
-        if (
-          ignoredReplies.onProbe(entry, frame, at) &&
-          settings.defend &&
-          this.#responderContext.isCurrent(entry)
-        )
-          entry.responder.announce(entry.owned)
-        this.#machines?.onProbe(entry, frame.subarray(at, at + 6))
-      },
-      changed: responder => {
-        if (responder.state === 'open') {
-          this.#sender.trigger(responder.entries.values())
-          this.#followUps.added(responder.entries.values())
-          // An interface that appears after startup has just been connected, so its switch port may still be
-          // blocked.
-          if (this.#started) this.#followUps.linkUp(responder)
-        }
-        if (this.#segments.hasAny) this.#reassignInterfaces()
-        this.#updateStatus(addressesOn(responder))
-        this.#updateAbility()
-      },
+      claimed: (responder, owned, frame, at) => this.#onForeignClaim(responder, owned, frame, at),
+      probed: (entry, frame, at) => this.#onProbe(entry, frame, at),
+      changed: responder => this.#onResponderChanged(responder),
     }
+
     const { network, clock } = context
     const { family } = protocol
     const responders = this.#responders
     this.#neighbours = new NeighbourResolver({ network, clock, log: this.#log, family, responders })
     this.#addresses = new AddressResolver({ protocol, network, clock, responders })
+  }
+
+  /** Handles a frame in which another host says that it has one of this node's addresses. Its MAC address starts at `at`. */
+  #onForeignClaim(responder: InterfaceResponder, owned: OwnedAddress, frame: Uint8Array, at: number): void {
+    owned.conflicts++
+    this.#counters.count(owned)
+
+    // A host that has ignored this node's replies cannot receive. This node does not defer to it, but announces again.
+    const entry = responder.entries.get(owned)
+    const holds = entry && this.#holds(entry)
+    const hasIgnoredReplies = entry && this.#ignoredReplies.onClaim(entry, frame, at)
+    const isFromDeafHost = hasIgnoredReplies && holds
+    if (entry && !isFromDeafHost)
+      this.#machines?.handle(entry, isMac(frame, 0, responder.link.mac) ? 'claim' : 'broadcastClaim')
+
+    // After `prepareShutdown`, a claim comes from the next owner and is not a conflict.
+    if (this.#isShuttingDown || this.#isLateReply(responder, owned, frame)) return
+    if (isFromDeafHost && this.#settings.defend && !this.#isSilent(owned.text)) responder.announceNow(owned)
+    this.#conflicts.claim(owned, responder.link.name, () => formatMac(frame.subarray(at, at + 6)))
+    if (!this.#machines && !isFromDeafHost) this.onClaimed(owned.text)
+  }
+
+  /** Handles another host's probe for one of this node's addresses. Its MAC address starts at `at`. */
+  #onProbe(entry: InterfaceAddress, frame: Uint8Array, at: number): void {
+    // A host that only probes after its claim has released the address, but clients may still map it to that host.
+    const mayMisleadClients = this.#ignoredReplies.onProbe(entry, frame, at)
+    if (mayMisleadClients && this.#settings.defend && this.#responderContext.isCurrent(entry))
+      entry.responder.announce(entry.owned)
+    this.#machines?.onProbe(entry, frame.subarray(at, at + 6))
+  }
+
+  #onResponderChanged(responder: InterfaceResponder): void {
+    if (responder.state === 'open') {
+      this.#sender.trigger(responder.entries.values())
+      this.#followUps.added(responder.entries.values())
+      // An interface that appears after startup has just been connected, so its switch port may still be blocked.
+      if (this.#started) this.#followUps.linkUp(responder)
+    }
+
+    if (this.#segments.hasAny) this.#reassignInterfaces()
+    this.#updateStatus(addressesOn(responder))
+    this.#updateAbility()
+  }
+
+  #reportConflict(owned: OwnedAddress, conflict: AddressConflict, isNew: boolean): void {
+    const entry = this.#entryOn(conflict.interface, owned)
+    const isLeft = entry !== undefined && !this.#holds(entry)
+    const message = isLeft
+      ? 'address conflict: this node is isolated and defers to another host that uses the address'
+      : 'address conflict: another host uses an address that this node announces'
+    if (isNew) this.#conflictLog.write(conflict, message)
+
+    this.#updateStatus([owned.text])
+    this.events.emit('address:conflict', { ...conflict, ...(isLeft && { isLeft }) })
   }
 
   /** Resolves when every usable interface is open or has failed. Rejects when links cannot be watched. */
@@ -251,6 +271,7 @@ export class Layer2Announcer implements ClosableAnnouncer {
       if (owned) released.push(owned)
       desired.delete(address)
     }
+
     for (const advertisement of set) {
       const { address } = advertisement
       const known = desired.get(address)
@@ -262,9 +283,11 @@ export class Layer2Announcer implements ClosableAnnouncer {
       if (!isSame) affected.push(address)
       if (known?.owned && next.owned !== known.owned) released.push(known.owned)
     }
+
     this.#apply(released, affected)
   }
 
+  /** Takes the released addresses off all interfaces, and puts the affected ones on those that should announce them. */
   #apply(released: readonly OwnedAddress[], affected: readonly string[]): void {
     const changed = new Set<InterfaceResponder>()
     const added: InterfaceAddress[] = []
@@ -273,6 +296,7 @@ export class Layer2Announcer implements ClosableAnnouncer {
       for (const responder of this.#responders.values()) this.#withdraw(responder, owned, changed)
     }
     this.#counters.forget(released)
+
     for (const address of affected) {
       const owned = this.#desired.get(address)?.owned
       if (!owned) continue
@@ -285,6 +309,7 @@ export class Layer2Announcer implements ClosableAnnouncer {
         }
       }
     }
+
     for (const responder of changed) responder.commit()
     this.#sender.trigger(added)
     this.#followUps.added(added)
@@ -309,6 +334,8 @@ export class Layer2Announcer implements ClosableAnnouncer {
     const held = [...this.#responders.values()].flatMap(({ entries }) => [...entries.values()])
     this.#machines = isNeeded ? new VipMachines(this.#probeContext(), held, this.#earlyProbes) : undefined
     this.#machines?.start()
+
+    // The previous state machines have held back announcements and replies, which are due now.
     this.#sender.trigger(heldBack.flatMap(([entry, { state }]) => (state.owesAnnouncement ? entry : [])))
     for (const [{ responder }, { requests }] of heldBack)
       for (const request of requests) responder.receive(request)
@@ -333,12 +360,14 @@ export class Layer2Announcer implements ClosableAnnouncer {
     const isBusy = this.#machines !== undefined || this.#earlyProbes.size > 0
     // A frame budget is too small to spend on what may be a false alarm.
     if (isBusy || this.#settings.frameBudget > 0 || this.#disposed) return
+
     const addresses: OwnedAddress[] = []
     for (const advertisement of advertisements) {
       const { owned } = readAdvertisement(this.#protocol, advertisement, undefined)
       if (owned && !this.#desired.has(owned.text)) addresses.push(owned)
       if (addresses.length === maxEarlyProbes) break
     }
+
     const context = { ...this.#probeContext(), changed: () => {} }
     for (const responder of this.#responders.values()) {
       const own = addresses.filter(owned => responder.ready && this.#shouldAnnounce(owned, responder))
@@ -533,6 +562,7 @@ export class Layer2Announcer implements ClosableAnnouncer {
     if (this.#disposed) return
     const before = this.#linkFingerprint()
     this.#ownMacs.update(links)
+
     const unusable = new Map<string, string>()
     const usable = new Map<number, Link>()
     for (const link of links) {
@@ -541,42 +571,52 @@ export class Layer2Announcer implements ClosableAnnouncer {
       else unusable.set(link.name, why)
     }
     this.#unusable = new UnusableInterfaces(unusable)
-    for (const [index, responder] of this.#responders) {
-      // A renamed interface is treated as a new interface, because options and advertisements select by name.
-      if (usable.get(index)?.name === responder.link.name) continue
-      responder.close()
-      this.#addresses.release(responder)
-      this.#machines?.reset(responder)
-      for (const entry of responder.entries.values()) this.#sender.cancel(entry)
-      this.#responders.delete(index)
-      this.#log.debug({ interface: responder.link.name }, 'responder stopped on interface')
-    }
+
+    // A renamed interface is treated as a new interface, because options and advertisements select by name.
+    for (const [index, responder] of this.#responders)
+      if (usable.get(index)?.name !== responder.link.name) this.#closeResponder(responder)
+
     const wereShared = this.#segments.hasAny
     this.#segments.update([...usable.values()], () => this.#reassignInterfaces())
     const opening: Promise<void>[] = []
     for (const [index, link] of usable) {
       const responder = this.#responders.get(index)
-      if (responder) {
-        if (!link.carrier) this.#machines?.reset(responder)
-        if (responder.update(link)) {
-          this.#sender.trigger(responder.entries.values())
-          this.#followUps.linkUp(responder)
-        }
-        continue
-      }
-      const added = new InterfaceResponder(this.#responderContext, link)
-      this.#responders.set(index, added)
-      for (const { owned } of this.#desired.values())
-        if (owned && this.#shouldAnnounce(owned, added)) added.add(owned)
-      opening.push(added.open())
+      if (responder) this.#updateResponder(responder, link)
+      else opening.push(this.#openResponder(link))
     }
     if (wereShared || this.#segments.hasAny || this.#settings.hostAddresses.size > 0)
       this.#reassignInterfaces()
-    // With many containers, most link changes do not concern announced addresses.
+
+    // With many containers, most link changes do not concern announced addresses, so their status is not computed again.
     if (this.#linkFingerprint() === before) this.#updateStatus(this.#unannounced())
     else this.#updateStatus(this.#desired.keys())
     this.#updateAbility()
     await Promise.all(opening)
+  }
+
+  #openResponder(link: Link): Promise<void> {
+    const responder = new InterfaceResponder(this.#responderContext, link)
+    this.#responders.set(link.index, responder)
+    for (const { owned } of this.#desired.values())
+      if (owned && this.#shouldAnnounce(owned, responder)) responder.add(owned)
+    return responder.open()
+  }
+
+  #updateResponder(responder: InterfaceResponder, link: Link): void {
+    if (!link.carrier) this.#machines?.reset(responder)
+    const mustAnnounceAgain = responder.update(link)
+    if (!mustAnnounceAgain) return
+    this.#sender.trigger(responder.entries.values())
+    this.#followUps.linkUp(responder)
+  }
+
+  #closeResponder(responder: InterfaceResponder): void {
+    responder.close()
+    this.#addresses.release(responder)
+    this.#machines?.reset(responder)
+    for (const entry of responder.entries.values()) this.#sender.cancel(entry)
+    this.#responders.delete(responder.link.index)
+    this.#log.debug({ interface: responder.link.name }, 'responder stopped on interface')
   }
 
   /** A fingerprint of the responders and their readiness, used to detect changes. */
