@@ -20,6 +20,7 @@ export function splitSelector(
   return /^[a-z0-9][a-z0-9./-]*$/.test(prefix) ? [{ service: serviceNamed(prefix) }, target] : [{}, text]
 }
 
+/** Whether a selector matches a VIP. An empty selector matches every VIP. */
 export const selects = (
   { address, service }: VipSelector,
   vip: Pick<AddressPlan, 'address' | 'services'>,

@@ -17,4 +17,5 @@ export interface LeasedVips {
 export const isDeclined = (why: string | undefined): boolean =>
   why !== undefined && / answers \d{3}$| exited with code \d/.test(why)
 
+/** What to do about voters of a leased VIP that do not answer. */
 export const missingVotersAdvice = 'start the missing voters, and open their ports for the lease'
