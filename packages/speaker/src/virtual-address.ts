@@ -40,7 +40,7 @@ export type BgpAnnouncing = Optional<{
 
 /** A virtual IP (VIP), with the rules for its election. Every node must be given the same addresses. */
 export interface VirtualAddress<Data = unknown> {
-  /** An IPv4 or IPv6 address. */
+  /** An IPv4 or IPv6 address. For several with the same owner, such as a dual-stack pair, give `key` and `addresses` instead. */
   readonly address: string
   /** Identifies the address in events and queries. @default the address */
   readonly key?: string | undefined
