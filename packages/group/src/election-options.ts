@@ -1,7 +1,6 @@
 import { inspect } from 'node:util'
-import { definedFields } from '@carillon/runtime/unstable'
 import type { Client } from '@carillon/kubernetes'
-import { checkKnownOptions } from '@carillon/runtime/unstable'
+import { checkKnownOptions, definedFields } from '@carillon/runtime/unstable'
 import { isRecord } from './member-data.ts'
 
 export const defaultQuorumLeaseMs = 1500

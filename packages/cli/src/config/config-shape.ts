@@ -128,7 +128,10 @@ const entry: Shape = {
       'a host whose check fails does not hold the VIP, even if no other host can (default: as at the top level)',
     ),
     trackInterfaces: texts('the VIP fails over while one of these interfaces has no carrier'),
-    onMove: texts('hooks that run when this host acquires the VIP; an anycast VIP has no owner, so they never run for it', 'target'),
+    onMove: texts(
+      'hooks that run when this host acquires the VIP; an anycast VIP has no owner, so they never run for it',
+      'target',
+    ),
     onRelease: texts('hooks that run when this host releases the VIP', 'target'),
     routes: {
       type: 'list',
