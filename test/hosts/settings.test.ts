@@ -42,8 +42,9 @@ addresses:
       `run ${site.path}`,
     ]
     // `drain` has flags of its own. A speaker without a key gets advice for every way to set one.
+    // The event type `manifestsDiffer` is a released code, and keeps its spelling.
     const foreign =
-      /address-\d|host-addresses|(?:L2|BGP)Advertisement|advertisements?\b|IPAddressPool|BGPPeer|Selectors|\bpool\b|manifests|s3cret|--(?!hold|release|gossip-key-file|ml-secret)[a-z]/
+      /address-\d|host-addresses|(?:L2|BGP)Advertisement|advertisements?\b|IPAddressPool|BGPPeer|Selectors|\bpool\b|manifests\b|s3cret|--(?!hold|release|gossip-key-file|ml-secret)[a-z]/
     const wrong = []
     for (const command of commands) {
       const { stdout, stderr } = await lab.carillon('node-a', ...command.split(' '))
