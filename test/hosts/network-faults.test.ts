@@ -31,7 +31,11 @@ const build = (name: string) => SpeakerLab.build(name, { nodes, manifests: '', g
 describeLab('three hosts on one switch', ['nft', 'bridge', 'ping'], () => {
   it('update the ARP entry of a router that was cut off during the failover', async () => {
     await using lab = await build('uplink')
-    await lab.net.sysctl('client', { 'net.ipv4.neigh.eth0.base_reachable_time_ms': 14_400_000 })
+    // The router keeps its entry for four hours, also one that it has learned from an announcement and never confirmed.
+    await lab.net.sysctl('client', {
+      'net.ipv4.neigh.eth0.base_reachable_time_ms': 14_400_000,
+      'net.ipv4.neigh.eth0.delay_first_probe_time': 14_400,
+    })
     await start(lab)
     await lab.run('client', 'ping', '-c1', '-W2', vip)
     await lab.disconnect('client')
