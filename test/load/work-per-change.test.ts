@@ -3,7 +3,7 @@ import { execFileSync } from 'node:child_process'
 import { fileURLToPath } from 'node:url'
 import { expect, it } from 'vitest'
 
-const program = fileURLToPath(new URL('./support/count-calls.mjs', import.meta.url))
+const program = fileURLToPath(new URL('../simulated/support/count-calls.mjs', import.meta.url))
 
 /** The calls in each node for one added address, beyond those of an unchanged list. */
 const callsPerNode = (nodes: number, size: number, shape = 'plain'): number =>
