@@ -25,7 +25,7 @@ export const deterministic = {
 /** @type {Omit<Suite, 'runs'>} */
 const inCluster = { needs: ['lab', 'cluster'], kubernetes: 'current-etcd' }
 
-/** `npm run test:part`. `.ci/run` includes the first two. @type {Readonly<Record<string, Suite>>} */
+/** `npm run test:part`. `.ci/run` includes `lab`, and the scenarios of `simulation`. @type {Readonly<Record<string, Suite>>} */
 export const parts = {
   simulation: { runs: [['simulated-long']], alongside: 'lab' },
   lab: { runs: [['lab'], ['lab-apiserver']], needs: ['lab'], kubernetes: 'prebuilt' },
