@@ -287,7 +287,7 @@ export class Layer2Announcer implements ClosableAnnouncer {
     this.#apply(released, affected)
   }
 
-  /** Takes the released addresses off all interfaces, and puts the affected ones on those that should announce them. */
+  /** Withdraws the released addresses from all interfaces, and assigns each affected address to its interfaces. */
   #apply(released: readonly OwnedAddress[], affected: readonly string[]): void {
     const changed = new Set<InterfaceResponder>()
     const added: InterfaceAddress[] = []

@@ -21,8 +21,9 @@ const prerequisitesOf = (settings: RunSettings): Readonly<Record<string, unknown
 })
 
 function changedPrerequisite(before: RunSettings, after: RunSettings): string | undefined {
-  const [a, b] = [prerequisitesOf(before), prerequisitesOf(after)]
-  return Object.keys(a).find(what => !isDeepStrictEqual(a[what], b[what]))
+  const running = prerequisitesOf(before)
+  const wanted = prerequisitesOf(after)
+  return Object.keys(running).find(what => !isDeepStrictEqual(running[what], wanted[what]))
 }
 
 /** The changed fields that a running node does not apply. */

@@ -5,7 +5,7 @@ export interface LeasedVips {
   readonly holders: ReadonlyMap<string, string>
   /** The number of votes that a lease needs. */
   readonly needed: number
-  /** The voters that answer this node, and those that do not. */
+  /** The voters, divided by whether they answer this node. */
   readonly present: readonly string[]
   readonly missing: readonly string[]
 }

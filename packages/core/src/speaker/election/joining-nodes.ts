@@ -13,7 +13,7 @@ export class JoiningNodes {
   update(members: ReadonlyMap<string, NodeMetadata>, now: number): ReadonlyMap<string, number> {
     for (const name of this.#until.keys()) if (!members.has(name)) this.#until.delete(name)
 
-    // An established member is new to this node too, if this node is the one that joins.
+    // While this node joins, every established member is new to it too.
     for (const [name, { rejoining }] of members)
       if (!this.#until.has(name)) this.#until.set(name, rejoining ? now + skewMs : now)
 

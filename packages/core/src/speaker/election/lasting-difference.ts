@@ -18,7 +18,7 @@ function itemsOf(config: ElectionConfig): ReadonlySet<string> {
  */
 export class LastingDifference {
   readonly #fetch: (digest: string) => ElectionConfig | undefined
-  /** The items that differed in the last sample, each with whether this node is the one that has it. */
+  /** The items that differed in the last sample, each with whether this node has the item. */
   readonly #differing = new Map<string, boolean>()
   /** When the peer last had each of its recent configs, by hash. */
   readonly #peerConfigs = new Map<string, number>()

@@ -30,13 +30,15 @@ function reachability(
 ): number {
   if (!conditions) return maxReachability
   const { subnets, lost, last = false } = conditions
-  const [own, other] = [addressSubnets[family], addressSubnets[family === 4 ? 6 : 4]]
+  const own = addressSubnets[family]
+  const other = addressSubnets[family === 4 ? 6 : 4]
   const isReachable = (texts: readonly string[]): boolean =>
     !last && !(lost && texts.some(text => lost.has(text)))
   // Some speaker is too old to publish subnets.
   if (!subnets) return isReachable(own) && isReachable(other) ? maxReachability : 0
   const isIn = (texts: readonly string[]): boolean => texts.some(text => subnets.has(text))
-  const [inOwn, inOther] = [isIn(own), isIn(other)]
+  const inOwn = isIn(own)
+  const inOther = isIn(other)
   return [isReachable(own), inOwn, isReachable(other), inOther, inOwn || inOther || usesAll()].reduce(
     (sum, holds) => 2 * sum + Number(holds),
     0,

@@ -40,7 +40,7 @@ export class LastHealthyOwner {
     return kept
   }
 
-  /** All addresses of a Service share one ranking, so the role would attract those that another node owns. */
+  /** All addresses of a Service share one ranking, so the role would attract another node's addresses. */
   #owns(id: string, applied: AppliedPlan | undefined): boolean {
     const addresses = applied?.plan.services.get(id)?.addresses ?? []
     const owners = addresses.flatMap(address => applied?.plan.addresses.get(address)?.node ?? [])

@@ -29,7 +29,7 @@ export class PeerReleases implements Disposable {
     if (addresses.length > 0) this.events.emit('released', addresses)
   }
 
-  /** A member that leaves or fails releases all its VIPs, and a member that rejoins releases those that it does not own. */
+  /** A member that leaves or fails releases all its VIPs, and a member that rejoins releases the VIPs of other owners. */
   readonly #membersChanged = (): void => {
     const alive = new Set(this.#membership?.alive())
     const changed = new Set(differingElements(this.#alive, alive))
