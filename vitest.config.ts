@@ -28,7 +28,7 @@ const lab: Settings = {
   ...common,
   maxWorkers: 2,
   expect: { poll: { timeout: 10_000 } },
-  globalSetup: 'test/interop/support/build-peers.ts',
+  globalSetup: 'test/support/peers/build-peers.ts',
 }
 /** For labs that load the machine, or count lost packets. */
 const serialLab: Settings = { ...lab, maxWorkers: 1 }
@@ -36,10 +36,10 @@ const serialLab: Settings = { ...lab, maxWorkers: 1 }
 const realApiServer: Settings = {
   ...common,
   maxWorkers: 1,
-  globalSetup: 'test/kube/support/real-cluster-setup.ts',
-  setupFiles: 'test/kube/support/real-cluster-needed.ts',
+  globalSetup: 'test/support/api-server/real-cluster-setup.ts',
+  setupFiles: 'test/support/api-server/real-cluster-needed.ts',
 }
-const buildImages = 'test/cluster/support/build-images.ts'
+const buildImages = 'test/support/cluster/build-images.ts'
 /** Each file starts a Kubernetes cluster. */
 const cluster: Settings = { ...serialLab, isolate: true, hookTimeout: 600_000, globalSetup: buildImages }
 const k3s: Settings = { ...cluster, globalSetup: [buildImages, 'test/support/k3s.ts'] }
@@ -60,37 +60,46 @@ export default defineConfig({
     // All projects and runs share the transformed sources.
     experimental: { fsModuleCache: true, fsModuleCachePath: 'node_modules/.cache/vitest' },
     projects: [
-      project('unit', deterministic, 'packages/*/src/**', 'test/fuzz', 'bench/support/**'),
-      project('simulated', deterministic, 'test/simulated'),
-      project('repository', deterministic, 'test/{acceptance,checks,docs,kube}/**'),
-      project('simulated-long', longSimulations, 'test/simulated/long'),
-      project('lab', lab, 'test/lab', 'test/lab/{bgp,gossip,sockets,tools}'),
-      project('lab-apiserver', realApiServer, 'test/lab/apiserver'),
-      project('hosts', lab, 'test/hosts/**'),
-      project('dataplane', serialLab, 'test/dataplane'),
-      project('kernels', { ...common, maxWorkers: 1 }, 'test/kernels'),
-      project('interop', lab, 'test/interop/**'),
-      project('load', serialLab, 'test/load'),
-      project('apiserver', realApiServer, 'test/apiserver', 'test/kube/conformance'),
-      project('cluster', cluster, 'test/cluster'),
-      project('integrations', cluster, 'test/integrations'),
-      project('ingress', cluster, 'test/ingress'),
-      project('k3s', k3s, 'test/k3s'),
-      project('k3s-ha', k3s, 'test/k3s-ha'),
+      project('unit', deterministic, 'packages/*/src/**', 'test/memory/fuzz', 'bench/support/**'),
+      project('simulated', deterministic, 'test/memory/speakers'),
+      project(
+        'repository',
+        deterministic,
+        'test/repository/**',
+        'test/memory/{controller,conformance}',
+        'test/packages/cli',
+      ),
+      project('simulated-long', longSimulations, 'test/memory/simulation'),
+      project('lab', lab, 'test/namespaces/lab', 'test/namespaces/lab/{bgp,gossip,sockets,tools}'),
+      project('lab-apiserver', realApiServer, 'test/namespaces/lab/apiserver'),
+      project('hosts', lab, 'test/namespaces/hosts/**'),
+      project('dataplane', serialLab, 'test/namespaces/dataplane'),
+      project('kernels', { ...common, maxWorkers: 1 }, 'test/namespaces/kernels'),
+      project('interop', lab, 'test/namespaces/interop/**'),
+      project('load', serialLab, 'test/namespaces/load'),
+      project('apiserver', realApiServer, 'test/kubernetes/apiserver', 'test/memory/conformance'),
+      project('cluster', cluster, 'test/kubernetes/cluster'),
+      project('integrations', cluster, 'test/kubernetes/integrations'),
+      project('ingress', cluster, 'test/kubernetes/ingress'),
+      project('k3s', k3s, 'test/kubernetes/k3s'),
+      project('k3s-ha', k3s, 'test/kubernetes/k3s-ha'),
       project(
         'upgrade',
         { ...cluster, globalSetup: [buildImages, 'test/support/previous-release.ts'] },
-        'test/upgrade',
+        'test/kubernetes/upgrade',
       ),
-      project('debian', serialLab, 'test/debian'),
-      project('soak', serialLab, 'test/soak'),
+      project('debian', serialLab, 'test/packages/debian'),
+      project('soak', serialLab, 'test/namespaces/soak'),
       project('bench', { ...cluster, include: ['bench/cluster/*.ts'] }),
       {
         // Tests the packed packages, not the sources.
         test: {
           name: 'packaging',
-          include: ['test/packaging/*.test.ts'],
-          globalSetup: ['test/packaging/support/setup-each.mjs', 'test/packaging/support/setup.mjs'],
+          include: ['test/packages/packaging/*.test.ts'],
+          globalSetup: [
+            'test/packages/packaging/support/setup-each.mjs',
+            'test/packages/packaging/support/setup.mjs',
+          ],
           testTimeout: 1_200_000,
           hookTimeout: 1_200_000,
           maxWorkers: 1,

@@ -1,5 +1,5 @@
 import { stderr } from 'node:process'
-import { PatroniLab, patroniFaults } from '../test/lab/support/patroni-lab.ts'
+import { PatroniLab, patroniFaults } from '../test/support/lab/patroni-lab.ts'
 import type { BenchResult } from './support/result.ts'
 import { count } from './support/settings.ts'
 import { summary } from './support/statistics.ts'

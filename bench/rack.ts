@@ -1,4 +1,4 @@
-import { rackLossDowntimes } from '../test/simulator/rack-loss.ts'
+import { rackLossDowntimes } from '../test/support/simulator/rack-loss.ts'
 import type { BenchResult } from './support/result.ts'
 import { count } from './support/settings.ts'
 import { quantile, summary } from './support/statistics.ts'

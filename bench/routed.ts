@@ -7,8 +7,8 @@ import {
   forwardingRouters,
   type HostSpeaker,
   type Traffic,
-} from '../test/interop/support/anycast/anycast-lab.ts'
-import { carillonRun } from '../test/interop/support/anycast/carillon-speakers.ts'
+} from '../test/support/peers/anycast/anycast-lab.ts'
+import { carillonRun } from '../test/support/peers/anycast/carillon-speakers.ts'
 import type { BenchResult } from './support/result.ts'
 import { birdHost } from './support/routed/bird-host.ts'
 import { events, type RoutedEvent, type SessionOptions } from './support/routed/events.ts'

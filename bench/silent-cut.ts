@@ -1,13 +1,9 @@
 import { loadavg } from 'node:os'
 import { stderr } from 'node:process'
 import { setTimeout as pause } from 'node:timers/promises'
-import {
-  AnycastLab,
-  forwardingRouters,
-  type HostSpeaker,
-} from '../test/interop/support/anycast/anycast-lab.ts'
-import { carillonRun } from '../test/interop/support/anycast/carillon-speakers.ts'
-import { addressOf, type Host, hosts, site } from '../test/interop/support/anycast/site.ts'
+import { AnycastLab, forwardingRouters, type HostSpeaker } from '../test/support/peers/anycast/anycast-lab.ts'
+import { carillonRun } from '../test/support/peers/anycast/carillon-speakers.ts'
+import { addressOf, type Host, hosts, site } from '../test/support/peers/anycast/site.ts'
 import type { BenchResult } from './support/result.ts'
 import { birdHost } from './support/routed/bird-host.ts'
 import { choice, count } from './support/settings.ts'

@@ -64,16 +64,16 @@ const pureRuntime = ['address.ts', 'bytes.ts', 'duration.ts', 'election', 'error
 const pureNodeModules = ['node:buffer', 'node:crypto', 'node:zlib']
 /** Tests that may import package sources by path, because they cover internals that no package exports. */
 const testsOfSources = [
-  'test/simulated/golden-vectors.test.ts',
-  'test/simulated/long/spread.test.ts',
-  'test/simulated/support/freezer.ts',
-  'test/simulator/checkers/plan-checker.ts',
-  'test/fuzz/parsers',
-  'test/kube/ipam-ownership.test.ts',
-  'test/kube/kubeconfig.test.ts',
-  'test/kube/plugin.test.ts',
-  'test/lab/closed-tunnel.test.ts',
-  'test/lab/programs/both-families.ts',
+  'test/memory/speakers/golden-vectors.test.ts',
+  'test/memory/simulation/spread.test.ts',
+  'test/support/memory/freezer.ts',
+  'test/support/simulator/checkers/plan-checker.ts',
+  'test/memory/fuzz/parsers',
+  'test/memory/controller/ipam-ownership.test.ts',
+  'test/memory/controller/kubeconfig.test.ts',
+  'test/memory/controller/plugin.test.ts',
+  'test/namespaces/lab/closed-tunnel.test.ts',
+  'test/support/programs/both-families.ts',
 ]
 /** The folders of core/src/speaker, in the order in which data flows. A stage imports only earlier ones. */
 const speakerStages = ['inputs', 'election', 'announcers', 'reports']

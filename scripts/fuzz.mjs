@@ -1,5 +1,5 @@
 // npm run fuzz -- [--seconds N] [--seed N] [--keep] [parser...]: fuzzes every parser with mutated inputs, for
-// 60 s by default. Failing inputs are saved to test/fuzz/corpus. --keep also saves inputs that produce a new
+// 60 s by default. Failing inputs are saved to test/memory/fuzz/corpus. --keep also saves inputs that produce a new
 // result.
 import './lib/node-version.mjs'
 import { parseArgs } from 'node:util'
@@ -21,8 +21,8 @@ await main(async () => {
   await build()
   const { code } = await run(process.execPath, [
     '--import',
-    at('test/lab/support/typescript.mjs'),
-    at('test/fuzz/fuzz.ts'),
+    at('test/support/lab/typescript.mjs'),
+    at('test/memory/fuzz/fuzz.ts'),
     values.seconds,
     values.seed,
     values.keep ? 'keep' : '',

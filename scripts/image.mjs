@@ -98,7 +98,7 @@ async function testImage({ engine, name, folder }) {
   await must('du', ['--summarize', '--block-size=M', root])
   process.env.CARILLON_IMAGE_ROOT = root
   const { failed, skipped } = summed(
-    await vitest(process.execPath, ['--project', 'hosts', 'test/hosts/confined.test.ts']),
+    await vitest(process.execPath, ['--project', 'hosts', 'test/namespaces/hosts/confined.test.ts']),
   )
   for (const { name, reason } of skipped) console.error(`Not run: ${name}: ${reason}`)
   return failed.length + skipped.length > 0 ? 1 : 0

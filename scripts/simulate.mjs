@@ -12,7 +12,7 @@ await installDependencies()
 const outfile = at(`node_modules/.cache/simulator-${process.pid}.mjs`)
 process.on('exit', () => rmSync(outfile, { force: true }))
 await createRequire(at('test/package.json'))('esbuild').build({
-  entryPoints: [at('test/simulator/main.ts')],
+  entryPoints: [at('test/support/simulator/main.ts')],
   outfile,
   bundle: true,
   platform: 'node',

@@ -1,14 +1,14 @@
 import { env } from 'node:process'
 import { setTimeout as pause } from 'node:timers/promises'
 import { it } from 'vitest'
-import { claimsIn, wrongClaims } from '../../test/cluster/support/claims.ts'
-import { KubernetesCluster } from '../../test/cluster/support/cluster.ts'
-import { ConnectingClient, lastBeforePause } from '../../test/cluster/support/connections.ts'
-import { enableDirectReturn } from '../../test/cluster/support/direct-return.ts'
-import type { ProxyMode } from '../../test/cluster/support/node.ts'
-import { webServers, webService } from '../../test/cluster/support/objects.ts'
-import { Capture } from '../../test/lab/support/capture.ts'
+import { claimsIn, wrongClaims } from '../../test/support/cluster/claims.ts'
+import { KubernetesCluster } from '../../test/support/cluster/cluster.ts'
+import { ConnectingClient, lastBeforePause } from '../../test/support/cluster/connections.ts'
+import { enableDirectReturn } from '../../test/support/cluster/direct-return.ts'
+import type { ProxyMode } from '../../test/support/cluster/node.ts'
+import { webServers, webService } from '../../test/support/cluster/objects.ts'
 import { eventually } from '../../test/support/eventually.ts'
+import { Capture } from '../../test/support/lab/capture.ts'
 import {
   addressOwnedBy,
   busyCores,

@@ -1,16 +1,16 @@
 import { setTimeout as pause } from 'node:timers/promises'
 import { it } from 'vitest'
-import { KubernetesCluster } from '../../test/cluster/support/cluster.ts'
+import { KubernetesCluster } from '../../test/support/cluster/cluster.ts'
 import {
   enableDirectReturn,
   streamPort,
   streamServers,
   streamService,
-} from '../../test/cluster/support/direct-return.ts'
-import { metallbSpeaker, rejoinMetallb, switchToMetallb } from '../../test/cluster/support/metallb.ts'
-import { clientAddresses } from '../../test/cluster/support/segment.ts'
-import { broken, type Stream, streamsWhile } from '../../test/lab/support/streams.ts'
+} from '../../test/support/cluster/direct-return.ts'
+import { metallbSpeaker, rejoinMetallb, switchToMetallb } from '../../test/support/cluster/metallb.ts'
+import { clientAddresses } from '../../test/support/cluster/segment.ts'
 import { eventually } from '../../test/support/eventually.ts'
+import { broken, type Stream, streamsWhile } from '../../test/support/lab/streams.ts'
 import { addressOwnedBy, install, podsReady, record, runs, waitForOwner } from './support/measurements.ts'
 
 // For `npm run bench -- connections`.

@@ -1,6 +1,10 @@
 import { setTimeout as pause } from 'node:timers/promises'
 import { it } from 'vitest'
-import { IngressCluster, type Variant, variants } from '../../test/ingress/support/ingress-cluster.ts'
+import {
+  IngressCluster,
+  type Variant,
+  variants,
+} from '../../test/kubernetes/ingress/support/ingress-cluster.ts'
 import { record, runs } from './support/measurements.ts'
 
 // For `npm run bench -- ingress`.

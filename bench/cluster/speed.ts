@@ -4,16 +4,16 @@ import { json } from 'node:stream/consumers'
 import { setTimeout as pause } from 'node:timers/promises'
 import { fileURLToPath } from 'node:url'
 import { it } from 'vitest'
-import { KubernetesCluster } from '../../test/cluster/support/cluster.ts'
-import { enableDirectReturn } from '../../test/cluster/support/direct-return.ts'
-import { webServers, webService } from '../../test/cluster/support/objects.ts'
+import { KubernetesCluster } from '../../test/support/cluster/cluster.ts'
+import { enableDirectReturn } from '../../test/support/cluster/direct-return.ts'
+import { webServers, webService } from '../../test/support/cluster/objects.ts'
 import { eventually } from '../../test/support/eventually.ts'
 import { addressOwnedBy, install, podsReady, record, waitForOwner } from './support/measurements.ts'
 
 // For `npm run bench -- speed`.
 const services = Number(env.CARILLON_BENCH_SERVICES || 500)
 const rounds = env.CARILLON_BENCH_RUNS || '10'
-const client = fileURLToPath(new URL('../../test/cluster/support/speed.mjs', import.meta.url))
+const client = fileURLToPath(new URL('../../test/support/cluster/speed.mjs', import.meta.url))
 const dsr = { 'carillon.io/direct-return': 'true' }
 const ipv4 = { ipFamilyPolicy: 'SingleStack' }
 const ports = [

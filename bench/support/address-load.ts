@@ -1,6 +1,6 @@
 import { createInterface } from 'node:readline'
 import { setTimeout as pause } from 'node:timers/promises'
-import { Lab } from '../../test/harness/lab.ts'
+import { Lab } from '../../test/support/lab/lab.ts'
 import type { BenchResult } from './result.ts'
 import { count } from './settings.ts'
 import { summary } from './statistics.ts'

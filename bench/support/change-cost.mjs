@@ -2,7 +2,7 @@
 import { readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { pathToFileURL } from 'node:url'
-import { listOf, startCluster } from '../../test/simulated/support/listing-cluster.mjs'
+import { listOf, startCluster } from '../../test/support/memory/listing-cluster.mjs'
 
 const [checkout, shape] = [process.argv[2], process.argv[5]]
 const [nodes, size] = [Number(process.argv[3]), Number(process.argv[4])]

@@ -5,7 +5,7 @@ import { env, execPath } from 'node:process'
 import { createInterface } from 'node:readline'
 import { setTimeout as pause } from 'node:timers/promises'
 import { fileURLToPath } from 'node:url'
-import { setUp } from '../../test/harness/lab.ts'
+import { setUp } from '../../test/support/lab/lab.ts'
 import { totalProcessorTime } from './processor-time.ts'
 import { Segment } from './segment.ts'
 
@@ -37,7 +37,7 @@ export function memberlistMember(folder: string): MemberKind | undefined {
   const program = join(folder, 'memberlist-peer')
   try {
     execFileSync('go', ['build', '-o', program, '.'], {
-      cwd: root('test/interop/memberlist-peer'),
+      cwd: root('test/support/peers/memberlist-peer'),
       env: {
         ...env,
         GO111MODULE: 'off',

@@ -1,7 +1,7 @@
 import type { ChildProcess } from 'node:child_process'
 import { getuid } from 'node:process'
 import type { LabPort } from '@carillon/cli/unstable'
-import { Lab, setUp } from '../../test/harness/lab.ts'
+import { Lab, setUp } from '../../test/support/lab/lab.ts'
 import { compile } from './compile.ts'
 
 /** A host of a segment. */

@@ -4,8 +4,8 @@ import { writeFileSync } from 'node:fs'
 import { availableParallelism } from 'node:os'
 import { env, execPath, stdout } from 'node:process'
 import { fileURLToPath } from 'node:url'
-import type { KubernetesCluster } from '../../../test/cluster/support/cluster.ts'
-import { configuration } from '../../../test/cluster/support/objects.ts'
+import type { KubernetesCluster } from '../../../test/support/cluster/cluster.ts'
+import { configuration } from '../../../test/support/cluster/objects.ts'
 import { eventually } from '../../../test/support/eventually.ts'
 
 const base = fileURLToPath(new URL('../../../deploy/kustomize/base', import.meta.url))

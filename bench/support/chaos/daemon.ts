@@ -1,5 +1,5 @@
 import { setTimeout as pause } from 'node:timers/promises'
-import type { LabProcess } from '../../../test/harness/lab-process.ts'
+import type { LabProcess } from '../../../test/support/lab/lab-process.ts'
 import { kill } from '../segment.ts'
 
 /** A daemon that has not exited this long after a restart was requested is killed. */

@@ -1,7 +1,7 @@
 import { join } from 'node:path'
 import { birdControl } from '@carillon/cli/unstable'
-import type { AnycastLab, HostSpeaker } from '../../../test/interop/support/anycast/anycast-lab.ts'
-import { addressOf, type Host, site } from '../../../test/interop/support/anycast/site.ts'
+import type { AnycastLab, HostSpeaker } from '../../../test/support/peers/anycast/anycast-lab.ts'
+import { addressOf, type Host, site } from '../../../test/support/peers/anycast/site.ts'
 import type { SessionOptions } from './events.ts'
 
 /**

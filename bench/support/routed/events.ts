@@ -1,6 +1,6 @@
 import { setTimeout as pause } from 'node:timers/promises'
-import type { AnycastLab, HostSpeaker } from '../../../test/interop/support/anycast/anycast-lab.ts'
-import { hosts } from '../../../test/interop/support/anycast/site.ts'
+import type { AnycastLab, HostSpeaker } from '../../../test/support/peers/anycast/anycast-lab.ts'
+import { hosts } from '../../../test/support/peers/anycast/site.ts'
 
 /** Options of the hosts' BGP sessions, named as in Carillon's configuration file. */
 export interface SessionOptions {

@@ -13,7 +13,7 @@ const sliceOn = (name: string, ...nodes: readonly string[]): EndpointSlice => ({
   endpoints: nodes.map(nodeName => ({ addresses: ['10.0.0.1'], conditions: { ready: true }, nodeName })),
 })
 
-/** The delay in a cluster with older speakers. `test/simulated/local-rollout.test.ts` covers the current rules. */
+/** The delay in a cluster with older speakers. `test/memory/speakers/local-rollout.test.ts` covers the current rules. */
 function observed() {
   const clock = new FakeClock()
   let changes = 0

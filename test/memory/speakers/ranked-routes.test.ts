@@ -1,0 +1,141 @@
+// `rankRoutes`, judged by the forwarding table of a router with a hold time of 90 s and no BFD.
+import { type AddressEntry, arp, bgp, ndp } from '@carillon/speaker'
+import { describe, expect, it } from 'vitest'
+import { embedded } from '../../support/simulator/site/programs.ts'
+import { Router, routerAs } from '../../support/simulator/site/router.ts'
+import { Site } from '../../support/simulator/site/site.ts'
+
+const vip = '192.0.2.53'
+const names = ['a', 'b', 'c']
+
+async function rack(
+  entry: Partial<AddressEntry> = { layer2: false },
+  { seed = 1, without = [] as string[], asn = 65_001 } = {},
+) {
+  const unranked = new Set(without)
+  const sick = new Set<string>()
+  const site = new Site(seed, async environment => {
+    const announcers = [arp(), ndp(), bgp({ asn, peers: [{ address: router.address, asn: routerAs }] })]
+    const instance = await embedded(environment, { announcers, rankRoutes: !unranked.has(environment.name) })
+    instance.speaker.setAddresses([
+      { address: vip, healthCheck: () => !sick.has(environment.name), ...entry },
+    ])
+    return instance
+  })
+  const router = new Router(site.addMachine('router'), site.clock, { holdTimeMs: 90_000 })
+  await site.form(names, 5000)
+  const nextHops = () =>
+    names.filter(name => router.nextHops(vip).some(({ peer }) => peer === site.node(name).address))
+  const meds = () => [...new Set(router.nextHops(vip).map(({ attributes }) => attributes.med))]
+  const cut = (name: string) =>
+    site.network.impair({ cut: true }, ({ from, to }) => from === name || to === name)
+  return Object.assign(site, { unranked, sick, nextHops, meds, cut })
+}
+
+describe('an anycast VIP', () => {
+  it.each([65_001, routerAs].flatMap(asn => [1, 2, 3].map(seed => ({ asn, seed }))))(
+    'loses the next hops of two crashed hosts within a second each: %j',
+    async options => {
+      const site = await rack(undefined, options)
+      expect(site.nextHops()).toEqual(names)
+      site.crash('a')
+      await site.run(1000)
+      expect(site.nextHops()).toEqual(['b', 'c'])
+      site.crash('b')
+      await site.run(1000)
+      expect(site.nextHops()).toEqual(['c'])
+      for (const name of ['a', 'b']) void site.start(name)
+      await site.run(15_000)
+      expect(site.nextHops()).toEqual(names)
+    },
+  )
+
+  it.each([
+    ['a paused speaker', (site: Awaited<ReturnType<typeof rack>>) => site.node('a').process?.pause()],
+    ['blocked gossip', site => site.network.impair({ cut: true }, ({ port }) => port === 7946)],
+    ['2 % loss', site => site.network.impair({ loss: 0.02 }, () => true)],
+  ])('keeps its rank with %s', async (_, inject) => {
+    const site = await rack()
+    inject(site)
+    await site.run(30_000, () => expect([site.nextHops(), site.meds()]).toEqual([names, [1e9]]), 100)
+  })
+
+  it('settles at one rank in a partition between the hosts', async () => {
+    const site = await rack()
+    const isBetweenSides = ({ from, to }: { from: string; to: string }) =>
+      names.includes(from) && names.includes(to) && (from === 'a') !== (to === 'a')
+    site.network.impair({ cut: true }, isBetweenSides)
+    await site.run(1000)
+    // A node that loses all its peers at once waits longer before it declares them dead.
+    await site.run(60_000, () => expect(site.meds()).toEqual([1e9 - 1]), 100)
+    expect(site.nextHops()).toEqual(names)
+  })
+
+  it('never goes only to a host that returns', async () => {
+    const site = await rack()
+    const heal = site.cut('a')
+    await site.run(10_000)
+    heal()
+    await site.run(30_000, () => expect(site.nextHops()).toEqual(expect.arrayContaining(['b', 'c'])), 10)
+    expect(site.nextHops()).toEqual(names)
+  })
+
+  it('has a MED only while every member has the option, also after such a member has crashed', async () => {
+    const site = await rack(undefined, { without: ['a'] })
+    const restart = async () => {
+      await site.stop('a')
+      void site.start('a')
+      await site.run(10_000)
+    }
+    expect([site.nextHops(), site.meds()]).toEqual([names, [undefined]])
+    expect(site.on('b').speaker.status().problems).toMatchObject([
+      { message: expect.stringContaining('of a run without it') },
+    ])
+    site.unranked.clear()
+    await restart()
+    expect([site.nextHops(), site.meds()]).toEqual([names, [1e9]])
+    site.unranked.add('a')
+    await restart()
+    expect([site.nextHops(), site.meds()]).toEqual([names, [undefined]])
+    site.crash('a')
+    await site.run(5000)
+    expect(site.nextHops()).toEqual(names)
+  })
+})
+
+describe('a VIP with a single owner', () => {
+  const entry = { bgp: { singleOwner: true }, preferredNodes: ['a', 'b'] }
+
+  it('follows the election through a failed check, a pause and a crash', async () => {
+    const site = await rack(entry)
+    const expectOwner = async (name: string, ms: number) => {
+      await site.run(ms)
+      expect([site.nextHops(), site.on('c').speaker.state(vip)?.owner]).toEqual([[name], name])
+    }
+    await expectOwner('a', 0)
+    site.sick.add('a')
+    await expectOwner('b', 5000)
+    site.sick.clear()
+    await expectOwner('a', 10_000)
+    const resume = site.node('a').process?.pause()
+    await expectOwner('b', 2000)
+    resume?.()
+    await expectOwner('a', 30_000)
+    site.crash('a')
+    await expectOwner('b', 2000)
+  })
+
+  it('stays on its owner while a standby crashes', async () => {
+    const site = await rack(entry)
+    site.crash('c')
+    await site.run(5000, () => expect(site.nextHops()).toEqual(['a']), 5)
+  })
+
+  it('is refused without the option, or without an election', async () => {
+    const site = await rack(undefined, { without: ['a'] })
+    const problemOn = (name: string, more: object) =>
+      JSON.stringify(site.on(name).speaker.setAddresses([{ address: vip, ...entry, ...more }]))
+    expect(problemOn('a', {})).toContain('needs the option rankRoutes')
+    expect(problemOn('b', { layer2: false })).toContain('needs the election')
+  })
+})

@@ -1,0 +1,12 @@
+import { expect, it } from 'vitest'
+import { describeLab } from '../../support/lab/needs.ts'
+import { PatroniLab } from '../../support/lab/patroni-lab.ts'
+
+// `npm run bench -- patroni` has all faults, and more rounds.
+describeLab('the Patroni guide', ['patroni', 'nft', 'curl'], () => {
+  it('moves the VIP with the primary, and never has two holders', { timeout: 400_000 }, async () => {
+    await using lab = await PatroniLab.build('carillon')
+    for (const fault of ['switchover', 'manager killed', 'partition'] as const) await lab.round(fault)
+    expect(lab.twoHoldersMs).toBe(0)
+  })
+})

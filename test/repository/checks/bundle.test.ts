@@ -1,0 +1,81 @@
+import { execFileSync } from 'node:child_process'
+import { cpSync, mkdtempSync, readdirSync, readFileSync, rmSync, symlinkSync, writeFileSync } from 'node:fs'
+import { tmpdir } from 'node:os'
+import { join } from 'node:path'
+import { execPath } from 'node:process'
+import { fileURLToPath, pathToFileURL } from 'node:url'
+import { afterAll, beforeAll, expect, it } from 'vitest'
+
+const packages = fileURLToPath(new URL('../../../packages', import.meta.url))
+
+/** A copy of the packages as installed: without sources and `.tsbuildinfo` files. */
+let copy: string
+
+const run = (...words: readonly string[]): string => execFileSync(execPath, words, { encoding: 'utf8' })
+const help = (): string => run(join(copy, 'cli/bin/carillon.js'), '--help')
+
+beforeAll(() => {
+  copy = mkdtempSync(join(tmpdir(), 'carillon-bundle-'))
+  for (const name of readdirSync(packages)) {
+    cpSync(join(packages, name), join(copy, name), {
+      recursive: true,
+      filter: path => !/\/(src|node_modules|\.tsbuildinfo)$/.test(path),
+    })
+    symlinkSync(join(packages, name, 'node_modules'), join(copy, name, 'node_modules'))
+  }
+})
+afterAll(() => rmSync(copy, { recursive: true }))
+
+it('V8 accepts the code cache that the build produced', () => {
+  const script = `
+    import { compile } from ${JSON.stringify(pathToFileURL(join(copy, 'cli/dist/bundle.js')))}
+    console.log(compile('program').cachedDataRejected, compile('thread').cachedDataRejected)
+  `
+  expect(run('--input-type=module', '-e', script)).toBe('false false\n')
+})
+
+/** The source text of the scripts that a command loads. */
+function codeOf(...argv: readonly string[]): string {
+  const script = `
+    import { loadBundle } from ${JSON.stringify(pathToFileURL(join(copy, 'cli/dist/bundle.js')))}
+    const scripts = new Map()
+    await loadBundle('program', { scripts }).program(${JSON.stringify(argv)}, { print() {}, warn() {} })
+    console.log(JSON.stringify([...scripts.keys()]))
+  `
+  const names: string[] = JSON.parse(run('--input-type=module', '-e', script))
+  return names.map(name => readFileSync(join(copy, `cli/dist/bundle/${name}.cjs`), 'latin1')).join('')
+}
+
+it('a command loads only its own code', () => {
+  const loads = (code: string) => ['YAMLException', 'BfdSession=class'].filter(name => code.includes(name))
+  const folder = join(copy, 'cli/dist/bundle')
+  const all = readdirSync(folder).map(file => readFileSync(join(folder, file), 'latin1'))
+  expect(loads(all.join(''))).toHaveLength(2)
+  expect(loads(codeOf('--help'))).toEqual([])
+  expect(loads(codeOf('validate', '--manifests', join(copy, 'missing.yaml')))).toEqual(['YAMLException'])
+})
+
+it('each chunk loads on its own, with all its exports initialised', () => {
+  const names = readdirSync(join(copy, 'cli/dist/bundle')).flatMap(
+    file => /^chunk-\w+(?=\.cjs)/.exec(file) ?? [],
+  )
+  const script = `
+    import { loadBundle } from ${JSON.stringify(pathToFileURL(join(copy, 'cli/dist/bundle.js')))}
+    for (const name of ${JSON.stringify(names)})
+      for (const [key, value] of Object.entries(loadBundle(name))) if (value === undefined) console.log(name, key)
+  `
+  expect(names.length).toBeGreaterThan(10)
+  expect(run('--input-type=module', '-e', script)).toBe('')
+})
+
+it('the program starts from its bundle unless a package was recompiled later', () => {
+  const text = help()
+  expect(text).toContain('Usage: carillon')
+  writeFileSync(
+    join(copy, 'cli/dist/bundle/program.cjs'),
+    "(function (exports) { exports.runProgram = () => console.log('the bundle') })",
+  )
+  expect(help()).toBe('the bundle\n')
+  writeFileSync(join(copy, 'core/dist/.tsbuildinfo'), '')
+  expect(help()).toBe(text)
+})
