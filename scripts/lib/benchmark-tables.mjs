@@ -66,7 +66,7 @@ return of the previous node by seconds.`,
   {
     title: 'Ingress controller',
     topic: 'ingress',
-    method: `Three nodes with the settings of the [Ingress guide](ingress.md), also for release 0.2.0: two replicas of Traefik, and a backend on each node. A
+    method: `Three nodes with the settings of the [Ingress guide](kubernetes/ingress.md), also for release 0.2.0: two replicas of Traefik, and a backend on each node. A
 client of each Service connects every 20 ms, with a timeout of one second. Without the guide's grace period, Traefik closes its ports at
 once. The drained node owns the VIPs of \`Local\`. The failed node has a replica and a backend. With 50 Services of Traefik, one client takes
 turns, and the figure is the time until the last failed request was opened: 15 s or more after any change, and as soon as a returned node serves again.`,
@@ -238,7 +238,7 @@ speakers run on a simulated clock, with \`accept: false\` and an announcer that 
     title: 'Patroni',
     topic: 'patroni',
     method:
-      "The [guide's](leased-vip.md#patroni) three hosts, and vip-manager with its defaults, each before a cluster of their own. Patroni has `ttl` 10,\n`loop_wait` 1, `retry_timeout` 4 and `master_start_timeout` 0. Two clients commit every 10 ms, one through DNAT. The rounds take turns with\nthe five faults below and a partition. The manager of the VIP is killed or stopped on the primary, and a switchover follows. Each fault lasts\nuntil 3 s after the promotion. A host counts as a holder while its own programs reach it at the VIP.\nCarillon waits for two passes of `/primary`, while vip-manager reads the leader's key in etcd. Other tests kept both cores busy during this run.",
+      "The [guide's](hosts/leased-vip.md#patroni) three hosts, and vip-manager with its defaults, each before a cluster of their own. Patroni has `ttl` 10,\n`loop_wait` 1, `retry_timeout` 4 and `master_start_timeout` 0. Two clients commit every 10 ms, one through DNAT. The rounds take turns with\nthe five faults below and a partition. The manager of the VIP is killed or stopped on the primary, and a switchover follows. Each fault lasts\nuntil 3 s after the promotion. A host counts as a holder while its own programs reach it at the VIP.\nCarillon waits for two passes of `/primary`, while vip-manager reads the leader's key in etcd. Other tests kept both cores busy during this run.",
     products: ['Carillon', 'vip-manager'],
     rows: [
       { name: 'time with two holders' },
@@ -274,7 +274,7 @@ a new process, so Carillon's times include the warm-up of V8's compiler.`,
     title: 'BGP failover without BFD',
     topic: 'silent-cut',
     method: `Three hosts announce a VIP by eBGP to FRR or BIRD. One host's switch port then drops all frames. The time ends when the router's kernel
-no longer forwards to that host. Carillon has [\`rankRoutes\`](bgp.md#fast-failover-without-bfd) and a hold time of 90 s. BFD has three intervals of 300 ms.
+no longer forwards to that host. Carillon has [\`rankRoutes\`](network/bgp.md#fast-failover-without-bfd) and a hold time of 90 s. BFD has three intervals of 300 ms.
 Other tests kept both cores busy during this run.`,
     products: ['Carillon', 'BIRD with BFD', 'BIRD with a hold time of 3 s'],
     rows: ['FRR', 'BIRD'].map(router => ({ name: `behind ${router}`, label: `behind ${router}` })),
@@ -342,7 +342,7 @@ Each lost member has an arbitrary survivor as its standby. Traffic is counted pe
     title: 'Simulated rack loss',
     topic: 'rack',
     method:
-      'Whole speakers in the [simulator](simulation.md), where code takes no time. A random quarter loses power; a client uses 20 VIPs.',
+      'Whole speakers in the [simulator](contributing/simulation.md), where code takes no time. A random quarter loses power; a client uses 20 VIPs.',
     products: carillon,
     rows: ['', ', 99th percentile'].map(end => ({
       name: `100 speakers, rack lost: downtime of the worst VIP${end}`,

@@ -179,7 +179,7 @@ export async function debianPackage({
   mkdirSync(join(root, 'usr/share/doc/carillon'), { recursive: true })
   cpSync(at('LICENSE'), join(root, 'usr/share/doc/carillon/copyright'))
   // Strip relative links: their targets are not in the package.
-  const guide = readFileSync(at('docs/hosts.md'), 'utf8').replaceAll(
+  const guide = readFileSync(at('docs/hosts/install.md'), 'utf8').replaceAll(
     /\[([^\]]+)\]\((?!https?:)[^)]*\)/g,
     '$1',
   )

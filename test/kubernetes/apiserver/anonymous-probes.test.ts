@@ -9,7 +9,7 @@ import { startRealCluster } from '../../support/api-server/real-cluster.ts'
 it("the guide's authentication config allows anonymous access to /readyz only", async context => {
   await using shared = await startCluster()
   shared.since(32, context)
-  const guide = readFileSync(new URL('../../../docs/control-plane.md', import.meta.url), 'utf8')
+  const guide = readFileSync(new URL('../../../docs/kubernetes/control-plane.md', import.meta.url), 'utf8')
   const [, text = ''] = /```yaml\n( *apiVersion: apiserver\.config\.k8s\.io.*?)```/s.exec(guide) ?? []
   const folder = mkdtempSync(join(tmpdir(), 'carillon-'))
   onTestFinished(() => rmSync(folder, { recursive: true }))

@@ -222,7 +222,7 @@ describe.skipIf(noClusterPrograms).each([3, 4])('Helm %i', major => {
     "the upgrade guide's way back to 2bc3f564, installed by Helm %i",
     installer => {
       const [prepare = '', rollback = '', downgrade = ''] = snippets(
-        'docs/upgrading-from-0.1.md',
+        'docs/operations/upgrading-from-0.1.md',
         'Helm rollback to 2bc3f564',
       )
       const upgrade = `helm upgrade ${release} ${pool('lan', large)}`

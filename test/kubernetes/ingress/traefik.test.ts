@@ -20,7 +20,7 @@ const requestsPerSecond = 50
 /** The requests of 200 ms, which allows for a VIP's move and for a busy machine. */
 const marginRequests = 10
 
-describeLab('Traefik, set up as in docs/ingress.md', programs, () => {
+describeLab('Traefik, set up as in docs/kubernetes/ingress.md', programs, () => {
   let lab: IngressCluster
 
   beforeAll(async () => {

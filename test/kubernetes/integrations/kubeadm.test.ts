@@ -12,7 +12,7 @@ const planes = ['p1', 'p2', 'p3'] as const
 const worker = 'w1'
 /** An API server needs 2 s to detect that its etcd member hangs, and etcd needs another 2 s to elect a new leader. */
 const watchMs = 4000
-/** An owner with a slow API server keeps the VIP for up to 8 s more; see docs/control-plane.md. */
+/** An owner with a slow API server keeps the VIP for up to 8 s more; see docs/kubernetes/control-plane.md. */
 const failoverMs = watchMs + 8000
 
 describeLab('control-plane VIP with kubeadm', ['kubernetes', 'containerd', '/usr/lib/cni/bridge'], () => {

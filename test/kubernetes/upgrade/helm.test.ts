@@ -11,7 +11,7 @@ const chart = fileURLToPath(new URL('../../../deploy/helm/carillon', import.meta
 const system = ['--namespace', 'metallb-system']
 const wait = [...system, '--wait', '--wait-for-jobs', '--timeout', '150s']
 const vip = '10.89.0.200'
-/** The limit that docs/kubernetes.md recommends. */
+/** The limit that docs/kubernetes/install.md recommends. */
 const memory = 'speaker.resources.limits.memory=256Mi'
 const release = (lastAddress: string): readonly string[] => [
   ...['carillon', chart, ...wait],

@@ -38,7 +38,7 @@ describeLab("the Patroni guide's file", ['nft'], () => {
     const roles = await setRoles({ 'db-1': 0 })
     for (const node of nodes)
       lab.launch(node, [process.execPath, program, 'serve', node, roles], { name: `database-${node}` })
-    const [, guide = ''] = /```yaml\n(.*?)```/s.exec(readFileSync('docs/leased-vip.md', 'utf8')) ?? []
+    const [, guide = ''] = /```yaml\n(.*?)```/s.exec(readFileSync('docs/hosts/leased-vip.md', 'utf8')) ?? []
     const key = await lab.file('gossip.key', Buffer.alloc(32, 1).toString('base64'))
     await site.start(
       guide

@@ -96,7 +96,7 @@ describeLab('a saved ruleset', ['nft', 'conntrack', 'unshare'], () => {
       message: expect.stringMatching(/^\/etc\/nftables.conf:\d+ has the table carillon-direct/),
     })
 
-    await run('n01', snippets('docs/troubleshooting.md', 'Saving the nftables ruleset').join())
+    await run('n01', snippets('docs/operations/troubleshooting.md', 'Saving the nftables ruleset').join())
     expect(await diagnosis()).toMatchObject({ result: 'ok' })
     const { stdout } = await run('booted', 'nft -f /etc/nftables.conf && nft list tables')
     expect(stdout).toBe('table inet filter\n')

@@ -20,7 +20,7 @@ const owner =
 const plainKubectl = fileURLToPath(new URL('../../support/plain-kubectl.sh', import.meta.url))
 /** The shell blocks of a section, with the lab's subnet. */
 const blocks = (heading: string): readonly string[] =>
-  snippets('docs/kubernetes.md', heading).map(text => text.replaceAll('192.168.1.', '10.77.0.'))
+  snippets('docs/kubernetes/install.md', heading).map(text => text.replaceAll('192.168.1.', '10.77.0.'))
 
 describeLab('the Kubernetes walk-through', ['kubectl', 'curl'], () => {
   it('creates a pool and a Service, reaches it with curl, and fails over', async () => {

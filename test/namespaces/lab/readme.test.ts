@@ -58,7 +58,7 @@ describeLab('README quick start', ['curl'], () => {
 
   it('drains and releases the owner with the commands for node maintenance', async () => {
     const [preview = '', hold = '', release = ''] = snippets(
-      'docs/failover.md',
+      'docs/network/failover.md',
       'Node maintenance and handover',
     )
       .join('')

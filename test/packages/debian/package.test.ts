@@ -12,7 +12,7 @@ import { serveWeb } from '../../support/lab/web.ts'
 import { servesControlPlanes } from './scenarios/packaged-control-plane.ts'
 
 const repository = fileURLToPath(new URL('../../../', import.meta.url))
-const guide = readFileSync(join(repository, 'docs/hosts.md'), 'utf8')
+const guide = readFileSync(join(repository, 'docs/hosts/install.md'), 'utf8')
 /** The shell commands in the installation section of the guide, in order. */
 const [install = '', request = ''] = [
   ...guide.slice(guide.indexOf('## Install')).matchAll(/```sh\n([\s\S]*?)```/g),

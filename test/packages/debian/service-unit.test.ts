@@ -11,7 +11,7 @@ import { SystemdHost } from '../../support/lab/systemd-host.ts'
 import { serveWeb } from '../../support/lab/web.ts'
 
 const repository = fileURLToPath(new URL('../../../', import.meta.url))
-const guide = readFileSync(join(repository, 'docs/hosts.md'), 'utf8')
+const guide = readFileSync(join(repository, 'docs/hosts/install.md'), 'utf8')
 const [, section = ''] = guide.split('### Other distributions\n')
 const [, unit = ''] = /```ini\n(.*?)```/s.exec(section) ?? []
 const [, install = ''] = /```sh\n(.*?)```/s.exec(section) ?? []

@@ -91,8 +91,8 @@ function comments(short: string): string {
 
 const pages: readonly Page[] = [
   page('README.md', 'carillon', read('README.md')),
-  ...['library', 'testing-your-program'].map(name =>
-    page(`docs/${name}.md`, name, read('docs', `${name}.md`)),
+  ...['tutorial', 'testing'].map(name =>
+    page(`docs/library/${name}.md`, name, read('docs/library', `${name}.md`)),
   ),
   ...packages.map(({ name, short, readme }) => {
     const whole = page(`the README of ${name}`, short, readme)

@@ -120,7 +120,7 @@ describe('YAML examples in the docs', () => {
       delete definition.spec.conversion
       await server.store.create(definition)
     }
-    const shown = readdirSync(join(root, 'docs'))
+    const shown = readdirSync(join(root, 'docs'), { recursive: true, encoding: 'utf8' })
       .filter(name => name.endsWith('.md'))
       .flatMap(name => blocks(join('docs', name)))
       .flatMap(objectsOf)

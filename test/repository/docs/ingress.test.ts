@@ -5,7 +5,7 @@ import { l2, node, pool } from '../../packages/cli/manifests.ts'
 import { snippets } from './support/snippets.ts'
 
 const [service, gateway] = ['Expose the Ingress controller', 'Gateway API'].map(heading =>
-  parse(snippets('docs/ingress.md', heading, 'yaml').join()),
+  parse(snippets('docs/kubernetes/ingress.md', heading, 'yaml').join()),
 )
 
 it.each([

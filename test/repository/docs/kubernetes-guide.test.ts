@@ -21,7 +21,7 @@ it('the kustomize commands install the documented image from the root of a check
 it('the example patch adds its flag to the speakers', async () => {
   await using server = await KubeApiServer.start()
   using reader = new GuideShell(server.kubeconfig(), { plain: true })
-  const page = readFileSync(new URL('../../../docs/kubernetes.md', import.meta.url), 'utf8')
+  const page = readFileSync(new URL('../../../docs/kubernetes/install.md', import.meta.url), 'utf8')
   const [, patches = ''] = /```yaml\n(patches:\n.*?)```/s.exec(page) ?? []
   await reader.run(`${commands('With kustomize')}
 cat >> my-cluster/kustomization.yaml <<'END'
@@ -75,7 +75,7 @@ it('the key rotation commands add a second gossip key to the Secret', async () =
   const namespace = { apiVersion: 'v1', kind: 'Namespace', metadata: { name: 'metallb-system' } }
   await server.store.create(namespace)
   await server.store.create({ ...secret, stringData: { secretkey: key } })
-  const page = readFileSync(new URL('../../../docs/security.md', import.meta.url), 'utf8')
+  const page = readFileSync(new URL('../../../docs/operations/security.md', import.meta.url), 'utf8')
   const [, add = '', , take = '', put = ''] = [...page.matchAll(/```sh\n(.*?)```/gs)].map(([, text]) => text)
   await reader.run(take)
   await reader.run(add)

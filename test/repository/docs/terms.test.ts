@@ -7,13 +7,13 @@ const prose = (page: string): string =>
 
 /** Terms that readers search for, by the page that must have them in a heading. */
 const terms: Readonly<Record<string, readonly string[]>> = {
-  'addresses.md': ['IP address pools', 'allocation', 'shared IP'],
-  'address-sources.md': ['IPAM', 'DHCP'],
-  'bgp.md': ['BGP', 'FRR', 'BFD', 'graceful restart', 'CNI plugin'],
-  'control-plane.md': ['control plane VIP'],
-  'direct-server-return.md': ['direct server return', 'DSR'],
-  'egress.md': ['egress IP', 'SNAT'],
-  'failover.md': [
+  'kubernetes/pools.md': ['IP address pools', 'allocation', 'shared IP'],
+  'kubernetes/address-sources.md': ['IPAM', 'DHCP'],
+  'network/bgp.md': ['BGP', 'FRR', 'BFD', 'graceful restart', 'CNI plugin'],
+  'kubernetes/control-plane.md': ['control plane VIP'],
+  'kubernetes/direct-server-return.md': ['direct server return', 'DSR'],
+  'kubernetes/egress.md': ['egress IP', 'SNAT'],
+  'network/failover.md': [
     'failover order',
     'eligibility',
     'failure detection',
@@ -24,15 +24,15 @@ const terms: Readonly<Record<string, readonly string[]>> = {
     'split brain',
     'witness',
   ],
-  'hosts.md': ['virtual IP', 'health check', 'hooks'],
-  'ingress.md': ['Ingress', 'Gateway'],
-  'layer2.md': ['ARP', 'NDP', 'VRRP', 'client source IP', 'sync group'],
-  'library.md': ['leader election', 'sharding', 'quorum', 'fencing token'],
+  'hosts/install.md': ['virtual IP', 'health check', 'hooks'],
+  'kubernetes/ingress.md': ['Ingress', 'Gateway'],
+  'network/layer2.md': ['ARP', 'NDP', 'VRRP', 'client source IP', 'sync group'],
+  'library/tutorial.md': ['leader election', 'sharding', 'quorum', 'fencing token'],
   'migrating/from-metallb.md': ['migrating from MetalLB', 'rollback'],
-  'monitoring.md': ['dashboard', 'metrics', 'alerts'],
-  'security.md': ['RBAC', 'key rotation'],
-  'troubleshooting.md': ['troubleshooting', 'ineligible'],
-  'upgrading.md': ['rolling update', 'guarantees'],
+  'operations/monitoring.md': ['dashboard', 'metrics', 'alerts'],
+  'operations/security.md': ['RBAC', 'key rotation'],
+  'operations/troubleshooting.md': ['troubleshooting', 'ineligible'],
+  'operations/upgrading.md': ['rolling update', 'guarantees'],
 }
 
 test.each(Object.entries(terms))('%s has a heading for each of its standard terms', (page, wanted) => {
@@ -40,11 +40,11 @@ test.each(Object.entries(terms))('%s has a heading for each of its standard term
   expect(wanted.filter(term => !headings.includes(term.toLowerCase()))).toEqual([])
 })
 
-test("the README's table links to every page of the manual", () => {
-  const [, table = ''] = prose('../README.md').split('## Documentation')
+test('the index links to every page of the manual', () => {
+  const index = prose('README.md')
   const pages = readdirSync(docs, { recursive: true, encoding: 'utf8' }).filter(
     // docs/api is the output of `npm run docs`.
-    name => name.endsWith('.md') && !name.startsWith('api/'),
+    name => name.endsWith('.md') && !name.startsWith('api/') && name !== 'README.md',
   )
-  expect(pages.filter(page => !table.includes(`](docs/${page})`))).toEqual([])
+  expect(pages.filter(page => !index.includes(`](${page})`))).toEqual([])
 })

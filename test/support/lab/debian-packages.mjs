@@ -10,7 +10,7 @@ import { at, cache } from '../../../scripts/lib/project.mjs'
 /** The inputs of the package. */
 const sources = [
   'deploy/debian',
-  'docs/hosts.md',
+  'docs/hosts/install.md',
   'pnpm-lock.yaml',
   'scripts/lib/debian-package.mjs',
   ...readdirSync(at('packages')).flatMap(name =>

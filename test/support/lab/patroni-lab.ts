@@ -27,7 +27,7 @@ const sampleMs = 20
 /** Replicas that do not stream after this time are copied from the primary again. */
 const repairMs = 30_000
 
-/** Patroni, etcd and PostgreSQL on three hosts, behind the leased VIP of docs/leased-vip.md or behind vip-manager. */
+/** Patroni, etcd and PostgreSQL on three hosts, behind the leased VIP of docs/hosts/leased-vip.md or behind vip-manager. */
 export class PatroniLab extends Lab {
   readonly #manager: 'carillon' | 'vip-manager'
 
@@ -40,7 +40,7 @@ export class PatroniLab extends Lab {
     return setUp(new PatroniLab(manager), async lab => {
       chmodSync(lab.folder, 0o1777)
       const [, guide = ''] =
-        /## Patroni.*?```yaml\n(.*?)```/s.exec(readFileSync('docs/leased-vip.md', 'utf8')) ?? []
+        /## Patroni.*?```yaml\n(.*?)```/s.exec(readFileSync('docs/hosts/leased-vip.md', 'utf8')) ?? []
       const keyFile = await lab.file('gossip.key', Buffer.alloc(32, 7).toString('base64'))
       await lab.file('carillon.yaml', guide.replace('/etc/carillon/gossip.key', keyFile))
       for (const host of hosts) await lab.addHost(host, [`${addressOf(host)}/24`])

@@ -109,7 +109,7 @@ const entry: Shape = {
         localPref: count('LOCAL_PREF, for routers in the same AS'),
         asPathPrepend: count('how many extra times routers in another AS see the local AS', 1, 10),
         singleOwner: flag(
-          'routers send all traffic to the [elected owner](../bgp.md#one-owner); needs `rankRoutes`',
+          'routers send all traffic to the [elected owner](../network/bgp.md#one-owner); needs `rankRoutes`',
         ),
         peers: texts('the routers, by name'),
       },
@@ -118,10 +118,10 @@ const entry: Shape = {
     preferredNodes: texts('host names, highest priority first', 'host'),
     syncGroup: text('VIPs with the same name here have one owner, and fail over together'),
     onInterface: flag(
-      'the owner also has the VIP [on its interface](../hosts.md#a-vip-on-its-interface), for `masquerade` and for programs that bind to an interface',
+      'the owner also has the VIP [on its interface](../hosts/install.md#a-vip-on-its-interface), for `masquerade` and for programs that bind to an interface',
     ),
     lease: flag(
-      'the owner needs a [lease](../leased-vip.md) from the `quorum`, so two hosts never serve the VIP; its checks are strict',
+      'the owner needs a [lease](../hosts/leased-vip.md) from the `quorum`, so two hosts never serve the VIP; its checks are strict',
     ),
     healthCheck: texts('URLs, commands or probe files; the VIP fails over while one fails', 'target'),
     strictHealthCheck: flag(

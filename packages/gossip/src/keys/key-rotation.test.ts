@@ -8,7 +8,7 @@ import { KeyFile } from './key-file.ts'
 import { deriveMetalLBKey, parseSecrets } from './key-text.ts'
 import { Keyring } from './keyring.ts'
 
-const guide = readFileSync(new URL('../../../../docs/security.md', import.meta.url), 'utf8')
+const guide = readFileSync(new URL('../../../../docs/operations/security.md', import.meta.url), 'utf8')
 const commands = [...guide.matchAll(/```sh\n([\s\S]*?)```/g)].map(([, text = '']) => text)
 const folder = mkdtempSync(join(tmpdir(), 'carillon-keys-'))
 

@@ -4,7 +4,7 @@ import { refused } from './errors.ts'
 import type { Ipam, IpamRequestOptions } from './ipam.ts'
 import { type IpamClient, listOf } from './ipam-client.ts'
 
-/** A server that implements the HTTP contract in docs/address-sources.md. The server tracks which records it created. */
+/** A server that implements the HTTP contract in docs/kubernetes/address-sources.md. The server tracks which records it created. */
 export class HttpIpam implements Ipam {
   readonly #client: IpamClient
 

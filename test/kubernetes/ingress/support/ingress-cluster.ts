@@ -16,7 +16,7 @@ import { traefikDeployment, traefikImage, traefikPermissions } from './traefik.t
 
 /** The YAML of a section of the guide, with the addresses of the lab. */
 const guide = (heading: string): string =>
-  snippets('docs/ingress.md', heading, 'yaml').join().replaceAll('192.168.1.', '10.89.0.')
+  snippets('docs/kubernetes/ingress.md', heading, 'yaml').join().replaceAll('192.168.1.', '10.89.0.')
 
 /** One Service for each traffic policy, with and without DSR. */
 export const variants = ['Cluster, DSR', 'Local, DSR', 'Cluster', 'Local'] as const
@@ -58,7 +58,7 @@ function outcomeOf(connections: readonly Connection[], since: number): Outcome {
   return { requests: connections.length, failed: failed.length, lastFailureMs }
 }
 
-/** Three nodes that are set up as docs/ingress.md describes. Traefik starts on n2 and n3, and n3 is tainted. */
+/** Three nodes that are set up as docs/kubernetes/ingress.md describes. Traefik starts on n2 and n3, and n3 is tainted. */
 export class IngressCluster implements AsyncDisposable {
   readonly cluster: KubernetesCluster
   readonly #folder = mkdtempSync(join(tmpdir(), 'carillon-test-'))

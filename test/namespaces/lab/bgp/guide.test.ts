@@ -8,7 +8,7 @@ import { Routers } from '../../../support/peers/routers/routers.ts'
 
 /** A block of the BGP guide, with the lab's subnet. The lab's client host is the router. */
 const block = (heading: string, language: string): string =>
-  snippets('docs/bgp.md', heading, language).join('').replaceAll('192.168.1.', '10.77.0.')
+  snippets('docs/network/bgp.md', heading, language).join('').replaceAll('192.168.1.', '10.77.0.')
 
 describeLab('the BGP guide', ['/usr/lib/frr/bgpd', 'bridge'], () => {
   it('gives an FRR router an ECMP route to the Service, with TCP-MD5 and BFD', async () => {

@@ -5,7 +5,7 @@ import { eventually } from '../../../support/eventually.ts'
 import { ReadinessServer } from '../../../support/lab/readiness-server.ts'
 import type { SystemdHost } from '../../../support/lab/systemd-host.ts'
 
-const guide = readFileSync(new URL('../../../../docs/control-plane.md', import.meta.url), 'utf8')
+const guide = readFileSync(new URL('../../../../docs/kubernetes/control-plane.md', import.meta.url), 'utf8')
 const [, commands = ''] = /## Without a kubelet[\s\S]*?```sh\n([\s\S]*?)```/.exec(guide) ?? []
 const [, keep = ''] = /^(sudo install .* gossip\.key .*)$/m.exec(guide) ?? []
 const [, statusCommand = ''] = /`(carillon status --http \S+)`/.exec(guide) ?? []

@@ -2,7 +2,7 @@ import { textOf } from '../../fields.ts'
 import { clusterOf } from '../../ipam/record-name.ts'
 import { type Call, contains, type IpamDatabase, type Reply } from './ipam-database.ts'
 
-/** A server that implements the HTTP contract in docs/address-sources.md. */
+/** A server that implements the HTTP contract in docs/kubernetes/address-sources.md. */
 export function contractApi(database: IpamDatabase, { method, path, query, headers, body }: Call): Reply {
   if (headers.authorization !== `Bearer ${database.token}`) return [401, { message: 'Invalid token' }]
   const { records, networks } = database

@@ -1,4 +1,4 @@
-/** docs/simulation.md describes each rule. */
+/** docs/contributing/simulation.md describes each rule. */
 export type Rule =
   | 'bystander'
   | 'needlessMove'
