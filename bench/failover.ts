@@ -1,5 +1,4 @@
 import { env, stderr } from 'node:process'
-import { buildRelease, programOf } from '../test/support/previous-release.ts'
 import { serfDetection } from './support/detection.ts'
 import {
   type Failover,
@@ -11,7 +10,7 @@ import {
 } from './support/failover-lab.ts'
 import type { BenchResult } from './support/result.ts'
 import { choice, count } from './support/settings.ts'
-import { busyCarillon, carillon, keepalived, released, type SpeakerKind } from './support/speakers.ts'
+import { busyCarillon, carillon, keepalived, type SpeakerKind } from './support/speakers.ts'
 import { largest, median, summary } from './support/statistics.ts'
 
 const kinds = [
@@ -20,8 +19,6 @@ const kinds = [
   keepalived(0.1),
   carillon('fastest'),
   keepalived(0.01),
-  released(carillon('fast'), programOf('65b9505a')),
-  released(carillon('fastest'), programOf('65b9505a')),
   carillon('lan'),
   keepalived(1),
 ]
@@ -77,7 +74,6 @@ interface Cell {
 export async function run(): Promise<BenchResult[]> {
   const [speakers, sizes] = [plan.speakers(), plan.nodes()]
   const wanted = kinds.filter(({ name }) => speakers.includes(name))
-  if (speakers.some(name => name.startsWith('0.2.0'))) await buildRelease('65b9505a')
   const inSequence = async (selected: readonly SpeakerKind[]): Promise<Cell[]> => {
     const cells: Cell[] = []
     for (const kind of selected) for (const nodes of sizes) cells.push(...(await measure(kind, nodes)))

@@ -5,8 +5,8 @@ import type { BenchResult } from './support/result.ts'
 export const versions: readonly string[] = [versionOf('Kubernetes'), 'Traefik 3.7.1']
 
 /**
- * Follows docs/kubernetes/ingress.md in a three-node cluster, with this checkout and with release 0.2.0. Counts the requests that fail in a node
- * failure, a rollout and a drain, and times a node failure with 50 Services.
+ * Follows docs/kubernetes/ingress.md in a three-node cluster. Counts the requests that fail in a node failure, ten rollouts and a
+ * drain, and times a node failure with 50 Services.
  *
  * Settings: `CARILLON_BENCH_RUNS` (5) for the case with 50 Services.
  */

@@ -5,7 +5,6 @@ import { execPath } from 'node:process'
 import { setTimeout as pause } from 'node:timers/promises'
 import { pathToFileURL } from 'node:url'
 import { promisify } from 'node:util'
-import { buildRelease } from '../test/support/previous-release.ts'
 import type { BenchResult } from './support/result.ts'
 import { summary } from './support/statistics.ts'
 
@@ -45,30 +44,24 @@ async function idle(args: readonly string[]): Promise<{ rss: number; anonymous: 
   }
 }
 
-/** What the package `carillon` costs a program, beside version 0.2.0 and `carillon run`. */
+/** What the package `carillon` costs a program, beside `carillon run`. */
 export async function run(): Promise<BenchResult[]> {
-  const ours = await packaged(process.cwd())
-  const theirs = await packaged(join(await buildRelease('65b9505a'), '../../../..'))
-  const costs: Record<string, { ms: number; mb: number }[]> = { [ours]: [], [theirs]: [] }
+  const url = await packaged(process.cwd())
+  const costs: { ms: number; mb: number }[] = []
   for (let i = 0; i < runs; i++)
-    for (const url of [ours, theirs])
-      costs[url]?.push(JSON.parse(await node(process.cwd(), 'bench/support/import-cost.mjs', url)))
-  const imported = (name: string, unit: string, key: 'ms' | 'mb'): BenchResult => {
-    const of = (url: string): ReturnType<typeof summary> => summary((costs[url] ?? []).map(cost => cost[key]))
-    return { name, unit, ...of(ours), peer: { name: '0.2.0', ...of(theirs) } }
-  }
-  const [embedded, released, program] = await Promise.all([
-    idle(embedding(ours)),
-    idle(embedding(theirs)),
+    costs.push(JSON.parse(await node(process.cwd(), 'bench/support/import-cost.mjs', url)))
+
+  const [embedded, program] = await Promise.all([
+    idle(embedding(url)),
     idle(['packages/cli/bin/carillon.js', 'run', '--address', vip]),
   ])
   const memory = (name: string, key: 'rss' | 'anonymous'): BenchResult[] => [
-    { name, unit: 'MB', value: embedded[key], peer: { name: '0.2.0', value: released[key] } },
+    { name, unit: 'MB', value: embedded[key] },
     { name, unit: 'MB', product: 'carillon run', value: program[key] },
   ]
   return [
-    imported('import: CPU', 'ms', 'ms'),
-    imported('import: RSS', 'MB', 'mb'),
+    { name: 'import: CPU', unit: 'ms', ...summary(costs.map(({ ms }) => ms)) },
+    { name: 'import: RSS', unit: 'MB', ...summary(costs.map(({ mb }) => mb)) },
     ...memory('idle speaker: RSS', 'rss'),
     ...memory('idle speaker: memory that no file backs', 'anonymous'),
   ]

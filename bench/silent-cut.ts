@@ -12,32 +12,60 @@ import { summary } from './support/statistics.ts'
 /** Debian packages that Carillon is compared with, or runs beside. */
 export const peers = ['bird2', 'frr']
 
-const products: Readonly<Record<string, { readonly speaker: HostSpeaker; readonly bfd?: boolean }>> = {
-  Carillon: { speaker: carillonRun({ top: { rankRoutes: true } }) },
-  'BIRD with BFD': { speaker: birdHost({ bfd: true, reconnectsSoon: true }), bfd: true },
-  'BIRD with a hold time of 3 s': { speaker: birdHost({ holdTimeSeconds: 3, reconnectsSoon: true }) },
+interface Product {
+  readonly product: string
+  readonly speaker: HostSpeaker
+  readonly bfd?: boolean
 }
+
+const products: readonly Product[] = [
+  { product: 'Carillon', speaker: carillonRun({ top: { rankRoutes: true } }) },
+  { product: 'BIRD with BFD', speaker: birdHost({ bfd: true, reconnectsSoon: true }), bfd: true },
+  {
+    product: 'BIRD with a hold time of 3 s',
+    speaker: birdHost({ holdTimeSeconds: 3, reconnectsSoon: true }),
+  },
+]
+
+type Router = (typeof forwardingRouters)[number]
+
+const sessions = ['eBGP', 'iBGP'] as const
 
 /**
  * Measures for how long a router keeps forwarding to a host whose switch port drops all frames. Compares `rankRoutes` with BIRD on
  * the hosts.
  *
- * Settings: `CARILLON_BENCH_RUNS` (3), `CARILLON_BENCH_ROUTERS` (all).
+ * Settings: `CARILLON_BENCH_RUNS` (5), `CARILLON_BENCH_ROUTERS` (all), `CARILLON_BENCH_SESSIONS` (eBGP,iBGP).
  */
 export async function run(): Promise<BenchResult[]> {
   const results: BenchResult[] = []
-  for (const router of choice('CARILLON_BENCH_ROUTERS', forwardingRouters))
-    for (const [product, { speaker, bfd = false }] of Object.entries(products)) {
-      await using lab = await AnycastLab.build('cut', { router, bfd })
-      await lab.startSpeakers(speaker)
-      const times: number[] = []
-      for (let i = 0; i < count('CARILLON_BENCH_RUNS', 3); i++)
-        times.push(await measureCut(lab, hosts[i % hosts.length] as Host))
-      stderr.write(`${product} behind ${router}: ${times.join(', ')} ms\n`)
-      const note = `load average ${loadavg()[0]?.toFixed(1)}`
-      results.push({ name: `behind ${router.toUpperCase()}`, product, unit: 'ms', note, ...summary(times) })
+  for (const session of choice('CARILLON_BENCH_SESSIONS', sessions))
+    for (const router of choice('CARILLON_BENCH_ROUTERS', forwardingRouters)) {
+      // The labs mostly wait, so the three products run at the same time.
+      const measurements = products.map((product, i) => measure(`cut${i}`, router, session, product))
+      // If one fails, the others must still remove their hosts.
+      await Promise.allSettled(measurements)
+      results.push(...(await Promise.all(measurements)))
     }
   return results
+}
+
+async function measure(
+  labName: string,
+  router: Router,
+  session: (typeof sessions)[number],
+  { product, speaker, bfd = false }: Product,
+): Promise<BenchResult> {
+  await using lab = await AnycastLab.build(labName, { router, bfd, isInternal: session === 'iBGP' })
+  await lab.startSpeakers(speaker)
+
+  const times: number[] = []
+  for (let i = 0; i < count('CARILLON_BENCH_RUNS', 5); i++)
+    times.push(await measureCut(lab, hosts[i % hosts.length] as Host))
+
+  const name = `behind ${router.toUpperCase()}, ${session}`
+  stderr.write(`${product} ${name}: ${times.join(', ')} ms\n`)
+  return { name, product, unit: 'ms', note: `load average ${loadavg()[0]?.toFixed(1)}`, ...summary(times) }
 }
 
 /** The time from the cut until the router's kernel has a route without the host. */

@@ -1,5 +1,5 @@
 // npm run bench [-- [--write] [--baseline] topic...]: runs each bench/<topic>.ts in a separate process, against the
-// compiled packages, in the given order. --write stores the results in docs/benchmarks and regenerates the
+// compiled packages, in the given order. --write stores the results in bench/results and regenerates the
 // published tables. --baseline first runs each topic in a checkout of the previous release.
 import './lib/node-version.mjs'
 import { fork } from 'node:child_process'
@@ -7,8 +7,8 @@ import { existsSync, mkdirSync, mkdtempSync, readdirSync, rmSync, writeFileSync 
 import { arch, availableParallelism, cpus, release, tmpdir, totalmem, type } from 'node:os'
 import { dirname, join } from 'node:path'
 import { pathToFileURL } from 'node:url'
-import { figuresOf, formatNumber, resultFile } from './lib/bench-results.mjs'
-import { benchmarkFiles } from './lib/benchmarks-page.mjs'
+import { benchmarkFiles } from './lib/benchmarks/pages.mjs'
+import { figuresOf, formatNumber, resultFile } from './lib/benchmarks/results.mjs'
 import { build } from './lib/build.mjs'
 import { debianVersion } from './lib/debian-version.mjs'
 import { installKubernetes } from './lib/kubernetes.mjs'
@@ -17,7 +17,7 @@ import { main, Stop } from './lib/run.mjs'
 import { setUp } from './lib/setup.mjs'
 import { table } from './lib/table.mjs'
 
-/** @import { Measurement } from './lib/bench-results.mjs' */
+/** @import { Measurement } from './lib/benchmarks/results.mjs' */
 /** @typedef {{ results: Measurement['results'], peers: string[], versions: string[] }} TopicResults */
 /** @typedef {{ root: string, images: string }} Checkout a built tree, and the cache of its container images */
 

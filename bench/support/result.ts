@@ -8,7 +8,7 @@ export interface Figure {
   readonly max?: number
 }
 
-/** One benchmark result. The tables in docs/benchmarks.md select their cells by name and product. */
+/** One benchmark result. The published tables select their cells by name and product. */
 export interface BenchResult extends Figure {
   /** What was measured, as a phrase: `one more Service among 10,000`. */
   readonly name: string

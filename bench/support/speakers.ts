@@ -80,16 +80,6 @@ export function carillon(profile: 'fastest' | 'fast' | 'lan', hasManifests = fal
   }
 }
 
-/** The same speaker from release 0.2.0, whose built CLI is `program`. */
-export const released = (kind: SpeakerKind, program: string): SpeakerKind => ({
-  ...kind,
-  name: `0.2.0 ${kind.name}`,
-  prepare(place) {
-    const [command, ...args] = kind.prepare(place)
-    return [command, ...args.map(arg => (arg === bin ? program : arg))]
-  },
-})
-
 /** A program that calls `createSpeaker` for the IPv4 VIP, and blocks its main thread for `blockMs` at a time. */
 export function embedded(blockMs = 0): SpeakerKind {
   const program = fileURLToPath(new URL('./embedded-speaker.js', import.meta.url))

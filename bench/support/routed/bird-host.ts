@@ -22,6 +22,7 @@ done`
 /** The hold time and the BFD intervals are Carillon's defaults. Other timers are BIRD's. */
 const configOf = (
   host: Host,
+  routerAs: number,
   { bfd, gracefulRestart, holdTimeSeconds = 90, reconnectsSoon }: SessionOptions,
 ): string => `
 router id ${addressOf(host)};
@@ -30,7 +31,8 @@ protocol bfd { interface "eth0" { interval 300 ms; multiplier 3; }; }
 protocol static vip { ipv4; route ${site.vip}/32 blackhole; }
 protocol bgp upstream {
   local as ${site.hostAs};
-  neighbor ${site.gateway} as ${site.routerAs};
+  neighbor ${site.gateway} as ${routerAs};
+  direct;
   hold time ${holdTimeSeconds};
   ${reconnectsSoon ? 'error wait time 1, 2; connect retry time 1;' : ''}
   bfd ${bfd ? 'on' : 'off'};
@@ -46,7 +48,7 @@ export const birdHost = (options: SessionOptions): HostSpeaker => ({
   async start(lab, host) {
     const socket = socketOf(lab, host)
     const isRestart = lab.processes.has(host)
-    const file = await lab.file(`${host}.conf`, configOf(host, options))
+    const file = await lab.file(`${host}.conf`, configOf(host, lab.routerAs, options))
     if (!isRestart) {
       await lab.net.serve(host, [site.vip])
       lab.launch(host, ['bash', '-c', healthScript, 'health', socket], { name: `health ${host}` })

@@ -3,20 +3,24 @@ import { expect, it } from 'vitest'
 
 type Load = (topic: string) => object | undefined
 interface Generator {
-  benchmarksPage(load: Load): string
+  readonly comparisonsPage: object
+  readonly measurementsPage: object
+  render(page: object, load: Load): string
   withHeadlines(readme: string, load: Load): string
 }
 
 const root = new URL('../../../', import.meta.url)
-const { benchmarksPage, withHeadlines } = (await import(
-  new URL('scripts/lib/benchmarks-page.mjs', root).href
+const { comparisonsPage, measurementsPage, render, withHeadlines } = (await import(
+  new URL('scripts/lib/benchmarks/pages.mjs', root).href
 )) as Generator
 
 /** Loads these results for one topic, and none for the others. */
 const only =
   (topic: string, ...results: readonly object[]): Load =>
   wanted =>
-    wanted === topic ? { topic, date: '2026-01-01', machine: 'test', versions: [], results } : undefined
+    wanted === topic
+      ? { topic, date: '2026-01-01', machine: 'test', versions: ['carillon 1.2.3'], results }
+      : undefined
 
 const downtime = (product: string, value: number): object => ({
   name: 'link cut: downtime',
@@ -26,8 +30,8 @@ const downtime = (product: string, value: number): object => ({
 })
 const downtimes = [downtime('Carillon', 204), downtime('MetalLB', 6230), downtime('MetalLB tuned', 310)]
 
-it.each(readdirSync(new URL('docs/benchmarks', root)))('a benchmark writes docs/benchmarks/%s', file => {
-  const { topic } = JSON.parse(readFileSync(new URL(`docs/benchmarks/${file}`, root), 'utf8'))
+it.each(readdirSync(new URL('bench/results', root)))('a benchmark writes bench/results/%s', file => {
+  const { topic } = JSON.parse(readFileSync(new URL(`bench/results/${file}`, root), 'utf8'))
   expect(file).toBe(`${topic}.json`)
   expect(existsSync(new URL(`bench/${topic}.ts`, root)), `bench/${topic}.ts exists`).toBe(true)
 })
@@ -41,16 +45,19 @@ it('shows runs, median and maximum, and omits the tables of topics without resul
   const counts = ['terms lost in 10 minutes of busy cores', 'commits acknowledged by an old primary'].map(
     name => ({ name, product: 'leased VIP', value: 0, unit: '' }),
   )
-  const page = benchmarksPage(only('leaders', ...results, ...counts))
+  const page = render(measurementsPage, only('leaders', ...results, ...counts))
   expect(page).toContain('| link cut (ms) | 5 | 160 (190) | 1,500 (1,600) | 600 (700) | 1,200 |')
+  expect(page).toContain('measured on 2026-01-01 with carillon 1.2.3')
   expect(page.match(/^## .*/gm)).toEqual(['## Leader failover'])
 })
 
 it('fails when a table names a result that is missing', () => {
-  expect(() => benchmarksPage(only('metallb', ...downtimes))).toThrow(
+  expect(() => render(comparisonsPage, only('metallb', ...downtimes))).toThrow(
     'no result "false failovers" for Carillon',
   )
-  expect(() => benchmarksPage(only('metallb', ...downtimes.slice(0, 2)))).toThrow('for MetalLB tuned')
+  expect(() => render(comparisonsPage, only('metallb', ...downtimes.slice(0, 2)))).toThrow(
+    'for MetalLB tuned',
+  )
 })
 
 it('writes the README table only between its markers', () => {

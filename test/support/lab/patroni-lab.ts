@@ -250,6 +250,33 @@ export class PatroniLab extends Lab {
     return fault === 'partition' ? undefined : committedAt - at
   }
 
+  /** Restarts the manager of the VIP on each host in turn, as an upgrade does. */
+  async restartManagers(intervalMs: number): Promise<void> {
+    for (const host of hosts) {
+      await this.stop(host)
+      this.#startManager(host)
+      await pause(intervalMs)
+    }
+  }
+
+  /** Runs pgbench at the VIP, with sessions that never reconnect. */
+  async pgbench(clients: number, seconds: number): Promise<{ transactions: number; aborted: number }> {
+    const program = `/usr/lib/postgresql/${readdirSync('/usr/lib/postgresql').at(-1)}/bin/pgbench`
+    const server = ['--host', vip, '--username', 'postgres', 'postgres']
+    await this.run('client', program, '--initialize', '--quiet', '--scale=5', ...server)
+
+    this.launch('client', [program, `--client=${clients}`, `--time=${seconds}`, ...server], {
+      name: 'pgbench',
+    })
+    await this.exited('pgbench')
+
+    const log = this.log('pgbench')
+    const transactions = /transactions actually processed: (\d+)/.exec(log)?.[1]
+    if (transactions === undefined) throw new Error(`pgbench failed: ${log}`)
+    const aborted = new Set(log.match(/client \d+ (?=aborted|script \d+ aborted)/g)).size
+    return { transactions: Number(transactions), aborted }
+  }
+
   /** The time in which the VIP was reachable on two hosts, each from that host itself. */
   get twoHoldersMs(): number {
     const samples = hosts.flatMap(host =>

@@ -10,7 +10,6 @@ import { builtImages, KubernetesCluster } from '../../../support/cluster/cluster
 import { ConnectingClient, type Connection } from '../../../support/cluster/connections.ts'
 import { eventually } from '../../../support/eventually.ts'
 import { setUp } from '../../../support/lab/lab.ts'
-import { buildReleaseImage } from '../../../support/previous-release.ts'
 import { backend } from './backend.ts'
 import { traefikDeployment, traefikImage, traefikPermissions } from './traefik.ts'
 
@@ -69,21 +68,16 @@ export class IngressCluster implements AsyncDisposable {
     this.cluster = cluster
   }
 
-  /** @param release the commit of a release to install instead of this checkout */
-  static async start(release?: string): Promise<IngressCluster> {
-    const [current = '', ...others] = builtImages()
-    const { archive, chart } = release
-      ? await buildReleaseImage(release)
-      : { archive: current, chart: chartFolder }
-    const images = [archive, ...others, await traefikImage()]
+  static async start(): Promise<IngressCluster> {
+    const images = [...builtImages(), await traefikImage()]
     const cluster = await KubernetesCluster.start(['iptables', 'iptables', 'iptables'], {
       monitorGracePeriod: '50s',
       images,
     })
-    return setUp(new IngressCluster(cluster), self => self.#install(chart))
+    return setUp(new IngressCluster(cluster), self => self.#install())
   }
 
-  async #install(chart: string): Promise<void> {
+  async #install(): Promise<void> {
     const { cluster } = this
     await cluster.kubectl('taint', 'node', 'n3', 'dedicated=ingress:NoSchedule')
     await cluster.kubectl('cordon', 'n1')
@@ -97,7 +91,15 @@ export class IngressCluster implements AsyncDisposable {
       writeFileSync(file, guide(heading))
       return ['--values', file]
     })
-    await cluster.helm('install', 'carillon', chart, '--namespace', 'metallb-system', '--wait', ...values)
+    await cluster.helm(
+      'install',
+      'carillon',
+      chartFolder,
+      '--namespace',
+      'metallb-system',
+      '--wait',
+      ...values,
+    )
     await cluster.apply(
       ...variants.map((variant, i) => serviceOf(serviceNames[i] ?? '', vipOf(variant), variant)),
     )
@@ -170,10 +172,16 @@ export class IngressCluster implements AsyncDisposable {
     >
   }
 
+  /** Replaces both replicas with equal ones. */
+  async restart(): Promise<void> {
+    await this.cluster.kubectl('rollout', 'restart', 'deployment/ingress')
+    await this.#untilReplaced()
+  }
+
   /** Replaces both replicas. The new replicas have Traefik's default, and close their ports on SIGTERM. */
   async rollOut(): Promise<void> {
-    if (this.#isGraceful) await this.cluster.apply(this.#traefik(false))
-    else await this.cluster.kubectl('rollout', 'restart', 'deployment/ingress')
+    if (!this.#isGraceful) return this.restart()
+    await this.cluster.apply(this.#traefik(false))
     this.#isGraceful = false
     await this.#untilReplaced()
   }

@@ -19,6 +19,8 @@ export interface AnycastOptions {
   readonly router: (typeof forwardingRouters)[number]
   /** The router runs BFD with three intervals of 300 ms. @default false */
   readonly bfd?: boolean
+  /** The router is in the hosts' AS. @default false */
+  readonly isInternal?: boolean
   /** The hosts have no default route, and the router announces one. @default false */
   readonly announcesDefaultRoute?: boolean
 }
@@ -95,6 +97,10 @@ export class AnycastLab extends Lab {
     return this.#router
   }
 
+  get routerAs(): number {
+    return this.#options.isInternal ? site.hostAs : site.routerAs
+  }
+
   /** A replacement of the router has the same IP and MAC addresses. */
   async #startGateway(name: string): Promise<void> {
     await this.addHost(name, [`${site.gateway}/24`])
@@ -115,7 +121,7 @@ export class AnycastLab extends Lab {
     if (!this.#routers) throw new Error('the lab is not built')
     const { router, bfd, announcesDefaultRoute } = this.#options
     const config: RouterConfig = {
-      as: site.routerAs,
+      as: this.routerAs,
       routerId,
       install: true,
       routes: announcesDefaultRoute ? [{ prefix: '0.0.0.0/0' }] : [],

@@ -29,8 +29,10 @@ export function configOf(host: Host, keyFile: string, { peer, vip, bgp, top }: S
   }
 }
 
-const configText = (lab: AnycastLab, host: Host, settings: Settings): string =>
-  JSON.stringify(configOf(host, join(lab.folder, 'gossip.key'), settings))
+const configText = (lab: AnycastLab, host: Host, settings: Settings): string => {
+  const peer = { asn: lab.routerAs, ...settings.peer }
+  return JSON.stringify(configOf(host, join(lab.folder, 'gossip.key'), { ...settings, peer }))
+}
 
 async function stopForRestart(lab: AnycastLab, host: Host): Promise<void> {
   const code = await lab.stop(host, 'SIGQUIT')

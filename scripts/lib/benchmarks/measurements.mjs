@@ -1,55 +1,13 @@
-// The published tables. To publish a topic, add a table here and run `npm run bench -- --write <topic>`.
+// The tables of bench/README.md. To publish a topic, add a table here and run `npm run bench -- --write <topic>`.
 
-/**
- * @typedef {object} Row
- * @property {string} name the name of the result
- * @property {string} [label] the row's heading, if it differs from the name
- * @property {string} [topic] if it differs from the table's
- * @property {string[]} [only] the products that have this result, if not all of the table's do
- * @property {string} [notesLabel] lists the note of each product's result below the table, after this text and the product
- */
-
-/**
- * A row whose topic has no result file is omitted, and so is a table without rows. Any other missing result is an error.
- *
- * @typedef {object} Table
- * @property {string} title
- * @property {string} topic
- * @property {string} method
- * @property {string[]} products one column each
- * @property {Row[]} rows
- */
+/** @import { Table } from './pages.mjs' */
 
 const carillon = ['Carillon']
 const keepalived = ['keepalived 1', 'keepalived 0.1']
 const withDsr = ['Carillon', 'Carillon DSR']
 
-/**
- * The tables of docs/benchmarks.md.
- *
- * @type {Table[]}
- */
-export const tables = [
-  {
-    title: 'Layer 2 failover in Kubernetes',
-    topic: 'metallb',
-    method: `Three nodes; a request every 25 ms to a Pod on a healthy node. Tuned MetalLB has a twentieth of memberlist's default timers:
-\`ProbeInterval\` 50 ms, \`ProbeTimeout\` 25 ms, \`GossipInterval\` 10 ms. The memory figures are those of the three speakers.`,
-    products: ['Carillon', 'MetalLB', 'MetalLB tuned'],
-    rows: [
-      { name: 'link cut: downtime' },
-      { name: 'false failovers', label: 'false failovers with busy cores and 10 % gossip loss' },
-      { name: 'speaker memory (RSS)', label: 'speaker RSS' },
-    ],
-  },
-  {
-    title: 'Established connections',
-    topic: 'connections',
-    method: `Twenty TCP connections to a Pod on each of three nodes, with traffic policy \`Cluster\`. The link of the announcing node is cut; a
-connection is lost if it ends or stalls for 3.5 s. Direct server return (DSR) is off by default.`,
-    products: [...withDsr, 'MetalLB tuned'],
-    rows: [{ name: 'connections lost' }, { name: 'connections to Pods on healthy nodes lost' }],
-  },
+/** @type {Table[]} */
+export const measurements = [
   {
     title: 'Pod failover',
     topic: 'clients',
@@ -66,11 +24,13 @@ return of the previous node by seconds.`,
   {
     title: 'Ingress controller',
     topic: 'ingress',
-    method: `Three nodes with the settings of the [Ingress guide](kubernetes/ingress.md), also for release 0.2.0: two replicas of Traefik, and a backend on each node. A
+    method: `Three nodes with the settings of the [Ingress guide](../docs/kubernetes/ingress.md): two replicas of Traefik, and a backend on each node. A
 client of each Service connects every 20 ms, with a timeout of one second. Without the guide's grace period, Traefik closes its ports at
-once. The drained node owns the VIPs of \`Local\`. The failed node has a replica and a backend. With 50 Services of Traefik, one client takes
-turns, and the figure is the time until the last failed request was opened: 15 s or more after any change, and as soon as a returned node serves again.`,
-    products: ['Carillon', 'Carillon 0.2.0'],
+once. The drained node owns the VIPs of \`Local\`. The failed node has a replica and a backend. The first rows count the failed requests.
+
+With 50 Services of Traefik, one client takes turns, and the figure is the time until the last failed request was opened. "Idle" cuts a node
+after 15 quiet seconds. "After a return" cuts it as soon as the previous node is back.`,
+    products: carillon,
     rows: [
       ...[
         'after the installation',
@@ -85,7 +45,6 @@ turns, and the figure is the time until the last failed request was opened: 15 s
       ...['Cluster, DSR', 'Cluster'].flatMap(variant =>
         ['idle', 'after a return'].map(when => ({
           name: `node failure, 50 Services, ${when}: ${variant}`,
-          only: ['Carillon'],
         })),
       ),
     ],
@@ -111,30 +70,6 @@ peak RSS of nft. Detours are removed by a second update, once the moved connecti
       'first load: CPU',
       'first load: memory',
     ].map(name => ({ name })),
-  },
-  {
-    title: 'VIP failover between hosts',
-    topic: 'failover',
-    method: `Downtime for a client that probes every 5 ms. \`fast\` (the default) and \`fastest\` are gossip profiles; keepalived's number is \`advert_int\` (default 1).`,
-    products: [
-      'Carillon',
-      'Carillon fastest',
-      'Carillon 0.2.0 fast',
-      'Carillon 0.2.0 fastest',
-      'keepalived 1',
-      'keepalived 0.1',
-      'keepalived 0.01',
-    ],
-    rows: [
-      { name: 'link cut, IPv4, 2 hosts', label: 'link cut, 2 hosts' },
-      { name: 'link cut, IPv4, 3 hosts', label: 'link cut, 3 hosts' },
-      {
-        name: 'link cut, IPv4, 3 hosts, busy cores',
-        label: 'link cut, 3 hosts reloading 10,000 Services',
-        only: carillon,
-      },
-      { name: 'SIGTERM, IPv4, 2 hosts', label: 'handover on SIGTERM, 2 hosts' },
-    ],
   },
   {
     title: 'Random faults',
@@ -166,13 +101,12 @@ A product loses a history if its total outage for either client is more than 0.5
   {
     title: 'Embedded speaker',
     topic: 'embedded',
-    method: `Three hosts. The first rows are the downtime of one VIP, with a request every 5 ms. The others have 10,000 addresses. CPU is that of each main
+    method: `Three hosts. The first rows are the downtime of one VIP, with a request every 5 ms; a plain link cut is in the
+[comparison with keepalived](../docs/benchmarks.md#vip-failover-between-hosts). The other rows have 10,000 addresses. CPU is that of each main
 thread from the call until 1.5 s after the announcement, so it includes the row "no call".`,
     products: ['createSpeaker', 'carillon run'],
     rows: [
-      { name: 'link cut' },
       { name: 'kill -9' },
-      { name: 'SIGTERM' },
       ...[
         'link cut, the program blocks for 200 ms at a time',
         'all at once: until every node reports all as announced',
@@ -190,10 +124,10 @@ thread from the call until 1.5 s after the announcement, so it includes the row 
     title: 'Cost of the library',
     topic: 'library',
     method:
-      "What `import 'carillon'` adds to a Node.js process, and a whole process whose speaker has held one VIP for a minute. The separate packages,\nsuch as `@carillon/speaker`, are not bundled, and cost about as much as 0.2.0.",
-    products: ['Carillon', '0.2.0', 'carillon run'],
+      "What `import 'carillon'` adds to a Node.js process, and a whole process whose speaker has held one VIP for a minute. The separate packages,\nsuch as `@carillon/speaker`, are not bundled, and cost more.",
+    products: ['Carillon', 'carillon run'],
     rows: [
-      ...['import: CPU', 'import: RSS'].map(name => ({ name, only: ['Carillon', '0.2.0'] })),
+      ...['import: CPU', 'import: RSS'].map(name => ({ name, only: carillon })),
       { name: 'idle speaker: RSS' },
       { name: 'idle speaker: memory that no file backs' },
     ],
@@ -203,23 +137,15 @@ thread from the call until 1.5 s after the announcement, so it includes the row 
     topic: 'changes',
     method: `CPU time and heap of each main thread, by the number of addresses, with the call of \`setAddresses\` and half a second of gossip. Three embedded
 speakers run on a simulated clock, with \`accept: false\` and an announcer that does nothing.`,
-    products: ['Carillon', '0.2.0'],
+    products: carillon,
     rows: [
       ...['1,000', '10,000', '100,000'].flatMap(size =>
         ['first list', 'one added', 'one node leaves', 'heap'].map(step => ({ name: `${size}: ${step}` })),
       ),
       ...['preferredNodes', 'a selector each', 'dual-stack keys', 'health checks', '20 nodes'].map(label => ({
         name: `10,000 with ${label}: one added`,
-        only: ['Carillon'],
       })),
     ],
-  },
-  {
-    title: 'False failures',
-    topic: 'gossip',
-    method: 'Reports of a healthy peer as failed, summed over five members. memberlist has its LAN defaults.',
-    products: ['Carillon', 'Carillon fastest', 'Go memberlist'],
-    rows: [{ name: 'false failure reports', label: 'busy cores and 10 % UDP loss' }],
   },
   {
     title: 'Leader failover',
@@ -235,49 +161,12 @@ speakers run on a simulated clock, with \`accept: false\` and an announcer that 
     ],
   },
   {
-    title: 'Patroni',
-    topic: 'patroni',
-    method:
-      "The [guide's](hosts/leased-vip.md#patroni) three hosts, and vip-manager with its defaults, each before a cluster of their own. Patroni has `ttl` 10,\n`loop_wait` 1, `retry_timeout` 4 and `master_start_timeout` 0. Two clients commit every 10 ms, one through DNAT. The rounds take turns with\nthe five faults below and a partition. The manager of the VIP is killed or stopped on the primary, and a switchover follows. Each fault lasts\nuntil 3 s after the promotion. A host counts as a holder while its own programs reach it at the VIP.\nCarillon waits for two passes of `/primary`, while vip-manager reads the leader's key in etcd. Other tests kept both cores busy during this run.",
-    products: ['Carillon', 'vip-manager'],
-    rows: [
-      { name: 'time with two holders' },
-      ...['switchover', 'PostgreSQL killed', 'manager killed', 'manager stopped', 'link cut'].map(fault => ({
-        name: `${fault}: promotion to first commit`,
-      })),
-    ],
-  },
-  {
-    title: 'BGP',
-    topic: 'bgp',
-    method: `Each product sends 10,000 routes to BIRD over one session. Times start with the command: a call of Carillon's \`BgpSpeaker\`, a reload
-of BIRD's static routes, FRR's \`network\` statements, and GoBGP's MRT import and \`del all\`. Memory is the peak RSS. Each run starts
-a new process, so Carillon's times include the warm-up of V8's compiler.`,
-    products: ['Carillon', 'BIRD', 'FRR', 'GoBGP'],
-    rows: ['until received', 'until withdrawn', 'sender memory'].map(label => ({
-      name: `10,000 routes to BIRD: ${label}`,
-      label,
-    })),
-  },
-  {
-    title: 'BGP failover with BFD',
-    topic: 'bfd',
-    method:
-      'Two hosts announce a VIP to a BIRD router. Downtime for a client that probes every 5 ms, when the link of its host is cut.',
-    products: ['Carillon', 'BIRD'],
-    rows: [50, 10].map(ms => ({
-      name: `link cut, 3 x ${ms} ms: downtime`,
-      label: `three intervals of ${ms} ms`,
-    })),
-  },
-  {
-    title: 'BGP failover without BFD',
-    topic: 'silent-cut',
-    method: `Three hosts announce a VIP by eBGP to FRR or BIRD. One host's switch port then drops all frames. The time ends when the router's kernel
-no longer forwards to that host. Carillon has [\`rankRoutes\`](network/bgp.md#fast-failover-without-bfd) and a hold time of 90 s. BFD has three intervals of 300 ms.
-Other tests kept both cores busy during this run.`,
-    products: ['Carillon', 'BIRD with BFD', 'BIRD with a hold time of 3 s'],
-    rows: ['FRR', 'BIRD'].map(router => ({ name: `behind ${router}`, label: `behind ${router}` })),
+    title: 'Leased VIP under load',
+    topic: 'pgbench',
+    method: `Twenty pgbench sessions saturate the machine for ten minutes, at the VIP of the [Patroni guide](../docs/hosts/leased-vip.md#patroni). In the second
+half, Carillon is restarted on each host in turn.`,
+    products: carillon,
+    rows: ['transactions', 'broken sessions', 'time with two holders'].map(name => ({ name })),
   },
   {
     title: 'Routed VIP',
@@ -297,6 +186,16 @@ open connections: between none and all of them break. Other tests kept both core
         { name: `${event}: broken`, label: `${event}: broken open connections` },
       ],
     ),
+  },
+  {
+    title: 'False changes of the route rank',
+    topic: 'false-ranks',
+    method: `Three healthy hosts with \`rankRoutes\` announce a VIP to BIRD for ten minutes. Each core runs an endless loop, and each host loses 2 % of
+the packets from the other hosts and the router. A client keeps 60 connections open.`,
+    products: carillon,
+    rows: ['hosts taken for dead', 'changes of the next hops', 'broken open connections'].map(name => ({
+      name,
+    })),
   },
   {
     title: 'Scale',
@@ -342,7 +241,7 @@ Each lost member has an arbitrary survivor as its standby. Traffic is counted pe
     title: 'Simulated rack loss',
     topic: 'rack',
     method:
-      'Whole speakers in the [simulator](contributing/simulation.md), where code takes no time. A random quarter loses power; a client uses 20 VIPs.',
+      'Whole speakers in the [simulator](../docs/contributing/simulation.md), where code takes no time. A random quarter loses power; a client uses 20 VIPs.',
     products: carillon,
     rows: ['', ', 99th percentile'].map(end => ({
       name: `100 speakers, rack lost: downtime of the worst VIP${end}`,
@@ -379,43 +278,5 @@ barely compresses. A rack is a quarter of the Nodes. Speakers also list the spea
         topic: 'start',
       },
     ],
-  },
-]
-
-/**
- * The table in README.md. Carillon has its default settings; `peers` maps each product to its label.
- *
- * @type {{ label: string, topic: string, name: string, peers: Record<string, string> }[]}
- */
-export const headlines = [
-  {
-    label: 'Layer 2 failover in a three-node cluster',
-    topic: 'metallb',
-    name: 'link cut: downtime',
-    peers: { MetalLB: 'MetalLB', 'MetalLB tuned': 'tuned' },
-  },
-  {
-    label: 'VIP failover between two hosts',
-    topic: 'failover',
-    name: 'link cut, IPv4, 2 hosts',
-    peers: { 'keepalived 1': 'keepalived', 'keepalived 0.01': 'tuned' },
-  },
-  {
-    label: "New connections avoid the node's Pods, 1 LoadBalancer Service",
-    topic: 'clients',
-    name: '1 Service',
-    peers: { 'without Pod failover': 'without Pod failover' },
-  },
-  {
-    label: "New connections avoid the node's Pods, 50 LoadBalancer Services",
-    topic: 'clients',
-    name: '50 Services',
-    peers: {},
-  },
-  {
-    label: 'Requests succeed behind Traefik, 50 Services, with the settings of the Ingress guide',
-    topic: 'ingress',
-    name: 'node failure, 50 Services, idle: Cluster, DSR',
-    peers: {},
   },
 ]

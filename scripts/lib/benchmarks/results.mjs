@@ -1,10 +1,10 @@
 import { existsSync } from 'node:fs'
-import { at, readJson } from './project.mjs'
+import { at, readJson } from '../project.mjs'
 
-/** @import { BenchResult, Figure } from '../../bench/support/result.ts' */
+/** @import { BenchResult, Figure } from '../../../bench/support/result.ts' */
 
 /**
- * One run of a topic, as stored in docs/benchmarks.
+ * One run of a topic, as stored in bench/results.
  *
  * @typedef {object} Measurement
  * @property {string} topic
@@ -19,7 +19,7 @@ import { at, readJson } from './project.mjs'
 /** @typedef {Figure & { name: string, product: string, unit: string, note?: string }} ProductFigure */
 
 /** @param {string} topic */
-export const resultFile = topic => at('docs/benchmarks', `${topic}.json`)
+export const resultFile = topic => at('bench/results', `${topic}.json`)
 
 /**
  * Returns the stored results of a topic, or undefined if it has no result file.
@@ -51,7 +51,7 @@ export const figuresOf = results =>
  */
 export function findFigure({ topic, results }, name, product) {
   const found = figuresOf(results).find(figure => figure.name === name && figure.product === product)
-  if (!found) throw new Error(`docs/benchmarks/${topic}.json has no result "${name}" for ${product}`)
+  if (!found) throw new Error(`bench/results/${topic}.json has no result "${name}" for ${product}`)
   return found
 }
 
