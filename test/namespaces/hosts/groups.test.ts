@@ -24,6 +24,8 @@ interface Worker {
   readonly lines: readonly string[]
 }
 
+const hasJoined = ({ lines }: Worker): boolean => lines.some(line => line.startsWith('confirmed'))
+
 interface RecordedTerm {
   readonly name: string
   readonly token: number
@@ -50,6 +52,8 @@ class Workers implements Members, AsyncDisposable {
     if (child.stdout) await once(child.stdout, 'data')
     for (const name of this.names) await this.#lab.net.host(name)
     for (const name of this.names) await this.start(name)
+    // Ten processes need several seconds to start on two cores, and a process that is still loading cannot take over a task.
+    await eventually('every worker to have joined', () => this.all.every(hasJoined) || undefined)
   }
 
   present(): readonly string[] {
