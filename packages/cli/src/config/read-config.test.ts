@@ -32,7 +32,10 @@ it.each([
   [`${vip}  - 192.0.2.1/24`, '3 addresses[1].address: 192.0.2.1 is in addresses[0] too'],
   ['addresses: [192.0.2.1/33]', '1 addresses[0].address: the prefix length is too large'],
   [`${vip}    onMove: role master`, /^3 addresses\[0\].onMove\[0\]: give a URL/],
-  [`${vip}    syncGroup: a`, '3 addresses[0].syncGroup: no other VIP is in this group'],
+  [
+    `${vip}    syncGroup: gatway\n  - { address: 192.0.2.2, syncGroup: gateway }\n  - { address: 192.0.2.3, syncGroup: gateway }`,
+    '3 addresses[0].syncGroup: no other VIP is in this group; did you mean gateway?',
+  ],
   [
     `${vip}    routes: [{ to: "::/0", via: 192.0.2.9 }]`,
     '3 addresses[0].routes[0].to: expected default, or an IPv4 prefix',
@@ -191,4 +194,12 @@ it.each([
     ({ place, field, message }) => `${place?.line} ${field}: ${message.split(': ')[0]}`,
   )
   expect(lines).toEqual(expected)
+})
+
+it('accepts a sync group with one member, with a warning', () => {
+  const { settings, problems } = parse(`${vip}    syncGroup: gateway`)
+  expect(settings?.vips).toMatchObject([{ syncGroup: 'gateway' }])
+  expect(problems).toMatchObject([
+    { severity: 'warning', field: 'addresses[0].syncGroup', message: 'no other VIP is in this group' },
+  ])
 })

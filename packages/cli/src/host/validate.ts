@@ -57,10 +57,12 @@ function checkSyncGroups(vips: readonly HostVip[], mistakes: Mistake[]): void {
   }
   for (const [name, members] of groups) {
     const first = members.find(member => member.preferredNodes)
+    const others = [...groups.keys()].filter(other => other !== name)
+    const similar = nearest(name, others)
     for (const { field, preferredNodes } of members) {
-      if (members.length === 1) {
-        const others = [...groups.keys()].filter(other => other !== name)
-        const message = `no other VIP is in this group${suggestion(nearest(name, others))}`
+      // Without a similar name, a group of one is only a warning: the last member keeps its owner by keeping the name.
+      if (members.length === 1 && similar !== undefined) {
+        const message = `no other VIP is in this group${suggestion(similar)}`
         mistakes.push({ field: `${field}.syncGroup`, message })
       }
       if (preferredNodes && String(first?.preferredNodes) !== String(preferredNodes)) {

@@ -45,8 +45,18 @@ function* addressesAsNames(settings: HostSettings): Iterable<Mistake> {
       if (tryParseAddress(name)) yield { field: `${field}[${i}]`, message }
 }
 
+function* groupsOfOne({ vips = [] }: HostSettings): Iterable<Mistake> {
+  const sizes = new Map<string | undefined, number>()
+  for (const { syncGroup } of vips) sizes.set(syncGroup, (sizes.get(syncGroup) ?? 0) + 1)
+
+  for (const { field, syncGroup } of vips)
+    if (syncGroup !== undefined && sizes.get(syncGroup) === 1)
+      yield { field: `${field}.syncGroup`, message: 'no other VIP is in this group' }
+}
+
 /** @param hasManifests manifests may have further VIPs */
 export const warningsOf = (settings: HostSettings, hasManifests: boolean): readonly Mistake[] => [
   ...ignoredByBgp(settings, hasManifests),
   ...addressesAsNames(settings),
+  ...groupsOfOne(settings),
 ]
