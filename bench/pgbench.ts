@@ -1,5 +1,5 @@
 import { setTimeout as pause } from 'node:timers/promises'
-import { PatroniLab } from '../test/support/lab/patroni-lab.ts'
+import { hosts, PatroniLab } from '../test/support/lab/patroni-lab.ts'
 import type { BenchResult } from './support/result.ts'
 import { count } from './support/settings.ts'
 
@@ -18,7 +18,7 @@ export async function run(): Promise<BenchResult[]> {
   const minutes = count('CARILLON_BENCH_MINUTES', 10)
   const durationMs = 60_000 * minutes
 
-  const restarts = pause(durationMs / 2).then(() => lab.restartManagers(durationMs / 10))
+  const restarts = pause(durationMs / 2).then(() => restartInTurn(lab, durationMs / 10))
   const [{ transactions, aborted }] = await Promise.all([lab.pgbench(clients, durationMs / 1000), restarts])
 
   const note = `${clients} sessions, ${minutes} minutes`
@@ -27,4 +27,11 @@ export async function run(): Promise<BenchResult[]> {
     { name: 'broken sessions', value: aborted, unit: '', note },
     { name: 'time with two holders', value: lab.twoHoldersMs / 1000, unit: 's', note },
   ]
+}
+
+async function restartInTurn(lab: PatroniLab, intervalMs: number): Promise<void> {
+  for (const host of hosts) {
+    await lab.restartManager(host)
+    await pause(intervalMs)
+  }
 }

@@ -81,15 +81,20 @@ export const programs = [
   {
     command: 'patroni',
     debian: 'patroni',
-    for: ['hosts', 'bench'],
+    for: ['hosts', 'upgrade', 'bench'],
     why: 'promotes the database behind a leased VIP',
   },
-  { command: '/usr/bin/etcd', debian: 'etcd-server', for: ['hosts', 'bench'], why: "is Patroni's store" },
+  {
+    command: '/usr/bin/etcd',
+    debian: 'etcd-server',
+    for: ['hosts', 'upgrade', 'bench'],
+    why: "is Patroni's store",
+  },
   { command: 'vip-manager', debian: 'vip-manager', for: ['bench'], why: 'is the baseline of the leased VIP' },
   {
     command: 'pg_ctlcluster',
     debian: 'postgresql',
-    for: ['hosts', 'bench'],
+    for: ['hosts', 'upgrade', 'bench'],
     why: 'is the database behind a leased VIP',
   },
   { command: 'nginx', debian: 'nginx-light', for: ['hosts'], why: 'is the target of health checks' },

@@ -5,7 +5,7 @@ import { setTimeout as pause } from 'node:timers/promises'
 import { eventually } from '../../support/eventually.ts'
 import { Lab, setUp } from './lab.ts'
 
-const hosts = ['db-1', 'db-2', 'db-3']
+export const hosts: readonly string[] = ['db-1', 'db-2', 'db-3']
 const addressOf = (host: string): string => `192.168.1.${host.at(-1)}`
 const vip = '192.168.1.240'
 /** DNAT redirects the second port, as for a container. */
@@ -30,6 +30,8 @@ const repairMs = 30_000
 /** Patroni, etcd and PostgreSQL on three hosts, behind the leased VIP of docs/hosts/leased-vip.md or behind vip-manager. */
 export class PatroniLab extends Lab {
   readonly #manager: 'carillon' | 'vip-manager'
+  /** The hosts that run another build of Carillon than this checkout's, with its path. */
+  readonly #programs = new Map<string, string>()
 
   private constructor(manager: 'carillon' | 'vip-manager') {
     super(manager === 'carillon' ? 'patroni' : 'vipman')
@@ -47,7 +49,7 @@ export class PatroniLab extends Lab {
       await lab.addHost('client', ['192.168.1.9/24'])
       await lab.net.ipIn('switch', 'link', 'add', 'island', 'up', 'type', 'bridge')
       for (const host of hosts) await lab.#startHost(host)
-      const leader = await lab.#untilHealthy()
+      const leader = await lab.untilHealthy()
       await lab.run(leader, 'psql', '-h', '127.0.0.1', '-U', 'postgres', '-c', 'create table writes ()')
       for (const port of ports)
         lab.launch(
@@ -114,7 +116,7 @@ export class PatroniLab extends Lab {
     const endpoints = hosts.map(name => `http://${addressOf(name)}:2379`).join()
     const flags = `--ip ${vip} --netmask 24 --interface eth0 --trigger-key /service/db/leader --trigger-value ${host} --dcs-type etcd --dcs-endpoints ${endpoints}`
     const carillon = [
-      join(cwd(), 'packages/cli/bin/carillon.js'),
+      this.#programs.get(host) ?? join(cwd(), 'packages/cli/bin/carillon.js'),
       'run',
       '--node',
       host,
@@ -143,7 +145,7 @@ export class PatroniLab extends Lab {
   }
 
   /** Resolves to the primary, once both replicas stream from it. */
-  async #untilHealthy(): Promise<string> {
+  async untilHealthy(): Promise<string> {
     let repairAt = Date.now() + repairMs
     for (const end = Date.now() + 120_000; Date.now() < end; await pause(500)) {
       const leader = await this.#leaderIfHealthy()
@@ -236,7 +238,7 @@ export class PatroniLab extends Lab {
    * is undefined for a partition, whose client cannot reach the new primary.
    */
   async round(fault: PatroniFault): Promise<number | undefined> {
-    const old = await this.#untilHealthy()
+    const old = await this.untilHealthy()
     await this.#firstCommit(old, Date.now())
     const since = Date.now()
     const end = await this.#inject(fault, old)
@@ -250,13 +252,12 @@ export class PatroniLab extends Lab {
     return fault === 'partition' ? undefined : committedAt - at
   }
 
-  /** Restarts the manager of the VIP on each host in turn, as an upgrade does. */
-  async restartManagers(intervalMs: number): Promise<void> {
-    for (const host of hosts) {
-      await this.stop(host)
-      this.#startManager(host)
-      await pause(intervalMs)
-    }
+  /** Restarts Carillon on a host, as an upgrade does. Without `program`, the host then runs this checkout. */
+  async restartManager(host: string, program?: string): Promise<void> {
+    if (program === undefined) this.#programs.delete(host)
+    else this.#programs.set(host, program)
+    await this.stop(host)
+    this.#startManager(host)
   }
 
   /** Runs pgbench at the VIP, with sessions that never reconnect. */
