@@ -30,6 +30,8 @@ const lab: Settings = {
   expect: { poll: { timeout: 10_000 } },
   globalSetup: 'test/support/peers/build-peers.ts',
 }
+/** These assert outcomes and no time bounds, so more of them can share the machine. */
+const shortLab: Settings = { ...lab, maxWorkers: 4 }
 /** For labs that load the machine, or count lost packets. */
 const serialLab: Settings = { ...lab, maxWorkers: 1 }
 /** The files share one real API server, and each file empties it for the next. */
@@ -70,7 +72,7 @@ export default defineConfig({
         'test/packages/cli',
       ),
       project('simulated-long', longSimulations, 'test/memory/simulation'),
-      project('lab', lab, 'test/namespaces/lab', 'test/namespaces/lab/{bgp,gossip,sockets,tools}'),
+      project('lab', shortLab, 'test/namespaces/lab', 'test/namespaces/lab/{bgp,gossip,sockets,tools}'),
       project('lab-apiserver', realApiServer, 'test/namespaces/lab/apiserver'),
       project('hosts', lab, 'test/namespaces/hosts/**'),
       project('dataplane', serialLab, 'test/namespaces/dataplane'),

@@ -25,7 +25,7 @@ export const deterministic = {
 /** @type {Omit<Suite, 'runs'>} */
 const inCluster = { needs: ['lab', 'cluster'], kubernetes: 'current-etcd' }
 
-/** `npm run test:part`. `.ci/run` includes `lab`, and the scenarios of `simulation`. @type {Readonly<Record<string, Suite>>} */
+/** `npm run test:part`. `.ci/run` includes `lab`. @type {Readonly<Record<string, Suite>>} */
 export const parts = {
   simulation: { runs: [['simulated-long']], alongside: 'lab' },
   lab: { runs: [['lab'], ['lab-apiserver']], needs: ['lab'], kubernetes: 'prebuilt' },
@@ -40,7 +40,7 @@ export const parts = {
   ingress: { runs: [['ingress']], ...inCluster },
   k3s: { runs: [['k3s']], ...inCluster },
   'k3s-ha': { runs: [['k3s-ha']], ...inCluster },
-  upgrade: { runs: [['upgrade']], ...inCluster },
+  upgrade: { runs: [['upgrade']], ...inCluster, needs: ['lab', 'cluster', 'upgrade'] },
   debian: { runs: [['debian']], needs: ['lab', 'debian'] },
   packaging: {
     scripts: { 'vulnerability audit': ['scripts/check-dependencies.mjs', '--audit'] },
