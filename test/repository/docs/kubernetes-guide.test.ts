@@ -100,9 +100,9 @@ it('the commands for passwords, tokens and RBAC create the objects that the mani
   }
   await server.store.create({ apiVersion: 'v1', kind: 'Namespace', metadata: { name: 'metallb-system' } })
   await reader.run('touch token ca.crt')
-  await run('address-sources', '-n metallb-system create secret generic ipam')
-  await run('bgp', '-n metallb-system create secret generic tor')
-  await run('monitoring', 'create clusterrolebinding')
+  await run('kubernetes/address-sources', '-n metallb-system create secret generic ipam')
+  await run('network/bgp', '-n metallb-system create secret generic tor')
+  await run('operations/monitoring', 'create clusterrolebinding')
   const secret = { apiVersion: 'v1', kind: 'Secret', namespace: 'metallb-system' }
   expect(Object.keys((await server.store.get({ ...secret, name: 'ipam' }))?.data ?? {}).toSorted()).toEqual([
     'ca.crt',
