@@ -57,10 +57,7 @@ describeLab('README quick start', ['curl'], () => {
   })
 
   it('drains and releases the owner with the commands for node maintenance', async () => {
-    const [preview = '', hold = '', release = ''] = snippets(
-      'docs/network/failover.md',
-      'Node maintenance and handover',
-    )
+    const [preview = '', hold = '', release = ''] = snippets('docs/operations/maintenance.md', 'Drain a host')
       .join('')
       .split('\n')
     const run = async (host: string, line: string): Promise<void> => {

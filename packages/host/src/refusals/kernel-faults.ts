@@ -4,7 +4,7 @@ import type { KernelRefusal, ReportRefusals } from './kernel-refusal.ts'
 
 type FollowedSpeaker = Pick<Speaker, 'node' | 'faults' | 'plan' | 'events'>
 
-const advice = 'the speaker keeps retrying; docs/operations/kernels.md lists what each feature needs'
+const advice = 'the speaker keeps retrying; docs/operations/checklist.md lists what each feature needs'
 
 /** Turns the refusals of all components of a node into faults: one for each affected VIP, which names all its refused features. */
 export class KernelFaults {
