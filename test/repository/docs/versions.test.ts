@@ -1,0 +1,59 @@
+import { existsSync, readdirSync, readFileSync } from 'node:fs'
+import { expect, test } from 'vitest'
+
+const root = new URL('../../../', import.meta.url)
+const read = (path: string): string => readFileSync(new URL(path, root), 'utf8')
+
+const { version: current } = JSON.parse(read('package.json')) as { readonly version: string }
+const released = read('CHANGELOG.md').match(/(?<=^## )\d+\.\d+\.\d+/gm) ?? []
+const older = released.filter(version => version.localeCompare(current, 'en', { numeric: true }) < 0)
+
+/** Stands for the reader's own commit in image tags and sample output. */
+const placeholder = '1a2b3c4'
+
+/** Returns the given versions and the commit hashes that a text names. */
+function historyIn(text: string, versions: readonly string[]): readonly string[] {
+  // The lookarounds exclude parts of IP addresses.
+  const numbers = text.match(/(?<!\d|\d\.)\d+\.\d+\.\d+(?!\d|\.\d)/g) ?? []
+  // A hash has digits and letters. A hyphen follows the first group of a UUID.
+  const hashes = text.match(/\b(?=[a-f]*\d)(?=\d*[a-f])(?:[\da-f]{7,10}|[\da-f]{40})\b(?!-)/g) ?? []
+  return [
+    ...numbers.filter(number => versions.includes(number)),
+    ...hashes.filter(hash => hash !== placeholder),
+  ]
+}
+
+const readmesIn = (folder: string): readonly string[] =>
+  readdirSync(new URL(folder, root))
+    .map(name => `${folder}/${name}/README.md`)
+    .filter(path => existsSync(new URL(path, root)))
+
+/** The benchmarks name the build that they measured. */
+const exempt = ['docs/operations/upgrading.md', 'docs/benchmarks.md']
+
+const manual = readdirSync(new URL('docs', root), { recursive: true, encoding: 'utf8' })
+  // docs/api is the output of `npm run docs`.
+  .filter(name => name.endsWith('.md') && !name.startsWith('api/'))
+  .map(name => `docs/${name}`)
+  .filter(page => !exempt.includes(page))
+
+const pages = ['README.md', ...manual, ...['packages', 'examples', 'deploy/helm'].flatMap(readmesIn)]
+
+test('the changelog has a heading for each older version', () => {
+  expect(older).toEqual(expect.arrayContaining(['0.1.0', '0.2.0']))
+})
+
+test.each([
+  ['a node runs 0.2.0.', ['0.2.0']],
+  ['npm install carillon-0.2.0.tgz', ['0.2.0']],
+  ['the chart of 2bc3f564', ['2bc3f564']],
+  ['carillon 9.0.0+961a7d8', ['961a7d8']],
+  ['carillon 9.0.0+1a2b3c4', []],
+  ['192.0.2.0/24, 10.2.0.1 and MetalLB 0.16.2', []],
+])('finds the older versions and commits in "%s"', (text, found) => {
+  expect(historyIn(text, ['0.2.0'])).toEqual(found)
+})
+
+test.each(pages)('%s leaves older versions and commits to the upgrade guide and the changelog', page => {
+  expect(historyIn(read(page), older)).toEqual([])
+})
