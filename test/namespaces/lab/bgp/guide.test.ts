@@ -12,7 +12,7 @@ const block = (heading: string, language: string): string =>
 
 describeLab('the BGP guide', ['/usr/lib/frr/bgpd', 'bridge'], () => {
   it('gives an FRR router an ECMP route to the Service, with TCP-MD5 and BFD', async () => {
-    const [, password = ''] = /password=(\S+)/.exec(block('Configure Carillon', 'sh')) ?? []
+    const [, password = ''] = /password=(\S+)/.exec(block('Configure Kubernetes', 'sh')) ?? []
     const nodes = ['node-a', 'node-b']
     const secret = `---
 apiVersion: v1
@@ -21,7 +21,7 @@ metadata: { name: tor, namespace: metallb-system }
 type: kubernetes.io/basic-auth
 stringData: { password: ${password} }
 `
-    const manifests = block('Configure Carillon', 'yaml') + secret + service('web')
+    const manifests = block('Configure Kubernetes', 'yaml') + secret + service('web')
     await using lab = await SpeakerLab.build('bgp-guide', { nodes, manifests })
     await using routers = await Routers.in(lab.net)
     // `text` is the whole configuration. The neighbour only makes the harness start bfdd.

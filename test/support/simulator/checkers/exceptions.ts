@@ -2,7 +2,7 @@ import type { Cluster, ClusterNode } from '../cluster.ts'
 import { type Fault, nameOf, type Scenario } from '../scenario.ts'
 import type { Situation } from './situation.ts'
 
-/** A situation that is ambiguous for every node. An exception of docs/network/failover.md consists of one or more cases. */
+/** A situation that is ambiguous for every node. An exception of docs/reference/guarantees.md consists of one or more cases. */
 export interface Case {
   /** The exception. */
   readonly name: string

@@ -1,4 +1,4 @@
-// The exceptions and transients of "Routine work" in docs/network/failover.md. Nothing else excuses a finding.
+// The exceptions and transients of "Routine work" in docs/reference/guarantees.md. Nothing else excuses a finding.
 import { bgpDrainMs, lingerMs } from '../deadlines.ts'
 import type { Period } from '../history.ts'
 import { addressesOf, isListAction } from '../scenario.ts'
