@@ -12,6 +12,7 @@ import {
 } from 'node:fs'
 import { dirname, join } from 'node:path'
 import { changedAt } from './changed-at.mjs'
+import { debianPage, debianPages } from './debian-manual.mjs'
 import { nodeBinary, shippedRelease } from './node-binaries.mjs'
 import { at, cache, manifest, readJson } from './project.mjs'
 import { run, Stop } from './run.mjs'
@@ -178,12 +179,11 @@ export async function debianPackage({
   const binaries = [join(program, 'node'), ...addon]
   mkdirSync(join(root, 'usr/share/doc/carillon'), { recursive: true })
   cpSync(at('LICENSE'), join(root, 'usr/share/doc/carillon/copyright'))
-  // Strip relative links: their targets are not in the package.
-  const guide = readFileSync(at('docs/hosts/install.md'), 'utf8').replaceAll(
-    /\[([^\]]+)\]\((?!https?:)[^)]*\)/g,
-    '$1',
-  )
-  writeFileSync(join(root, 'usr/share/doc/carillon/hosts.md'), guide)
+  for (const page of debianPages) {
+    const path = join(root, 'usr/share/doc/carillon', page)
+    mkdirSync(dirname(path), { recursive: true })
+    writeFileSync(path, debianPage(page))
+  }
   await must('chmod', ['--recursive', 'u=rwX,go=rX', root], 'File permissions could not be set.')
   writeFileSync(
     join(root, 'DEBIAN/control'),

@@ -23,7 +23,7 @@ export function prepare(product: Product, history: History, place: Placement): r
   return keepalived(seconds, { families: [4], preempts: !history.isSticky }).prepare(place)
 }
 
-/** The flags of docs/hosts/install.md, and `--prefer` as the equivalent of keepalived's priorities. */
+/** The setup of docs/hosts/install.md as flags, and `--prefer` as the equivalent of keepalived's priorities. */
 function prepareCarillon({ hosts, isSticky }: History, { name, others, folder }: Placement): string[] {
   const keyFile = join(folder, 'gossip.key')
   writeFileSync(keyFile, gossipKey, { mode: 0o600 })

@@ -6,8 +6,9 @@ import { serveWeb } from '../../support/lab/web.ts'
 
 describeLab('the EndpointSlice of the hosts guide', ['curl', 'nft'], () => {
   it('balances the VIP over both servers', async () => {
-    const [, service] = /<<'END'\n(.*?)END/s.exec(snippets('docs/hosts/install.md', 'Manifests').join('')) ?? []
-    const [slice] = snippets('docs/hosts/install.md', 'Accepting traffic', 'yaml')
+    const [, service] =
+      /<<'END'\n(.*?)END/s.exec(snippets('docs/hosts/manifests.md', 'Manifests').join('')) ?? []
+    const [slice] = snippets('docs/hosts/manifests.md', 'Accepting traffic', 'yaml')
     const manifests = `${service}---\n${slice}`.replaceAll('192.168.1.', '10.77.0.')
     const nodes = ['node-a', 'node-b']
     await using lab = await SpeakerLab.build('forward-guide', { nodes, manifests })

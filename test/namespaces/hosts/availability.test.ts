@@ -18,7 +18,7 @@ const servicesOf = (name: string, addresses: readonly string[]): string =>
 const manifests = cluster(hosts, servicesOf('web', usual))
 
 const [vip = ''] = usual
-/** The VIP of the Service in docs/hosts/install.md. */
+/** The VIP of the Service in docs/hosts/manifests.md. */
 const quickStart = '192.168.1.240'
 const withoutNetRaw = ['--bounding-set', '-net_raw', '--inh-caps', '-net_raw', '--ambient-caps', '-net_raw']
 
@@ -196,7 +196,7 @@ describeLab('a VIP stays reachable while any healthy node can announce it', ['py
     })
 
     it('announces the VIP from the manifests in the guide', async () => {
-      const guide = await readFile(new URL('../../../docs/hosts/install.md', import.meta.url), 'utf8')
+      const guide = await readFile(new URL('../../../docs/hosts/manifests.md', import.meta.url), 'utf8')
       const [, text = ''] = /<<'END'\n(apiVersion.*?)END/s.exec(guide) ?? []
       await lab.write('cluster.yaml', text, ['vm'])
       await lab.start('vm', { join: [] })

@@ -17,7 +17,8 @@ const guide = readFileSync(join(repository, 'docs/hosts/install.md'), 'utf8')
 const [install = '', request = ''] = [
   ...guide.slice(guide.indexOf('## Install')).matchAll(/```sh\n([\s\S]*?)```/g),
 ].map(([, text]) => text)
-const [manifests = ''] = /^sudo tee \/etc\/carillon\/manifests.*?^END$/ms.exec(guide) ?? []
+const manifestsGuide = readFileSync(join(repository, 'docs/hosts/manifests.md'), 'utf8')
+const [manifests = ''] = /^sudo tee \/etc\/carillon\/manifests.*?^END$/ms.exec(manifestsGuide) ?? []
 const names = ['host-a', 'host-b']
 
 describeLab('Debian package', ['dpkg-deb', 'curl', 'nft', 'systemd-analyze', 'nsenter'], () => {

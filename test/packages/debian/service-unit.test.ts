@@ -12,7 +12,7 @@ import { serveWeb } from '../../support/lab/web.ts'
 
 const repository = fileURLToPath(new URL('../../../', import.meta.url))
 const guide = readFileSync(join(repository, 'docs/hosts/install.md'), 'utf8')
-const [, section = ''] = guide.split('### Other distributions\n')
+const [, section = ''] = guide.split('## Other distributions\n')
 const [, unit = ''] = /```ini\n(.*?)```/s.exec(section) ?? []
 const [, install = ''] = /```sh\n(.*?)```/s.exec(section) ?? []
 const [, path = ''] = /as `(\/etc\/systemd\/system\/.*?)`/.exec(section) ?? []

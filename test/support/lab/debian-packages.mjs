@@ -4,14 +4,16 @@ import { execFileSync } from 'node:child_process'
 import { createHash } from 'node:crypto'
 import { existsSync, mkdirSync, readdirSync, renameSync, rmSync, statSync } from 'node:fs'
 import { join } from 'node:path'
+import { debianPages } from '../../../scripts/lib/debian-manual.mjs'
 import { debianPackage } from '../../../scripts/lib/debian-package.mjs'
 import { at, cache } from '../../../scripts/lib/project.mjs'
 
 /** The inputs of the package. */
 const sources = [
   'deploy/debian',
-  'docs/hosts/install.md',
+  ...debianPages.map(page => join('docs', page)),
   'pnpm-lock.yaml',
+  'scripts/lib/debian-manual.mjs',
   'scripts/lib/debian-package.mjs',
   ...readdirSync(at('packages')).flatMap(name =>
     ['package.json', 'bin', 'dist', 'prebuilds'].map(part => join('packages', name, part)),

@@ -59,7 +59,7 @@ const idOf = (details: HookDetails): unknown => details.id ?? details
 
 /**
  * Runs the move hooks and release hooks for the VIPs of a speaker, so that the last call for each VIP matches the role of this
- * host; see "Roles" in docs/hosts/install.md. Disposing stops only the move hooks.
+ * host; see "Roles" in docs/reference/hosts.md. Disposing stops only the move hooks.
  */
 export class VipHooks implements Disposable {
   readonly #speaker: HookedSpeaker

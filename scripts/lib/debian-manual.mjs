@@ -1,0 +1,41 @@
+// The part of the manual that the Debian package installs in /usr/share/doc/carillon.
+import { readdirSync, readFileSync } from 'node:fs'
+import { posix } from 'node:path'
+import { at } from './project.mjs'
+
+/** @param {string} folder */
+const pagesIn = folder =>
+  readdirSync(at('docs', folder))
+    .filter(name => name.endsWith('.md'))
+    .map(name => `${folder}/${name}`)
+
+const references = [
+  'bgp',
+  'configuration',
+  'files',
+  'flags',
+  'guarantees',
+  'hosts',
+  'metrics',
+  'reason-codes',
+  'settings',
+]
+
+/** The pages that the administrator of a host needs, relative to docs. */
+export const debianPages = [
+  'how-it-works.md',
+  ...['hosts', 'network', 'operations'].flatMap(pagesIn).toSorted(),
+  'migrating/from-keepalived.md',
+  ...references.map(name => `reference/${name}.md`),
+]
+
+/**
+ * Returns a page as the package installs it. A link to a file that is not in the package becomes plain text.
+ *
+ * @param {string} page
+ */
+export const debianPage = page =>
+  readFileSync(at('docs', page), 'utf8').replaceAll(
+    /\[([^\]]+)\]\((?!https?:|#)([^)#]+)[^)]*\)/g,
+    (link, text, target) => (debianPages.includes(posix.join(posix.dirname(page), target)) ? link : text),
+  )
