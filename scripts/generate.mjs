@@ -3,7 +3,7 @@
 // - for the Helm chart: copies of the CRDs and alerts, and the documentation of its values
 // - for the test API server: the field tables of the built-in Kubernetes kinds
 // - from the stored benchmark results: docs/benchmarks.md and the README's table of failover times
-// - after compiling the packages: the API reports, and the references of the flags, the configuration file and the library
+// - after compiling the packages: the API reports, and the references of the flags, the configuration file, the library and the settings
 // With --check it writes nothing, lists stale files and exits 1 if there are any. The last two are then
 // compared with the last build.
 import { existsSync, mkdirSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
@@ -12,11 +12,14 @@ import { fileURLToPath } from 'node:url'
 import { apiReports } from './generate/api-reports.mjs'
 import { configFiles } from './generate/config.mjs'
 import { crd } from './generate/crd.mjs'
+import { Declarations } from './generate/declarations.mjs'
 import { flagReference } from './generate/flags.mjs'
 import { kubernetesModels } from './generate/kubernetes-models.mjs'
 import { libraryReference } from './generate/library.mjs'
+import { methodReference } from './generate/methods.mjs'
 import { reference } from './generate/reference.mjs'
 import { loadSchemas } from './generate/schemas.mjs'
+import { settingsReference } from './generate/settings.mjs'
 import { structuresModule } from './generate/structures.mjs'
 import { typesModule } from './generate/types.mjs'
 import { benchmarkFiles } from './lib/benchmarks/pages.mjs'
@@ -81,10 +84,13 @@ await main(async () => {
   const committed = existsSync(join(root, 'api')) ? readdirSync(join(root, 'api')) : []
   const obsolete = committed.map(name => `api/${name}`).filter(name => !reports.has(name))
   const reportsOk = update(reports, obsolete)
+  const declarations = new Declarations()
   const flagsOk = update(
     new Map([
       ['docs/reference/flags.md', await flagReference()],
-      ['docs/reference/library.md', await libraryReference()],
+      ['docs/reference/library.md', await libraryReference(declarations)],
+      ['docs/reference/methods.md', methodReference(declarations)],
+      ['docs/reference/settings.md', await settingsReference(declarations)],
       ...(await configFiles()),
     ]),
     [],

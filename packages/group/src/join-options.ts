@@ -27,7 +27,7 @@ export interface JoinOptions<Schema extends GroupSchema = GroupSchema>
   /** With `false`, this member owns no keys and leads no tasks until `group.setReady(true)`. @default true */
   readonly ready?: boolean
   /**
-   * The hash that assigns keys and tasks to members. `'sha256'` keeps the placement of the first release, at the
+   * The hash that assigns keys and tasks to members. `'sha256'` keeps the keys of an upgraded group in place, at the
    * cost of one SHA-256 per member and key. The whole group uses it while any member has this option, so keys move
    * only when the first such member joins and when the last one leaves.
    * @default 'fast'

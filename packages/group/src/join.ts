@@ -23,8 +23,8 @@ const defaultPort = 7947
  * member runs alone, becomes the leader of all its tasks, and joins as soon as a peer is reachable. If `peers`
  * has a host name, that second starts when DNS has answered, or has failed to answer for about 15 seconds.
  *
- * Rejects with `NAME_TAKEN` if the name is a duplicate, with a `TypeError` for an invalid or misspelled option, and
- * with any socket error. The type argument declares the types of data, messages and requests: see `GroupSchema`.
+ * Rejects with `NAME_TAKEN` if the name is a duplicate, with a `TypeError` for an invalid option, and with any socket error.
+ * An unknown option only logs a warning. The type argument declares the types of data, messages and requests: see `GroupSchema`.
  *
  * @example
  * ```ts

@@ -37,6 +37,7 @@ export interface BgpPeerOptions
 
 /** An unnumbered router: the one at the other end of an interface, which is found by its link-local IPv6 address. */
 export interface UnnumberedPeerOptions extends Omit<BgpPeerOptions, 'address' | 'asn'> {
+  /** Instead of `address`: the link to an unnumbered router. Its `asn` may then also be `'external'` or `'internal'`. */
   readonly interface: string
   readonly address?: undefined
   /** The router's AS number. `external` accepts any other AS than the local one, and `internal` only that. */

@@ -73,6 +73,7 @@ export interface VirtualAddress<Data = unknown> {
 /** Several VIPs that always have the same owner, such as an IPv4 and an IPv6 address. */
 export interface VirtualAddressGroup<Data = unknown> extends Omit<VirtualAddress<Data>, 'address'> {
   readonly key: string
+  /** Instead of `address`: several IPs that always have the same owner, such as a dual-stack pair. The entry then needs a `key`. */
   readonly addresses: readonly string[]
 }
 

@@ -118,7 +118,7 @@ const entry: Shape = {
     preferredNodes: texts('host names, highest priority first', 'host'),
     syncGroup: text('VIPs with the same name here have one owner, and fail over together'),
     onInterface: flag(
-      'the owner also has the VIP [on its interface](../hosts/install.md#a-vip-on-its-interface), for `masquerade` and for programs that bind to an interface',
+      'the owner also has the VIP [on its interface](../hosts/configuration.md#a-vip-on-its-interface), for `masquerade` and for programs that bind to an interface',
     ),
     lease: flag(
       'the owner needs a [lease](../hosts/leased-vip.md) from the `quorum`, so two hosts never serve the VIP; its checks are strict',

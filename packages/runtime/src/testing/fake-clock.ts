@@ -26,14 +26,17 @@ export class FakeClock implements Clock {
     this.#start = start.getTime()
   }
 
+  /** The milliseconds by which the clock has advanced. */
   now(): number {
     return this.#now
   }
 
+  /** The wall-clock time, which advances with `now()`. */
   date(): Date {
     return new Date(this.#start + this.#now)
   }
 
+  /** Runs `run` once the clock has advanced by `ms` milliseconds. Returns a function that cancels the timer. */
   after(ms: number, run: () => void): () => void {
     return this.#timers.plan(this.#now + Math.max(0, ms), run)
   }

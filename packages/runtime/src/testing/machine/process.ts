@@ -28,8 +28,11 @@ export type ProcessThread = Pick<MemoryThread, 'isRunning' | 'enter' | 'pause' |
  * messages with the main thread, and a native thread sends heartbeats. Code that uses `options` runs in the main thread.
  */
 export class MemoryProcess {
+  /** The `network`, `clock` and `random` of this process. Pass them to `createSpeaker`, `holdAddress` or `join`. */
   readonly options: ProcessOptions
+  /** The thread of the program. `pause()` blocks it, and `starve(ms)` makes it wait for a CPU. */
   readonly mainThread: ProcessThread
+  /** The thread of gossip, ARP and NDP. It has the same faults as `mainThread`. */
   readonly networkThread: ProcessThread
   readonly #threads: readonly MemoryThread[]
   readonly #sockets = new SocketTable()
