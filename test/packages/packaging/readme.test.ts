@@ -1,6 +1,6 @@
 import { spawn } from 'node:child_process'
 import { cpSync, existsSync, mkdirSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
-import { delimiter, dirname, join } from 'node:path'
+import { basename, delimiter, dirname, join } from 'node:path'
 import { createInterface } from 'node:readline'
 import { fileURLToPath } from 'node:url'
 import { beforeAll, describe, expect, it } from 'vitest'
@@ -35,6 +35,13 @@ await server.store.apply('{ apiVersion: v1, kind: Namespace, metadata: { name: m
 writeFileSync('kubeconfig', server.kubeconfig())
 process.env.KUBECONFIG = 'kubeconfig'
 `
+
+/** A module that starts a healthy server, for examples whose health check fetches `healthUrl`. */
+const backend = `
+import { createServer } from 'node:http'
+createServer((_request, response) => response.end()).listen(8080, '127.0.0.1').unref()
+`
+const healthUrl = 'http://127.0.0.1:8080/healthz'
 
 /** Sends SIGTERM one second after the last line of an example that does not exit by itself. */
 const end = `setTimeout(() => process.kill(process.pid, 'SIGTERM'), 1000).unref()`
@@ -89,11 +96,14 @@ function comments(short: string): string {
     .join('')
 }
 
+/** The prefix keeps the folders of a guide apart from those of a package with the same name. */
+const guides: readonly Page[] = readdirSync(join(root, 'docs/library')).map(name =>
+  page(`docs/library/${name}`, `guide-${basename(name, '.md')}`, read('docs/library', name)),
+)
+
 const pages: readonly Page[] = [
   page('README.md', 'carillon', read('README.md')),
-  ...['tutorial', 'testing'].map(name =>
-    page(`docs/library/${name}.md`, name, read('docs/library', `${name}.md`)),
-  ),
+  ...guides,
   ...packages.map(({ name, short, readme }) => {
     const whole = page(`the README of ${name}`, short, readme)
     // standalone.test.ts runs the other examples.
@@ -117,7 +127,11 @@ function write({ folder, language, runs, text }: Block): void {
   if (existsSync(example))
     for (const name of readdirSync(example).filter(one => one.endsWith('.ts')))
       cpSync(join(example, name), join(at, name))
-  const more = [/\bconnect\(\)/.test(text) ? `import '../cluster.js'` : '', runs ? '' : end]
+  const more = [
+    /\bconnect\(\)/.test(text) ? `import '../cluster.js'` : '',
+    text.includes(healthUrl) ? `import '../backend.js'` : '',
+    runs ? '' : end,
+  ]
   // `export {}` makes even an example without imports a module.
   if (language === 'ts') writeFileSync(join(at, 'program.ts'), [text, ...more, 'export {}', ''].join('\n'))
   else writeFileSync(join(at, 'program.sh'), `set -e\n${text}`)
@@ -137,6 +151,7 @@ beforeAll(() => {
   }
   writeFileSync(join(where, 'tsconfig.json'), JSON.stringify({ compilerOptions }))
   writeFileSync(join(where, 'cluster.ts'), cluster)
+  writeFileSync(join(where, 'backend.ts'), backend)
   for (const block of blocks) write(block)
   compileErrors = compile(where)
     .split('\n')
@@ -152,6 +167,10 @@ describe.each(packages)('the README of $name', ({ name, short, readme }) => {
   it('contains a runnable example', () => {
     expect(page(name, short, readme).blocks.some(block => block.runs)).toBe(true)
   })
+})
+
+it.each(guides)('$title contains a TypeScript example', ({ blocks }) => {
+  expect(blocks.map(({ language }) => language)).toContain('ts')
 })
 
 it('every example compiles with only the carillon package installed', () => {
