@@ -83,7 +83,7 @@ export interface TimelineEntry {
   /** For `moved`: the number of moves. Otherwise the number of times that the event occurred. */
   readonly count?: number
   readonly because?: SilenceReason
-  /** Estimated downtime in milliseconds; absent if unknown. */
+  /** Estimated time from the last contact with the failed owner to the move, in milliseconds; 0 after a handover; absent if unknown. */
   readonly gapMs?: number
   /** For `moved`: a failure caused the move, so there was downtime even if `gapMs` is absent. */
   readonly unplanned?: true

@@ -1,6 +1,6 @@
 import type { ComponentChildren, JSX } from 'preact'
 import type { Parts } from '../api.ts'
-import { duration, number, plural, shortDuration, unitOf } from './format.ts'
+import { duration, number, plural, unitOf } from './format.ts'
 
 function Tile({
   title,
@@ -94,11 +94,7 @@ export function Summary({ parts, now }: { parts: Parts; now: number }): JSX.Elem
         note={
           moved === undefined
             ? 'since this speaker started'
-            : `${plural(moved.count ?? 1, unitOf(totals))}${
-                moved.gapMs === undefined || moved.gapMs === 0
-                  ? ''
-                  : `, downtime about ${shortDuration(moved.gapMs)}`
-              }`
+            : `${plural(moved.count ?? 1, unitOf(totals))} from ${moved.from}`
         }
       >
         {moved === undefined ? 'none' : `${duration(now - Date.parse(moved.at))} ago`}

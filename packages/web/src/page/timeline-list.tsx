@@ -29,12 +29,23 @@ const classByType: Readonly<Record<string, string>> = {
   silenced: 'bad',
 }
 
-/** Badge with the downtime of a move. */
-function Downtime({ entry }: { entry: TimelineEntry }): JSX.Element | null {
+const silenceHint =
+  'Estimated from the timeouts of the failure detector. Clients may have been served for part or all of this time.'
+
+/**
+ * Badge with the interruption that a move implies. A speaker cannot measure the downtime of clients: `gapMs` counts from the last
+ * contact with the failed node, which may have served clients for longer.
+ */
+function Interruption({ entry }: { entry: TimelineEntry }): JSX.Element | null {
   const { from, because, gapMs, unplanned } = entry
   if (from === undefined) return null
   if (gapMs === 0) return <span class="gap none">no downtime</span>
-  if (gapMs !== undefined) return <span class="gap">downtime about {shortDuration(gapMs)}</span>
+  if (gapMs !== undefined)
+    return (
+      <span class="gap" title={silenceHint}>
+        about {shortDuration(gapMs)} after last contact
+      </span>
+    )
   if (unplanned || because === 'notAlive') return <span class="gap">downtime unknown</span>
   return <span class="gap none">no downtime expected</span>
 }
@@ -74,7 +85,7 @@ function Entry({ entry, now, unit }: { entry: TimelineEntry; now: number; unit: 
               </span>
             </>
           )}
-          <Destinations {...(to && { to })} /> <Downtime entry={entry} />
+          <Destinations {...(to && { to })} /> <Interruption entry={entry} />
         </p>
       )}
       {count > 1 && addresses.length > 1 && !(type === 'moved' && from === undefined) && (

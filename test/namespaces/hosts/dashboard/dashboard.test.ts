@@ -269,7 +269,7 @@ describeLab('the dashboard of a three-node cluster', ['chromium', 'bird'], () =>
     await page.getByRole('button', { name: 'Theme' }).click()
   })
 
-  it('shows a failover live, with the failed node, the downtime and the new owners', async () => {
+  it('shows a failover live, with the failed node, the detection time and the new owners', async () => {
     const before = ownersIn(await status('node-a'))
     const victim = before.get('10.77.0.104') === 'node-a' ? 'node-c' : (before.get('10.77.0.104') as string)
     const lost = [...before].filter(([, owner]) => owner === victim).map(([address]) => address)
@@ -289,7 +289,7 @@ describeLab('the dashboard of a three-node cluster', ['chromium', 'bird'], () =>
     const timeline = page.getByRole('region', { name: 'Events' })
     await timeline.getByText(`${victim} failed`).waitFor()
     await timeline
-      .getByText(/downtime about (\d+ ms|\d\.\d s)/)
+      .getByText(/about (\d+ ms|\d\.\d s) after last contact/)
       .first()
       .waitFor()
     const shown = async (column: number): Promise<readonly (string | undefined)[]> => {

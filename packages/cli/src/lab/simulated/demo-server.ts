@@ -1,5 +1,5 @@
 import { isOwnHost } from '@carillon/runtime/unstable'
-import { contentSecurityPolicy } from '@carillon/web'
+import { contentSecurityPolicy, pageFile } from '@carillon/web'
 import { type FastifyInstance, fastify } from 'fastify'
 import type { Feed } from '../../dashboard/feed.ts'
 import { serveDashboard } from '../../http/dashboard.ts'
@@ -39,7 +39,7 @@ function describeClient(answers: readonly Answer[], now: number, since: number):
   const served = `The client is served by ${last.node}.`
   if (beforeAction === -1) return served
   const gapMs = sumUp(answers.slice(beforeAction))?.gapMs ?? 0
-  return `${served} Longest time without a response since the last click: ${Math.round(gapMs)} ms.`
+  return `${served} Its downtime since the last click: ${Math.round(gapMs)} ms.`
 }
 
 function feedOf({ feed }: SimulatedNode): Feed {
@@ -62,6 +62,11 @@ export async function serveDemo(lab: SimulatedLab): Promise<FastifyInstance> {
   })
   for (const [path, { type, body }] of Object.entries(controlFiles))
     app.get(path, async (_request, reply) => reply.type(type).send(body))
+  for (const name of ['page.css', 'icon.svg'] as const)
+    app.get(`/${name}`, async (_request, reply) => {
+      const { type, body } = await pageFile(name)
+      return reply.type(type).send(Buffer.from(body))
+    })
   app.get('/state', async () => ({
     nodes: lab.nodes.map(name => ({ name, state: lab.node(name).state })),
     client: describeClient(lab.answers, lab.now(), actedAt),

@@ -53,6 +53,14 @@ it.each(['cut', 'kill', 'freeze', 'stop'])(
   },
 )
 
+it('the control page uses the style sheet of the dashboard', async () => {
+  const { origin } = await dashboard()
+  const read = async (path: string): Promise<string> => (await fetch(`${origin}${path}`)).text()
+
+  expect(await read('/')).toContain('href="page.css"')
+  expect(await read('/page.css')).toBe(await read('/nodes/node-a/page.css'))
+})
+
 it('the dashboard refuses requests of other sites', async () => {
   const { click, state, origin } = await dashboard()
   expect(await click('node-b/kill', { origin: 'https://example.com' })).toBe(403)
