@@ -2,9 +2,17 @@
 // other files.
 import { at, manifest, readJson } from './lib/project.mjs'
 import { main, run } from './lib/run.mjs'
-import { setVersion } from './lib/versions.mjs'
+import { setVersion, setVersionInPages } from './lib/versions.mjs'
+
+/** These pages name versions of the past. */
+const histories = ['CHANGELOG.md', 'docs/operations/upgrading.md', 'docs/benchmarks.md', 'bench/README.md']
 
 await main(async () => {
-  const files = setVersion(manifest.version, readJson(at('packages/core/package.json')).version)
+  const from = manifest.version
+  const to = readJson(at('packages/core/package.json')).version
+  const { output } = await run('git', ['ls-files', '*.md'], { capture: true })
+  const pages = output.split('\n').filter(page => page !== '' && !histories.includes(page))
+
+  const files = [...setVersion(from, to), ...setVersionInPages(pages, from, to)]
   return (await run('git', ['add', ...files])).code
 })

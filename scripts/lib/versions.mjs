@@ -20,6 +20,26 @@ const places = [
 ]
 
 /**
+ * Replaces the version in the commands and the sample output of these pages. Returns the changed pages.
+ *
+ * @param {readonly string[]} pages
+ * @param {string} from
+ * @param {string} to
+ */
+export function setVersionInPages(pages, from, to) {
+  const version = new RegExp(`(?<![\\d.])${escaped(from)}(?!\\d|\\.\\d)`, 'g')
+  const changed = []
+  for (const page of pages) {
+    const text = readFileSync(at(page), 'utf8')
+    const updated = text.replace(version, to)
+    if (updated === text) continue
+    writeFileSync(at(page), updated)
+    changed.push(page)
+  }
+  return changed
+}
+
+/**
  * Replaces the version in all files outside the packages. Returns the changed files.
  *
  * @param {string} from

@@ -141,7 +141,7 @@ it.for([3, 4])(
 it("the README's commands install a pool and announce it on layer 2", async context => {
   context.skip(noClusterPrograms !== undefined, noClusterPrograms)
   await using cluster = await freshCluster()
-  const [, , install = ''] = snippets('README.md', 'Quick start')
+  const [install = ''] = snippets('README.md', 'Quick start')
   // `freshCluster` has created the namespace.
   await cluster.shell.run(install.replace('kubectl create namespace metallb-system\n', ''))
   expect(await cluster.names()).toEqual(['IPAddressPool lan', 'L2Advertisement carillon'])

@@ -17,7 +17,7 @@ import { serveWeb } from '../../support/lab/web.ts'
 
 const readme = readFileSync(new URL('../../../README.md', import.meta.url), 'utf8')
 const programs = fileURLToPath(new URL('../../../node_modules/.bin', import.meta.url))
-const [, createKey = '', , share = ''] = snippets('README.md', 'Quick start')
+const [, createKey = '', share = ''] = snippets('README.md', 'Quick start')
 const request = /`(curl [^`]+)`/.exec(readme)?.[1] ?? ''
 const hosts = ['first', 'second'] as const
 const elected =

@@ -140,7 +140,7 @@ function egressText({ pods, because }: EgressStatus): string {
   const leaving =
     pods.length === 0
       ? 'its Pods use their node IPs as the source IP'
-      : `${pods.length} Pods use the egress IP ${sources.join(', ')}`
+      : `the egress IP ${sources.join(', ')} replaces ${pods.length} Pod IPs`
   return because === undefined ? leaving : `${leaving}: ${because}`
 }
 
