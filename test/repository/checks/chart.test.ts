@@ -9,6 +9,7 @@ import { chartFolder, helm, helmAsync, rendered, renderedText } from '../../supp
 import type { Json } from '../../support/api-server/json.ts'
 import { kustomized, kustomizedFiles, objectsOf, withComponents } from '../../support/api-server/kustomize.ts'
 import { noClusterPrograms } from '../../support/cluster-programs.ts'
+import { currentImage } from '../../support/current-image.ts'
 
 const namespace = 'metallb-system'
 
@@ -365,10 +366,10 @@ describe('Helm chart', () => {
     const warning = (image: string): string =>
       `WARNING: image.repository is not set, and no public registry has ${image}.`
     try {
-      expect(await notes()).toContain(warning('carillon:0.3.0'))
+      expect(await notes()).toContain(warning(currentImage))
       expect(await notes('image.tag=0.3.0-1a2b3c4')).toContain(warning('carillon:0.3.0-1a2b3c4'))
       expect(await notes('controller.image.repository=registry.example/carillon')).toContain(
-        warning('carillon:0.3.0'),
+        warning(currentImage),
       )
       expect(await notes('image.repository=registry.example/carillon')).not.toContain('WARNING')
       expect(await notes('image.pullPolicy=Never')).not.toContain('WARNING')
