@@ -11,7 +11,10 @@ function deliveryTo(names: readonly string[]) {
     clock,
     next: (_, { state = 0 }) =>
       state === own.version ? undefined : { message: Uint8Array.of(state, own.version), state: own.version },
-    send: (peer, [from, to]) => new Promise(finish => calls.push({ text: `${peer} ${from}>${to}`, finish })),
+    membership: {
+      send: (peer, [from, to]) =>
+        new Promise(finish => calls.push({ text: `${peer} ${from}>${to}`, finish })),
+    },
   })
   delivery.setPeers(new Set(names))
   delivery.flush()
@@ -45,4 +48,71 @@ it('sends everything again after a failure, but not to a peer that has left', as
   for (const { finish } of calls) finish(false)
   await clock.run(5000)
   expect(sent()).toEqual(['a 0>1', 'b 0>1', 'a 0>1'])
+})
+
+/** A node whose connections hang until the test completes them. Each message has the name of its kind. */
+function node() {
+  const clock = new FakeClock()
+  const calls: { kind: string; finish: (hasArrived: boolean) => void }[] = []
+  const membership = {
+    send: (_: string, message: Uint8Array) =>
+      new Promise<boolean>(finish => calls.push({ kind: new TextDecoder().decode(message), finish })),
+  }
+  const send = (
+    kind: string,
+    count: number,
+    { isUrgent = false, shouldRetry = (): boolean => false } = {},
+  ) => {
+    const delivery = new PeerDelivery({ clock, membership, isUrgent })
+    const write = () => new TextEncoder().encode(kind)
+    for (let i = 0; i < count; i++) delivery.enqueue({ to: `peer-${i}`, write, shouldRetry })
+    return delivery
+  }
+  return { clock, calls, send, kinds: () => calls.map(({ kind }) => kind) }
+}
+
+it('sends an urgent message at once while bulk reports and another urgent kind hang', () => {
+  const { send, kinds } = node()
+  send('outcomes', 40)
+  send('faults', 40)
+  send('buckets', 40, { isUrgent: true })
+  send('released', 8, { isUrgent: true })
+  expect(kinds()).toEqual(['outcomes', 'buckets', 'released'].flatMap(kind => Array(8).fill(kind)))
+})
+
+it('has one limit for the node, and gives a free connection to an urgent message first', async () => {
+  const { clock, calls, send, kinds } = node()
+  send('outcomes', 40)
+  for (const kind of ['buckets', 'released', 'uptime']) send(kind, 8, { isUrgent: true })
+  expect(calls).toHaveLength(24)
+  calls[0]?.finish(true)
+  await clock.run(1)
+  expect(kinds().slice(24)).toEqual(['uptime'])
+})
+
+it('lets two kinds of bulk reports take turns', async () => {
+  const { clock, calls, send, kinds } = node()
+  send('outcomes', 40)
+  send('faults', 40)
+  for (const { finish } of calls.slice(0, 4)) finish(true)
+  await clock.run(1)
+  expect(kinds().slice(8)).toEqual(['outcomes', 'faults', 'outcomes', 'faults'])
+})
+
+it('passes the connections of a closed delivery on', () => {
+  const { send, kinds } = node()
+  const outcomes = send('outcomes', 40)
+  send('faults', 1)
+  outcomes[Symbol.dispose]()
+  expect(kinds().slice(8)).toEqual(['faults'])
+})
+
+it('retries a single message for as long as its sender wants', async () => {
+  const { clock, calls, send } = node()
+  send('released', 1, { shouldRetry: () => calls.length < 2 })
+  for (const attempt of [0, 1]) {
+    calls[attempt]?.finish(false)
+    await clock.run(1500)
+  }
+  expect(calls).toHaveLength(2)
 })

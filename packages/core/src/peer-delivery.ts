@@ -1,5 +1,6 @@
-import type { Clock } from '@carillon/runtime'
+import type { Clock, Membership } from '@carillon/runtime'
 import { Timers } from '@carillon/runtime/unstable'
+import { PeerConnections, type Sender } from './peer-connections.ts'
 
 /** A message, and the state that the peer has once it arrives. */
 export interface Outgoing<State> {
@@ -15,12 +16,25 @@ export interface Delivered<State> {
   readonly hasFailed: boolean
 }
 
+/** A message that reports an event, so that no later message replaces it. */
+export interface SingleMessage {
+  readonly to: string
+  /** Called when a connection is free, so that a time in the message is current. */
+  readonly write: () => Uint8Array
+  /** Called after each failure. @default the message is sent once */
+  readonly shouldRetry?: () => boolean
+}
+
 export interface PeerDeliveryOptions<State> {
   readonly clock: Clock
-  /** Resolves to false on failure. Never rejects. */
-  readonly send: (peer: string, message: Uint8Array) => Promise<boolean> | undefined
+  /** Sends the messages. All deliveries with the same membership share one limit: see `PeerConnections`. */
+  readonly membership: Pick<Membership, 'send'> | undefined
+  /** For messages that clients or a failover wait for. They do not queue behind bulk reports. */
+  readonly isUrgent?: boolean
   /** The next message for a peer, or undefined if the peer is up to date. Called when a connection is free, so changes are batched. */
-  readonly next: (peer: string, delivered: Delivered<State>) => Outgoing<State> | undefined
+  readonly next?: (peer: string, delivered: Delivered<State>) => Outgoing<State> | undefined
+  /** Sends the results of `next` in place of the membership. Resolves to false on failure. Never rejects. */
+  readonly send?: (peer: string, outgoing: Outgoing<State>) => Promise<boolean> | undefined
   /** @default 1000 */
   readonly retryMs?: number
   /** For messages whose order does not matter: a message does not wait for the previous one, whose connection may hang. */
@@ -33,29 +47,34 @@ interface Outbox<State> {
   sending: number
 }
 
-/** With a connection to every peer at once, the network thread would miss heartbeats. */
-export const maxConnections = 8
 /** After this time a connection no longer counts, so that unreachable peers cannot block the others. */
 const slowMs = 250
 
 const nothing = { state: undefined, hasFailed: false } as const
 
 /**
- * Delivers this node's state to its peers over TCP, with a bounded number of connections, and retries for as long as a peer is a
- * member. Outcomes, faults, sticky claims and the claims of DSR each use an instance, with messages of their own.
+ * Delivers one kind of message to this node's peers over TCP, within the node's limit on connections, and retries after a failure.
+ *
+ * State is delivered with `setPeers`, `flush` and the option `next`: each peer gets what it lacks, for as long as it is a recipient.
+ * An event is delivered with `enqueue`.
  */
-export class PeerDelivery<State> implements Disposable {
+export class PeerDelivery<State = never> implements Disposable {
   readonly #options: PeerDeliveryOptions<State>
   readonly #outboxes = new Map<string, Outbox<State>>()
-  /** The peers that may lack something, in the order in which they are served. */
-  readonly #due = new Set<string>()
-  readonly #connections: Timers<Outgoing<State>>
-  readonly #retries: Timers
+  /** The peers that may lack some state, and the single messages, in the order in which they are served. */
+  readonly #due = new Set<string | SingleMessage>()
+  readonly #connections: PeerConnections
+  readonly #sender: Sender
+  /** The connections that still count against the limit, by the function that releases them. */
+  readonly #counted: Timers<() => void>
+  readonly #retries: Timers<string | SingleMessage>
   #isClosed = false
 
   constructor(options: PeerDeliveryOptions<State>) {
     this.#options = options
-    this.#connections = new Timers(options.clock)
+    this.#connections = PeerConnections.of(options.membership)
+    this.#sender = { isUrgent: options.isUrgent ?? false, resume: () => this.#sendDue() }
+    this.#counted = new Timers(options.clock)
     this.#retries = new Timers(options.clock)
   }
 
@@ -67,8 +86,13 @@ export class PeerDelivery<State> implements Disposable {
       this.#outboxes.delete(name)
       this.#retries.cancel(name)
     }
-    for (const name of names)
-      if (!this.#outboxes.has(name)) this.#outboxes.set(name, { delivered: nothing, sending: 0 })
+    for (const name of names) this.addPeer(name)
+  }
+
+  /** Adds a recipient, and sends nothing. */
+  addPeer(name: string): void {
+    if (this.#isClosed || this.#outboxes.has(name)) return
+    this.#outboxes.set(name, { delivered: nothing, sending: 0 })
   }
 
   /** Forgets what a peer has received, because it has restarted or lost a message. */
@@ -83,39 +107,90 @@ export class PeerDelivery<State> implements Disposable {
     this.#sendDue()
   }
 
+  /** Sends a single message. Its receiver need not be among the recipients of `setPeers`. */
+  enqueue(message: SingleMessage): void {
+    if (this.#isClosed) return
+    this.#due.add(message)
+    this.#sendDue()
+  }
+
   #sendDue(): void {
-    for (const name of this.#due) {
-      if (this.#connections.pending.size >= maxConnections) return
-      const outbox = this.#outboxes.get(name)
+    for (const due of this.#due) {
+      if (!this.#connections.mayOpen(this.#sender)) {
+        this.#connections.wait(this.#sender)
+        return
+      }
       // The peer stays due until its previous message has arrived.
-      if (outbox && outbox.sending > 0 && !this.#options.mayOvertake) continue
-      this.#due.delete(name)
-      const outgoing = outbox && this.#options.next(name, outbox.delivered)
-      if (outgoing) void this.#send(name, outbox, outgoing)
+      if (typeof due === 'string' && this.#awaitsPrevious(due)) continue
+
+      this.#due.delete(due)
+      if (typeof due === 'string') void this.#sendState(due)
+      else void this.#sendSingle(due)
     }
   }
 
-  async #send(name: string, outbox: Outbox<State>, outgoing: Outgoing<State>): Promise<void> {
-    const { send, retryMs = 1000 } = this.#options
+  #awaitsPrevious(name: string): boolean {
+    if (this.#options.mayOvertake) return false
+    return (this.#outboxes.get(name)?.sending ?? 0) > 0
+  }
+
+  async #sendState(name: string): Promise<void> {
+    const { membership, next, send } = this.#options
+    const outbox = this.#outboxes.get(name)
+    if (!outbox) return
+    const outgoing = next?.(name, outbox.delivered)
+    if (!outgoing) return
+
     outbox.delivered = { state: outgoing.state, hasFailed: false }
     outbox.sending++
     this.#retries.cancel(name)
-    this.#connections.set(outgoing, slowMs, () => this.#sendDue())
-    const hasArrived = await send(name, outgoing.message)
+    const release = this.#openConnection()
+    const hasArrived = await (send ? send(name, outgoing) : membership?.send?.(name, outgoing.message))
     outbox.sending--
-    this.#connections.cancel(outgoing)
-    // Meanwhile, the peer may have left and returned, or this delivery may have closed.
+
+    // Meanwhile, the peer may have left and returned, or this delivery may have closed. The failure is then obsolete.
     if (hasArrived === false && this.#outboxes.get(name) === outbox) {
       outbox.delivered = { state: undefined, hasFailed: true }
-      this.#retries.set(name, retryMs, () => this.flush([name]))
+      this.#retryLater(name)
     }
+    release()
     this.#sendDue()
+  }
+
+  async #sendSingle(message: SingleMessage): Promise<void> {
+    const release = this.#openConnection()
+    const hasArrived = await this.#options.membership?.send?.(message.to, message.write())
+
+    if (hasArrived === false && !this.#isClosed && message.shouldRetry?.()) this.#retryLater(message)
+    release()
+  }
+
+  /** Counts a connection against the node's limit, until the returned function is called or `slowMs` has passed. */
+  #openConnection(): () => void {
+    const release = this.#connections.open(this.#sender)
+    this.#counted.set(release, slowMs, release)
+    return () => {
+      this.#counted.cancel(release)
+      release()
+    }
+  }
+
+  #retryLater(due: string | SingleMessage): void {
+    const { retryMs = 1000 } = this.#options
+    this.#retries.set(due, retryMs, () => {
+      this.#due.add(due)
+      this.#sendDue()
+    })
   }
 
   [Symbol.dispose](): void {
     this.#isClosed = true
     this.#outboxes.clear()
-    this.#connections.cancelAll()
+    this.#due.clear()
     this.#retries.cancelAll()
+
+    // The other deliveries of this node may still run, and need the connections.
+    for (const release of this.#counted.pending.keys()) release()
+    this.#counted.cancelAll()
   }
 }

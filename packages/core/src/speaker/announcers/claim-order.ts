@@ -1,7 +1,7 @@
 import type { Advertisement, Plan } from '@carillon/model'
 import type { Clock, Membership } from '@carillon/runtime'
-import { ConnectionLimiter, changedKeys, Debounce, diffLists } from '@carillon/runtime/unstable'
-import { maxConnections } from '../../peer-delivery.ts'
+import { changedKeys, diffLists } from '@carillon/runtime/unstable'
+import { type Outgoing, PeerDelivery } from '../../peer-delivery.ts'
 import { encodeMessage, SpeakerMessages } from '../../speaker-messages.ts'
 import type { Peers } from '../inputs/peers.ts'
 import { handoverMs } from '../timeouts.ts'
@@ -36,7 +36,9 @@ interface Claim {
   reported?: { readonly to: string; readonly at: number } | undefined
 }
 
-const resendMs = 1000
+/** The claims that one owner is told about, by VIP. */
+type Report = ReadonlyMap<string, Claim>
+
 /** By then all nodes agree on the owner, so no further node needs to learn of a claim. */
 const retentionMs = 60_000
 
@@ -59,8 +61,9 @@ export class ClaimOrder implements Disposable {
   readonly #unreported = new Set<string>()
   /** Since when each VIP in `#claims` has been missing from the plan, oldest first. */
   readonly #unplanned = new Map<string, number>()
-  readonly #connections: ConnectionLimiter
-  readonly #resends: Debounce
+  /** The reports that wait for a free connection or for a retry, by owner. */
+  readonly #unsent = new Map<string, Map<string, Claim>>()
+  readonly #delivery: PeerDelivery<Report>
   readonly #missingPeers: MissingPeers
   readonly #restarts: PeerRestarts
   #list: readonly Advertisement[] = []
@@ -70,8 +73,15 @@ export class ClaimOrder implements Disposable {
   constructor(context: ClaimOrderContext) {
     const { node, clock, membership, peers, earlier = [] } = context
     this.#context = context
-    this.#connections = new ConnectionLimiter(clock, maxConnections)
-    this.#resends = new Debounce(clock, () => this.#report())
+    this.#delivery = new PeerDelivery({
+      clock,
+      membership,
+      isUrgent: true,
+      // A report has ages, so it is valid in any order.
+      mayOvertake: true,
+      next: owner => this.#nextReport(owner),
+      send: (owner, outgoing) => this.#send(owner, outgoing),
+    })
     this.#missingPeers = new MissingPeers({
       clock,
       membership,
@@ -82,7 +92,6 @@ export class ClaimOrder implements Disposable {
       clock,
       membership,
       peers,
-      connections: this.#connections,
       holdsAnyVip: () => this.#held.size > 0,
       mayHaveClaimed: until => this.#repeatOlderThan(until),
     })
@@ -188,20 +197,31 @@ export class ClaimOrder implements Disposable {
   #report(): void {
     if (this.#isClosed) return
 
-    const byOwner = new Map<string, string[]>()
+    const owners = new Set<string>()
     for (const address of this.#unreported) {
       this.#expire(address)
-      for (const owner of this.#recipientsOf(address)) {
-        const addresses = byOwner.get(owner) ?? []
-        addresses.push(address)
-        byOwner.set(owner, addresses)
+      const claim = this.#claims.get(address)
+      if (!claim) continue
+
+      const recipients = this.#ownersOf(address).filter(owner => owner !== claim.reported?.to)
+      for (const owner of recipients) {
+        claim.reported = { to: owner, at: this.#context.clock.now() }
+        this.#queue(owner, address, claim)
+        owners.add(owner)
       }
     }
 
     // A VIP without a recipient can be dropped too, because `update` adds it again when its owner changes.
     this.#unreported.clear()
     this.#forgetUnplanned()
-    for (const [owner, addresses] of byOwner) void this.#send(owner, addresses)
+    this.#delivery.flush(owners)
+  }
+
+  #queue(owner: string, address: string, claim: Claim): void {
+    const report = this.#unsent.get(owner) ?? new Map<string, Claim>()
+    report.set(address, claim)
+    this.#unsent.set(owner, report)
+    this.#delivery.addPeer(owner)
   }
 
   /** Forgets a claim that was reported long ago, and starts the retention of a claim whose VIP has left the plan. */
@@ -214,15 +234,16 @@ export class ClaimOrder implements Disposable {
     if (!this.#plan?.addresses.has(address)) this.#unplanned.set(address, now)
   }
 
-  /** The peers that may own a VIP, and have no report of this node's claim yet. */
-  #recipientsOf(address: string): readonly string[] {
+  /** The peers that may own a VIP that this node does not hold. */
+  #ownersOf(address: string): readonly string[] {
     const { node, peers, isOutdated } = this.#context
-    const claim = this.#claims.get(address)
-    if (!claim || this.#held.has(address)) return []
+    if (this.#held.has(address)) return []
+
     const planned = this.#plan?.addresses.get(address)
     // An outdated plan lacks VIPs that exist. Any peer may own such a VIP, so all of them get the report.
-    const owners = !planned && isOutdated() ? peers.others().map(({ name }) => name) : [planned?.node ?? node]
-    return owners.filter(owner => owner !== node && owner !== claim.reported?.to)
+    if (!planned && isOutdated()) return peers.others().map(({ name }) => name)
+    if (planned?.node === undefined || planned.node === node) return []
+    return [planned.node]
   }
 
   /** A VIP may be missing only from this node's plan, while its list is outdated or not read yet. So its claim is kept for a while. */
@@ -234,38 +255,54 @@ export class ClaimOrder implements Disposable {
     }
   }
 
-  async #send(to: string, addresses: readonly string[]): Promise<void> {
-    const { clock, membership } = this.#context
-    const at = clock.now()
-    const claims = addresses.map(address => [address, this.#claims.get(address) as Claim] as const)
-    for (const [, claim] of claims) claim.reported = { to, at }
+  #nextReport(owner: string): Outgoing<Report> | undefined {
+    const report = this.#unsent.get(owner)
+    if (!report) return undefined
+    this.#unsent.delete(owner)
 
-    const send = async (reported: typeof claims): Promise<boolean> => {
-      const now = clock.now()
-      const ages = reported.map(([address, { running, endedAt }]) => [
-        address,
-        running > 0 ? 0 : Math.floor(now - endedAt),
-      ])
-      return (await membership?.send?.(to, encodeMessage({ says: 'claimed', ages }))) !== false
+    for (const [address, claim] of report) {
+      const isNeeded = this.#claims.has(address) && this.#ownersOf(address).includes(owner)
+      if (isNeeded) {
+        claim.reported = { to: owner, at: this.#context.clock.now() }
+        continue
+      }
+
+      // The VIP has moved while the report waited. If it returns to this peer, the peer still needs a report.
+      report.delete(address)
+      if (claim.reported?.to === owner) claim.reported = undefined
     }
-    const isSent = await this.#connections.run(async () => {
-      // A message may wait for the end of an outage, and its ages would then make old claims look new. So an empty report goes
-      // first, and the real one is written only when that has arrived.
-      const isReachable = await send([])
-      return isReachable ? send(claims) : false
-    })
-    if (isSent || this.#isClosed) return
+    if (report.size === 0) return undefined
 
-    for (const [address, claim] of claims) {
+    // A message may wait for the end of an outage, and its ages would then make old claims look new. So an empty report goes
+    // first, and `#send` writes the real one only when that has arrived.
+    return { message: this.#encode(new Map()), state: report }
+  }
+
+  async #send(owner: string, { message: emptyReport, state: report }: Outgoing<Report>): Promise<boolean> {
+    const { membership } = this.#context
+    let hasArrived = await membership?.send?.(owner, emptyReport)
+    if (hasArrived !== false) hasArrived = await membership?.send?.(owner, this.#encode(report))
+    if (hasArrived !== false) return true
+
+    // The delivery retries the report. A plan that comes sooner sends it too, because the outage may have ended.
+    for (const [address, claim] of report) {
       claim.reported = undefined
       this.#unreported.add(address)
+      this.#queue(owner, address, claim)
     }
-    this.#resends.within(resendMs)
+    return false
+  }
+
+  #encode(report: Report): Uint8Array {
+    const now = this.#context.clock.now()
+    const ageOf = ({ running, endedAt }: Claim): number => (running > 0 ? 0 : Math.floor(now - endedAt))
+    const ages = [...report].map(([address, claim]) => [address, ageOf(claim)])
+    return encodeMessage({ says: 'claimed', ages })
   }
 
   [Symbol.dispose](): void {
     this.#isClosed = true
-    this.#resends.cancel()
+    this.#delivery[Symbol.dispose]()
     this.#restarts[Symbol.dispose]()
     this.#missingPeers[Symbol.dispose]()
   }

@@ -1,14 +1,13 @@
 import type { Advertisement, Plan } from '@carillon/model'
 import type { Clock, Membership } from '@carillon/runtime'
-import { ConnectionLimiter, diffLists, Timers } from '@carillon/runtime/unstable'
-import { maxConnections } from '../../peer-delivery.ts'
+import { diffLists } from '@carillon/runtime/unstable'
+import { PeerDelivery } from '../../peer-delivery.ts'
 import { encodeMessage, SpeakerMessages } from '../../speaker-messages.ts'
 import type { Peers } from '../inputs/peers.ts'
 import { handoverMs } from '../timeouts.ts'
 
 /** A full message may be truncated, so it makes the owner repeat all its addresses. */
 const maxAddresses = 16
-const resendMs = 1000
 /** The peers that relay a notice to all. Either of them may be the owner, whose path from the sender is broken. */
 const broadcastRelays = 2
 
@@ -42,9 +41,7 @@ export class Overlaps implements Disposable {
   /** When this node last repeated its claims, which can coincide with a handover. */
   reclaimedAt: number = Number.NEGATIVE_INFINITY
   readonly #context: OverlapsContext
-  readonly #connections: ConnectionLimiter
-  readonly #resends: Timers<Uint8Array>
-  #isClosed = false
+  readonly #delivery: PeerDelivery
   #plan: Plan | undefined
   #held: readonly Advertisement[] = []
   readonly #heldSince = new Map<string, number>()
@@ -54,8 +51,7 @@ export class Overlaps implements Disposable {
   constructor(context: OverlapsContext) {
     const { clock, membership, ended } = context
     this.#context = context
-    this.#connections = new ConnectionLimiter(clock, maxConnections)
-    this.#resends = new Timers(clock)
+    this.#delivery = new PeerDelivery({ clock, membership, isUrgent: true })
     if (!membership) return
     SpeakerMessages.of(membership).on('released', ({ addresses, isBrief, isRelayed }) => {
       if (!Array.isArray(addresses)) return
@@ -112,9 +108,12 @@ export class Overlaps implements Disposable {
     for (const [i, owner] of readers.entries()) {
       const owned = released.filter(address => this.#plan?.addresses.get(address)?.node === owner)
       if (owned.length === 0) continue
-      void this.#send(owner, encodeNotice(owned, notice), true)
+
+      const message = encodeNotice(owned, notice)
+      this.#sendToOwner(owner, message)
+
       const relay = readers.at(i - 1) ?? owner
-      if (!notice.isRelayed && relay !== owner) void this.#send(relay, encodeNotice(owned, notice), false)
+      if (!notice.isRelayed && relay !== owner) this.#delivery.enqueue({ to: relay, write: () => message })
     }
   }
 
@@ -122,20 +121,17 @@ export class Overlaps implements Disposable {
   #notifyAll(readers: readonly string[], withheld: readonly string[], notice: Notice): void {
     for (const [i, peer] of readers.entries()) {
       const isRelayed = notice.isRelayed || i >= broadcastRelays
-      void this.#send(peer, encodeNotice(withheld, { ...notice, isRelayed }), true)
+      this.#sendToOwner(peer, encodeNotice(withheld, { ...notice, isRelayed }))
     }
   }
 
   /** The owner has no other way to learn of the overlap, so its notice is repeated for as long as the owner is alive. */
-  async #send(to: string, message: Uint8Array, isOwner: boolean): Promise<void> {
-    const { membership } = this.#context
-    const isSent = await this.#connections.run(async () => membership?.send?.(to, message))
-    if (isSent !== false || !isOwner || this.#isClosed || !membership?.alive()?.has(to)) return
-    this.#resends.set(message, resendMs, () => void this.#send(to, message, true))
+  #sendToOwner(owner: string, message: Uint8Array): void {
+    const isAlive = (): boolean => this.#context.membership?.alive()?.has(owner) ?? false
+    this.#delivery.enqueue({ to: owner, write: () => message, shouldRetry: isAlive })
   }
 
   [Symbol.dispose](): void {
-    this.#isClosed = true
-    this.#resends.cancelAll()
+    this.#delivery[Symbol.dispose]()
   }
 }

@@ -1,5 +1,6 @@
 import type { Clock, Member, Membership } from '@carillon/runtime'
-import { type ConnectionLimiter, Debounce } from '@carillon/runtime/unstable'
+import { Debounce } from '@carillon/runtime/unstable'
+import { PeerDelivery } from '../../peer-delivery.ts'
 import { encodeMessage, SpeakerMessages } from '../../speaker-messages.ts'
 import type { Peers } from '../inputs/peers.ts'
 import { handoverMs, reportMs } from '../timeouts.ts'
@@ -9,7 +10,6 @@ interface PeerRestartsContext {
   readonly clock: Clock
   readonly membership: Membership | undefined
   readonly peers: Peers
-  readonly connections: ConnectionLimiter
   readonly holdsAnyVip: () => boolean
   /** An earlier process of a peer may have claimed any VIP until this time, and cannot report that. */
   readonly mayHaveClaimed: (until: number) => void
@@ -30,10 +30,12 @@ export class PeerRestarts implements Disposable {
   /** When the uptime of each peer was requested, until the response. */
   readonly #requestedAt = new Map<string, number>()
   readonly #timeout: Debounce
+  readonly #delivery: PeerDelivery
 
   constructor(context: PeerRestartsContext) {
     const { node, clock, membership } = context
     this.#context = context
+    this.#delivery = new PeerDelivery({ clock, membership, isUrgent: true })
     this.#timeout = new Debounce(clock, () => {
       for (const peer of this.#requestedAt.keys()) this.#settle(peer, 0)
     })
@@ -43,7 +45,8 @@ export class PeerRestarts implements Disposable {
     const uptime = (): Uint8Array =>
       encodeMessage({ says: 'uptime', from: node, ms: Math.floor(clock.now() - startedAt) })
     messages.on('uptimeRequest', ({ from }) => {
-      if (typeof from === 'string') this.#send(from, uptime)
+      // The response is written once a connection is free, so that the wait does not shorten the uptime.
+      if (typeof from === 'string') this.#delivery.enqueue({ to: from, write: uptime })
     })
     messages.on('uptime', ({ from, ms }) => {
       if (typeof from === 'string' && typeof ms === 'number') this.#settle(from, ms)
@@ -80,13 +83,7 @@ export class PeerRestarts implements Disposable {
     const { node, clock } = this.#context
     this.#requestedAt.set(peer, clock.now())
     this.#timeout.within(reportMs)
-    this.#send(peer, () => encodeMessage({ says: 'uptimeRequest', from: node }))
-  }
-
-  /** Writes the message once a connection is free, so that the wait does not shorten an uptime. */
-  #send(peer: string, write: () => Uint8Array): void {
-    const { connections, membership } = this.#context
-    void connections.run(async () => membership?.send?.(peer, write()))
+    this.#delivery.enqueue({ to: peer, write: () => encodeMessage({ says: 'uptimeRequest', from: node }) })
   }
 
   #settle(peer: string, uptimeMs: number): void {
@@ -100,5 +97,6 @@ export class PeerRestarts implements Disposable {
 
   [Symbol.dispose](): void {
     this.#timeout.cancel()
+    this.#delivery[Symbol.dispose]()
   }
 }

@@ -80,9 +80,11 @@ export class StickyOwners {
     this.#channel.provideState(() => encodeClaims(this.#claims.all()))
     this.#delivery = new PeerDelivery({
       clock: context.clock,
-      // Claims are totally ordered.
+      membership: context.membership,
+      isUrgent: true,
+      // Claims are totally ordered, so the order of their arrival does not matter.
       mayOvertake: true,
-      send: (name, message) => this.#channel.send?.(name, message),
+      send: (name, { message }) => this.#channel.send?.(name, message),
       next: (name, { hasFailed }) => this.#messageFor(name, hasFailed),
     })
     this.#settling = new Debounce(context.clock, () => this.#settle())

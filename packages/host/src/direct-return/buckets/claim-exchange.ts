@@ -78,7 +78,8 @@ export class ClaimExchange implements Disposable {
     this.#options = options
     this.#delivery = new PeerDelivery({
       clock: options.clock,
-      send: (name, message) => options.membership.send?.(name, message),
+      membership: options.membership,
+      isUrgent: true,
       next: (name, { state }) => this.#messageFor(name, state),
     })
     SpeakerMessages.of(options.membership).on('claims', message => this.#receive(message))

@@ -125,7 +125,7 @@ export class Faults {
     this.#delivery = new PeerDelivery({
       clock,
       retryMs,
-      send: (member, message) => membership?.send?.(member, message),
+      membership,
       next: (_, delivered) => this.#messageAfter(delivered),
     })
     if (membership) SpeakerMessages.of(membership).on('faults', message => this.#receive(message))

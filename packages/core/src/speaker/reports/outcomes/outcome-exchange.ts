@@ -57,7 +57,7 @@ export class OutcomeExchange implements Disposable {
     this.#released = released
     this.#delivery = new PeerDelivery({
       clock,
-      send: (name, message) => membership.send?.(name, message),
+      membership,
       next: (name, { state }) => this.#messageFor(name, state),
     })
     this.#sending = new Debounce(clock, () => {

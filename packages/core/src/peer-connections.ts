@@ -1,0 +1,73 @@
+/** With a connection to every peer at once, the network thread would miss heartbeats. */
+const maxConnections = 24
+/** The part of `maxConnections` that one urgent sender can take, or all bulk senders together. */
+const maxShare = 8
+
+/** The sender of one kind of message. */
+export interface Sender {
+  readonly isUrgent: boolean
+  /** Called after `PeerConnections.wait`, when the sender may open a connection. */
+  readonly resume: () => void
+}
+
+interface Connection {
+  readonly share: Sender | 'bulk'
+}
+
+const shareOf = (sender: Sender): Connection['share'] => (sender.isUrgent ? sender : 'bulk')
+
+const byMembership = new WeakMap<object, PeerConnections>()
+
+/**
+ * The limit on the connections that one node has open to its peers.
+ *
+ * A connection to a failed peer hangs, so no sender may take all of them. Bulk reports have one share together, which leaves two
+ * shares to urgent messages. A connection that becomes free goes to an urgent sender first.
+ */
+export class PeerConnections {
+  readonly #open = new Set<Connection>()
+  /** The senders that wait for a connection, longest first. */
+  readonly #waiting = new Set<Sender>()
+
+  /** Returns the connections of the node that has this membership. */
+  static of(membership: object | undefined): PeerConnections {
+    if (!membership) return new PeerConnections()
+
+    const connections = byMembership.get(membership) ?? new PeerConnections()
+    byMembership.set(membership, connections)
+    return connections
+  }
+
+  mayOpen(sender: Sender): boolean {
+    if (this.#open.size >= maxConnections) return false
+
+    const sameShare = [...this.#open].filter(({ share }) => share === shareOf(sender))
+    return sameShare.length < maxShare
+  }
+
+  /** Resumes the sender once, as soon as it may open a connection. */
+  wait(sender: Sender): void {
+    this.#waiting.add(sender)
+  }
+
+  /** Counts a connection. Returns the function that releases it, which may be called repeatedly. */
+  open(sender: Sender): () => void {
+    const connection = { share: shareOf(sender) }
+    this.#open.add(connection)
+    return () => {
+      this.#open.delete(connection)
+      this.#resumeWaiting()
+    }
+  }
+
+  #resumeWaiting(): void {
+    const urgent = [...this.#waiting].filter(({ isUrgent }) => isUrgent)
+    const bulk = [...this.#waiting].filter(({ isUrgent }) => !isUrgent)
+    for (const sender of [...urgent, ...bulk]) {
+      // A sender that cannot proceed keeps its place, so senders with the same share take turns.
+      if (!this.mayOpen(sender)) continue
+      this.#waiting.delete(sender)
+      sender.resume()
+    }
+  }
+}
