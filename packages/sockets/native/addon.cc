@@ -35,10 +35,12 @@ napi_value Fail(napi_env env, Environment* environment) {
 
 }  // namespace
 
+// Runs once in each environment that loads the addon.
 NAPI_MODULE_INIT() {
   auto* environment = static_cast<Environment*>(calloc(1, sizeof(Environment)));
   if (environment == nullptr) return Fail(env, environment);
   environment->env = env;
+
   const napi_property_descriptor methods[] = {
 #define METHOD(name, function) {name, nullptr, function, nullptr, nullptr, nullptr, napi_default_method, nullptr}
       METHOD("open", Open),
@@ -63,6 +65,7 @@ NAPI_MODULE_INIT() {
       METHOD("writable", Writable),
       METHOD("heartbeats", SetHeartbeats),
   };
+
   napi_value socket_class, arena;
   if (napi_get_uv_event_loop(env, &environment->loop) != napi_ok ||
       napi_define_class(env, "Socket", NAPI_AUTO_LENGTH, Construct, environment, sizeof methods / sizeof *methods, methods,
@@ -72,6 +75,7 @@ NAPI_MODULE_INIT() {
       napi_create_reference(env, socket_class, 1, &environment->socket_class) != napi_ok) {
     return Fail(env, environment);
   }
+
   const napi_property_descriptor surface[] = {
       {"Socket", nullptr, nullptr, nullptr, nullptr, socket_class, napi_enumerable, nullptr},
       {"arena", nullptr, nullptr, nullptr, nullptr, arena, napi_enumerable, nullptr},

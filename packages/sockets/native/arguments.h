@@ -11,17 +11,20 @@
 
 namespace {
 
+// The memory of a Uint8Array, which is valid until the method returns.
 struct Bytes {
   uint8_t* data;
   size_t length;
 };
 
+// A call of a method of `Socket`. Missing arguments are `undefined`.
 struct Call {
   Socket* socket;
   napi_value self;
   napi_value arguments[3];
 };
 
+// Reads the receiver and the arguments of a method.
 bool Begin(napi_env env, napi_callback_info info, Call* call) {
   size_t count = 3;
   void* wrapped = nullptr;
@@ -58,6 +61,7 @@ napi_value FromInt(napi_env env, int64_t value) {
   return out;
 }
 
+// Converts the result of a system call, so it must be called before anything else changes errno.
 napi_value Result(napi_env env, ssize_t value) { return FromInt(env, value < 0 ? -errno : value); }
 
 }  // namespace

@@ -17,6 +17,7 @@ napi_value Send(napi_env env, napi_callback_info info) {
   Call call;
   Bytes bytes;
   if (!Begin(env, info, &call) || !ToBytes(env, call.arguments[0], &bytes)) return nullptr;
+
   return Result(env, send(call.socket->fd, bytes.data, bytes.length, MSG_DONTWAIT | MSG_NOSIGNAL));
 }
 
@@ -35,13 +36,17 @@ napi_value SendLater(napi_env env, napi_callback_info info) {
   Call call;
   Bytes bytes;
   if (!Begin(env, info, &call) || !ToBytes(env, call.arguments[0], &bytes)) return nullptr;
+
   napi_value promise = nullptr, name;
   auto* sending = static_cast<Sending*>(calloc(1, sizeof(Sending) + bytes.length));
   if (sending != nullptr && napi_create_promise(env, &sending->deferred, &promise) == napi_ok) {
+    // The bytes are copied, because JavaScript may reuse its array at once.
     if (bytes.length > 0) memcpy(sending->data, bytes.data, bytes.length);
     sending->length = bytes.length;
     sending->fd = fcntl(call.socket->fd, F_DUPFD_CLOEXEC, 0);
+    // `execute` replaces ECANCELED, unless the environment ends before it runs.
     sending->result = sending->fd < 0 ? -errno : -ECANCELED;
+
     auto execute = [](napi_env, void* data) {
       auto* sending = static_cast<Sending*>(data);
       if (sending->fd < 0) return;
@@ -50,6 +55,7 @@ napi_value SendLater(napi_env env, napi_callback_info info) {
       close(sending->fd);
       sending->fd = -1;
     };
+
     auto complete = [](napi_env env, napi_status, void* data) {
       auto* sending = static_cast<Sending*>(data);
       if (sending->fd >= 0) close(sending->fd);
@@ -58,6 +64,7 @@ napi_value SendLater(napi_env env, napi_callback_info info) {
       napi_delete_async_work(env, sending->work);
       free(sending);
     };
+
     if (napi_create_string_utf8(env, "CARILLON_SEND", NAPI_AUTO_LENGTH, &name) == napi_ok &&
         napi_create_async_work(env, nullptr, name, execute, complete, sending, &sending->work) == napi_ok &&
         napi_queue_async_work(env, sending->work) == napi_ok) {
@@ -65,6 +72,7 @@ napi_value SendLater(napi_env env, napi_callback_info info) {
     }
     if (sending->fd >= 0) close(sending->fd);
   }
+
   free(sending);
   napi_throw_error(env, nullptr, "the message cannot be queued");
   return nullptr;
@@ -77,6 +85,7 @@ napi_value SendTo(napi_env env, napi_callback_info info) {
   if (!Begin(env, info, &call) || !ToBytes(env, call.arguments[0], &bytes) || !ToBytes(env, call.arguments[1], &name)) {
     return nullptr;
   }
+
   auto* address = reinterpret_cast<const sockaddr*>(name.data);
   return Result(env, sendto(call.socket->fd, bytes.data, bytes.length, MSG_DONTWAIT | MSG_NOSIGNAL, address,
                             static_cast<socklen_t>(name.length)));

@@ -23,6 +23,7 @@ napi_value SetInt(napi_env env, napi_callback_info info) {
       !ToInt(env, call.arguments[2], &value)) {
     return nullptr;
   }
+
   return Result(env, setsockopt(call.socket->fd, level, option, &value, sizeof value));
 }
 
@@ -35,6 +36,7 @@ napi_value SetBytes(napi_env env, napi_callback_info info) {
       !ToBytes(env, call.arguments[2], &bytes)) {
     return nullptr;
   }
+
   return Result(env, setsockopt(call.socket->fd, level, option, bytes.data, static_cast<socklen_t>(bytes.length)));
 }
 
@@ -47,6 +49,7 @@ napi_value GetBytes(napi_env env, napi_callback_info info) {
       !ToBytes(env, call.arguments[2], &bytes)) {
     return nullptr;
   }
+
   auto length = static_cast<socklen_t>(bytes.length);
   int result = getsockopt(call.socket->fd, level, option, bytes.data, &length);
   return result < 0 ? FromInt(env, -errno) : FromInt(env, length);
@@ -57,13 +60,17 @@ napi_value Filter(napi_env env, napi_callback_info info) {
   Call call;
   Bytes bytes;
   if (!Begin(env, info, &call) || !ToBytes(env, call.arguments[0], &bytes)) return nullptr;
+
   int fd = call.socket->fd;
   size_t count = bytes.length / sizeof(sock_filter);
   if (count == 0) {
     int none = 0;
     int result = setsockopt(fd, SOL_SOCKET, SO_DETACH_FILTER, &none, sizeof none);
+    // ENOENT means that the socket had no filter, which is the wanted state.
     return result < 0 && errno == ENOENT ? FromInt(env, 0) : Result(env, result);
   }
+
+  // The kernel takes a 16-bit count, so a longer program would be truncated.
   if (count > UINT16_MAX) return FromInt(env, -EINVAL);
   sock_fprog program = {static_cast<uint16_t>(count), reinterpret_cast<sock_filter*>(bytes.data)};
   return Result(env, setsockopt(fd, SOL_SOCKET, SO_ATTACH_FILTER, &program, sizeof program));

@@ -15,12 +15,14 @@ namespace {
 napi_value InterfaceIndex(napi_env env, napi_callback_info info) {
   size_t count = 1, length;
   napi_value argument;
+  // The extra byte reveals a name that is too long, which would otherwise be cut and might match another interface.
   char name[IF_NAMESIZE + 1];
   if (napi_get_cb_info(env, info, &count, &argument, nullptr, nullptr) != napi_ok ||
       napi_get_value_string_utf8(env, argument, name, sizeof name, &length) != napi_ok) {
     napi_throw_type_error(env, nullptr, "expected an interface name");
     return nullptr;
   }
+
   return FromInt(env, length >= IF_NAMESIZE ? 0 : if_nametoindex(name));
 }
 
@@ -32,6 +34,7 @@ napi_value InterfaceName(napi_env env, napi_callback_info info) {
   if (napi_get_cb_info(env, info, &count, &argument, nullptr, nullptr) != napi_ok || !ToInt(env, argument, &index)) {
     return nullptr;
   }
+
   char name[IF_NAMESIZE];
   if (if_indextoname(static_cast<unsigned>(index), name) == nullptr) name[0] = '\0';
   napi_create_string_utf8(env, name, NAPI_AUTO_LENGTH, &out);
@@ -49,6 +52,7 @@ napi_value Schedule(napi_env env, napi_callback_info info) {
       !ToInt(env, arguments[1], &parameters.sched_priority)) {
     return nullptr;
   }
+
   return Result(env, syscall(SYS_sched_setscheduler, 0, policy, &parameters));
 }
 
