@@ -1,7 +1,7 @@
 import { env } from 'node:process'
 import { setTimeout as pause } from 'node:timers/promises'
 import { it } from 'vitest'
-import { claimsIn, wrongClaims } from '../../test/support/cluster/claims.ts'
+import { claimsIn, wrongClaims } from '../../test/support/cluster/arp-claims.ts'
 import { KubernetesCluster } from '../../test/support/cluster/cluster.ts'
 import { ConnectingClient, lastBeforePause } from '../../test/support/cluster/connections.ts'
 import { enableDirectReturn } from '../../test/support/cluster/direct-return.ts'

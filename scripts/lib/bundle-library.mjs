@@ -13,7 +13,7 @@ const threadModules = [
   'bgp/dist/bfd/worker.js',
   'gossip/dist/thread/serve.js',
   'host/dist/accept/accept-thread.js',
-  'runtime/dist/thread/lease-guard.js',
+  'runtime/dist/thread/quorum-lease-guard.js',
   'runtime/dist/thread/stall-guard.js',
   'runtime/dist/thread/worker.js',
 ]

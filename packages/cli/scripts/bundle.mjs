@@ -31,7 +31,7 @@ const threadModules = [
   'cli/dist/http/thread/serve.js',
   'gossip/dist/thread/serve.js',
   'host/dist/accept/accept-thread.js',
-  'runtime/dist/thread/lease-guard.js',
+  'runtime/dist/thread/quorum-lease-guard.js',
   'sockets/dist/index.js',
 ]
 /** The only modules that are imported for their side effects. */

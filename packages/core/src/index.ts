@@ -358,4 +358,4 @@ export {
   type SpeakerStatus,
   type TypedClaimContext,
 } from './speaker/index.ts'
-export type { VipVerdict } from './speaker/reports/verdicts/verdict.ts'
+export type { VipVerdict } from './speaker/reports/verdicts/vip-verdict.ts'

@@ -23,7 +23,7 @@ export const topics = {
   neighbourReplies: 4096,
   /** VIPs that the sender has released to the receiver: `speaker/announcers/overlaps.ts`. */
   released: 4096,
-  /** When the sender last claimed VIPs that the receiver now owns: `speaker/announcers/claim-order.ts`. */
+  /** When the sender last claimed VIPs that the receiver now owns: `speaker/announcers/external-claim-order.ts`. */
   claimed: 16 << 20,
   /** Request and response for the age of a process: `speaker/announcers/peer-restarts.ts`. */
   uptimeRequest: 4096,

@@ -4,8 +4,8 @@
  * @packageDocumentation
  */
 
-export { leaseStatus } from './leases/lease-status.ts'
-export { isMemberMac, mayBeNodeMac } from './leases/peer-macs.ts'
+export { leaseStatus } from './dhcp/dhcp-lease-status.ts'
+export { isMemberMac, mayBeNodeMac } from './dhcp/peer-macs.ts'
 export { type Outgoing, PeerDelivery } from './peer-delivery.ts'
 export { informersOf } from './source/informer-revisions.ts'
 export { ManifestReader } from './source/manifest.ts'
@@ -26,4 +26,4 @@ export { describeFailure } from './speaker/reports/owner-failure.ts'
 export { type NodeReport, peerAddress, type SessionReport } from './speaker/reports/peer-report.ts'
 export { PoolGauges } from './speaker/reports/pool-gauges.ts'
 export { findServiceMistakes, type ServiceMistake } from './speaker/reports/verdicts/service-mistakes.ts'
-export { verdictSeverity, worstVerdict } from './speaker/reports/verdicts/verdict.ts'
+export { verdictSeverity, worstVerdict } from './speaker/reports/verdicts/vip-verdict.ts'

@@ -1,4 +1,4 @@
-import type { TaskClaim, TaskClaims } from './claims.ts'
+import type { TaskClaim, TaskClaims } from './task-claims.ts'
 import { claimId, modeClaim } from './election-claims.ts'
 import type { OwnEntry } from './election-view.ts'
 import type { TaskRunner } from './task-runner.ts'

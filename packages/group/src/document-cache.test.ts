@@ -1,10 +1,10 @@
 import type { MemoryHost } from '@carillon/runtime/testing'
 import fc from 'fast-check'
 import { expect, it, vi } from 'vitest'
-import type { ClaimTable } from './claim-table.ts'
-import { encodeClaims, type TaskClaim, taskKey } from './claims.ts'
+import type { ClaimTable } from './task-claim-table.ts'
+import { encodeClaims, type TaskClaim, taskKey } from './task-claims.ts'
 import type { Group } from './group.ts'
-import { mergeClaims } from './merge-claims.ts'
+import { mergeClaims } from './merge-task-claims.ts'
 import { MemoryGroups } from './test-support/memory-groups.ts'
 import { digestOf } from './version-info.ts'
 

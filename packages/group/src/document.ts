@@ -1,4 +1,4 @@
-import { encodeClaims, type TaskClaims } from './claims.ts'
+import { encodeClaims, type TaskClaims } from './task-claims.ts'
 import { isRecord, type MemberData } from './member-data.ts'
 
 /** Member state that does not fit into gossip metadata: user data and overflow claims. The metadata carries only its digest. */

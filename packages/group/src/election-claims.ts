@@ -1,4 +1,4 @@
-import { type TaskClaim, type TaskClaims, taskKey } from './claims.ts'
+import { type TaskClaim, type TaskClaims, taskKey } from './task-claims.ts'
 
 // Election state other than candidacies is encoded as pseudo-claims, under keys that belong to no task. Earlier
 // releases parse and ignore them.

@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest'
-import { taskKey } from './claims.ts'
+import { taskKey } from './task-claims.ts'
 import { checkElectionOptions, checkHandOverOptions, checkLeadOptions } from './election-options.ts'
 import type { Group } from './group.ts'
 import { Placement } from './placement.ts'

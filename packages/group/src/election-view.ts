@@ -1,6 +1,6 @@
 import type { Logger } from '@carillon/runtime'
-import { ClaimIndex, type ClaimingPeer } from './claim-index.ts'
-import type { TaskClaim } from './claims.ts'
+import { ClaimIndex, type ClaimingPeer } from './task-claim-index.ts'
+import type { TaskClaim } from './task-claims.ts'
 import { claimId, type TaskKeys } from './election-claims.ts'
 import type { Placement } from './placement.ts'
 import type { Quorum } from './quorum/quorum.ts'

@@ -1,4 +1,4 @@
-import { taskKey } from './claims.ts'
+import { taskKey } from './task-claims.ts'
 import type { Elections } from './elections.ts'
 
 /** Reports leader changes of the watched tasks. */

@@ -1,4 +1,4 @@
-import type { TaskClaim, TaskClaims } from './claims.ts'
+import type { TaskClaim, TaskClaims } from './task-claims.ts'
 import { encodeDocument } from './document.ts'
 import type { DocumentVersion } from './document-server.ts'
 import type { MemberData } from './member-data.ts'

@@ -1,4 +1,4 @@
-import { decodeChangedClaims, decodeClaims, encodeClaims, maxClaims, type TaskClaims } from './claims.ts'
+import { decodeChangedClaims, decodeClaims, encodeClaims, maxClaims, type TaskClaims } from './task-claims.ts'
 import { type VersionInfo, versionClaim, versionInfoOf, versionKey } from './version-info.ts'
 
 /** Flags in a member's metadata. They are not part of the protocol version, by which earlier releases select the hash. */

@@ -1,5 +1,5 @@
 import { createHash } from 'node:crypto'
-import type { TaskClaim, TaskClaims } from './claims.ts'
+import type { TaskClaim, TaskClaims } from './task-claims.ts'
 
 /** Protocol version 1 supports acknowledgements and documents. Version 2 is also ready to use the fast hash of `Placement`. */
 export const protocolVersionOf = (acceptsFastHash: boolean): number => (acceptsFastHash ? 2 : 1)

@@ -55,7 +55,7 @@ export {
   leaseText,
   /** @deprecated Internal to Carillon; has no public replacement. */
   readLeases,
-} from './source/lease-reports.ts'
+} from './source/dhcp-lease-reports.ts'
 export {
   /** @deprecated Use `validateChange`. */
   validateChange as judge,

@@ -87,7 +87,7 @@ export {
   type SilenceReason,
   serviceKey,
   type Verdict,
-} from './ownership/verdict.ts'
+} from './ownership/node-verdict.ts'
 export type { ManifestPlace, Problem, ProblemCode } from './problem.ts'
 export type { ReportedLease } from './reported-lease.ts'
 export { annotationOf, annotationPrefix, deprecatedPrefix } from './resources/annotation.ts'

@@ -58,7 +58,7 @@ export { SegmentIndex } from './ownership/segment-index.ts'
 export { compareRanges, segmentsOf, withAddressesOf } from './ownership/segments.ts'
 export { causeText, describeUnannounced } from './ownership/unannounced.ts'
 export type { UnannouncedCause } from './ownership/unannounced-cause.ts'
-export { cachedServiceKey } from './ownership/verdict.ts'
+export { cachedServiceKey } from './ownership/node-verdict.ts'
 export type { BgpSpec, Layer2Spec, VipSpec, VipSpecs } from './ownership/vip-spec.ts'
 export {
   expiredLast,

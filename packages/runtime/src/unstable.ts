@@ -41,7 +41,7 @@ export {
   serializeError,
   type ThreadPort,
 } from './thread/channel.ts'
-export { shareDeadlines } from './thread/lease-guard.ts'
+export { shareDeadlines } from './thread/quorum-lease-guard.ts'
 export {
   openWorkerChannel,
   preloadVipModules,

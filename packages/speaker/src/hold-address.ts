@@ -24,7 +24,7 @@ import {
 } from './environment.ts'
 import { openGuestNode } from './guest-node.ts'
 import { HealthMonitor } from './health-check.ts'
-import { type HolderTerm, LeasedHolder, refreshingAnnouncers } from './leased-holder.ts'
+import { type HolderTerm, LeasedHolder, refreshingAnnouncers } from './leased-vip-holder.ts'
 import type { SpeakerNode } from './node/open-node.ts'
 import type { NodeOptions } from './node/options.ts'
 import { shareSessions } from './shared-sessions.ts'

@@ -3,7 +3,7 @@ import type { Clock, Logger, Membership, Metrics, Network } from '@carillon/runt
 import type { ClusterChannel } from '../cluster-channel.ts'
 import type { Blackboard } from '../deprecated.ts'
 import type { Source } from '../source/source.ts'
-import type { ClaimSettings } from './announcers/claim-order.ts'
+import type { ClaimSettings } from './announcers/external-claim-order.ts'
 import type { Delivery } from './announcers/delivery.ts'
 import type { LeasedVips } from './leased-vips.ts'
 import type { Messages } from './messages.ts'

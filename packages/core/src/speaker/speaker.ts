@@ -14,7 +14,7 @@ import { cooldownFactor, Debounce } from '@carillon/runtime/unstable'
 import { EventEmitter } from 'eventemitter3'
 import { type Announcement, announcementFinder, announcementsOf } from './announcers/announcement.ts'
 import { AnnouncerSet } from './announcers/announcer-set.ts'
-import { ClaimOrder, runIdOf } from './announcers/claim-order.ts'
+import { ClaimOrder, runIdOf } from './announcers/external-claim-order.ts'
 import { Overlaps } from './announcers/overlaps.ts'
 import { StandbyNotifier } from './announcers/standby-notifier.ts'
 import { Reconciler } from './election/reconciler.ts'
@@ -36,7 +36,7 @@ import {
   type SpeakerOverview,
   type SpeakerStatus,
 } from './reports/status.ts'
-import type { VipVerdict } from './reports/verdicts/verdict.ts'
+import type { VipVerdict } from './reports/verdicts/vip-verdict.ts'
 
 const noLabels: LabelMap = {}
 

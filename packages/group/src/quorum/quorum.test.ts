@@ -1,6 +1,6 @@
 import type { Clock } from '@carillon/runtime'
 import { beforeEach, expect, it } from 'vitest'
-import { taskKey } from '../claims.ts'
+import { taskKey } from '../task-claims.ts'
 import type { Group } from '../group.ts'
 import { endless, MemoryGroups } from '../test-support/memory-groups.ts'
 import { ranked, TermLog } from '../test-support/term-log.ts'

@@ -1,4 +1,4 @@
-import { type LeaseChange, memberIdLength } from './lease-messages.ts'
+import { type LeaseChange, memberIdLength } from './quorum-lease-messages.ts'
 
 /** A request that awaits its response. */
 export interface PendingRequest {

@@ -1,6 +1,6 @@
 import type { Logger } from '@carillon/runtime'
-import type { ClaimingPeer } from '../claim-index.ts'
-import type { TaskClaims } from '../claims.ts'
+import type { ClaimingPeer } from '../task-claim-index.ts'
+import type { TaskClaims } from '../task-claims.ts'
 import { claimId } from '../election-claims.ts'
 
 /** The `quorum` option, with each name replaced by its `claimId`. Without voters, every member votes. */

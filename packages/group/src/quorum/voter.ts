@@ -1,5 +1,5 @@
 import type { Clock } from '@carillon/runtime'
-import { type LeaseChange, type LeaseRequest, type LeaseResponse, memberId, votes } from './lease-messages.ts'
+import { type LeaseChange, type LeaseRequest, type LeaseResponse, memberId, votes } from './quorum-lease-messages.ts'
 
 /** Number of tasks whose highest token is kept separately. Beyond it, one token covers all earlier tasks. */
 const maxFloors = 100_000

@@ -6,7 +6,7 @@ import {
   RecordingLogger,
   seededRandom,
 } from '@carillon/runtime/testing'
-import { encodeClaims, type TaskClaims } from '../claims.ts'
+import { encodeClaims, type TaskClaims } from '../task-claims.ts'
 import type { Group } from '../group.ts'
 import { join } from '../join.ts'
 import type { JoinOptions } from '../join-options.ts'

@@ -2,7 +2,7 @@ import { decodeNodeMetadata } from '@carillon/model'
 import { protocolVersions } from '@carillon/model/unstable'
 import type { Clock, Membership } from '@carillon/runtime'
 import { sleep } from '@carillon/runtime/unstable'
-import { ClaimExchange, type NodeClaims } from './buckets/claim-exchange.ts'
+import { ClaimExchange, type NodeClaims } from './buckets/bucket-claim-exchange.ts'
 import type { Claims } from './buckets/detours.ts'
 
 /**

@@ -10,7 +10,7 @@ import {
   type TargetEndpoint,
   targetsOf,
 } from '../accept/targets.ts'
-import { portKeyOf } from './buckets/own-claims.ts'
+import { portKeyOf } from './buckets/own-bucket-claims.ts'
 
 /** One port of a VIP. It has no endpoints if kube-proxy takes its new connections. */
 export interface DsrPort extends Target {

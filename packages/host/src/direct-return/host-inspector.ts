@@ -1,7 +1,7 @@
 import { type Clock, type Family, familyOf, type Link, type Links, type Network } from '@carillon/runtime'
 import { defaultGateways, forgetConnections } from '@carillon/sockets/unstable'
 import type { TargetEndpoint } from '../accept/targets.ts'
-import type { ScanConnections } from './buckets/own-claims.ts'
+import type { ScanConnections } from './buckets/own-bucket-claims.ts'
 import { LocalProber } from './paths/local-prober.ts'
 import { Prober } from './return-path/prober.ts'
 import { witnessesOf } from './return-path/witnesses.ts'

@@ -7,7 +7,7 @@ import {
   serviceKey,
 } from '@carillon/model'
 import { poolsHave } from '@carillon/model/unstable'
-import { currentLeases, type Leases, leaseNames } from '../source/lease-reports.ts'
+import { currentLeases, type Leases, leaseNames } from '../source/dhcp-lease-reports.ts'
 
 /** Merges the DHCP leases that speakers report for Services into the IPs fetched from other sources. */
 export class DhcpAddresses {

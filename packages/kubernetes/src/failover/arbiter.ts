@@ -1,8 +1,8 @@
 import { randomUUID } from 'node:crypto'
 import type { CarillonError, Logger } from '@carillon/runtime'
 import { Debounce } from '@carillon/runtime/unstable'
-import { ClaimLease, type ClaimLeaseOptions, claimLeaseName } from './claim-lease.ts'
-import { type Claim, nodesOf } from './claims.ts'
+import { ClaimLease, type ClaimLeaseOptions, claimLeaseName } from './failover-claim-lease.ts'
+import { type Claim, nodesOf } from './failover-claims.ts'
 import { type HostLiveness, isPrimarySide, responsiveNodes } from './host-liveness.ts'
 
 /** Options of an `Arbiter`. It calls `changed` whenever `reconcile` is due. */

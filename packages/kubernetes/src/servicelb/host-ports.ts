@@ -3,7 +3,7 @@ import { canonicalAddress } from '@carillon/runtime'
 import { type KubeObject, resourceTypes } from '../client/index.ts'
 import { isFields } from '../fields.ts'
 import { k3sPrefixes } from './node-selection.ts'
-import { portsOf, type TakenPort } from './port-claims.ts'
+import { portsOf, type TakenPort } from './port-reservations.ts'
 import { addressesOf } from './published-addresses.ts'
 import type { RelatedKind } from './related-objects.ts'
 

@@ -1,7 +1,7 @@
 import type { Assignment, Node } from '@carillon/model'
 import { listed } from '@carillon/runtime/unstable'
 import type { NodeRequest } from './node-request.ts'
-import type { PortClaims, TakenPort } from './port-claims.ts'
+import type { PortClaims, TakenPort } from './port-reservations.ts'
 import { familiesOf, publishedAddresses } from './published-addresses.ts'
 
 const rangesAnnotation = 'service.beta.kubernetes.io/load-balancer-source-ranges'

@@ -14,7 +14,7 @@ import { servedByK3s } from './k3s-daemon-sets.ts'
 import { type Granted, grant } from './node-assignment.ts'
 import { withNodeProxyClass } from './node-proxy.ts'
 import { type Claimant, type NodeRequest, NodeRequests, PublishedNodes } from './node-request.ts'
-import { PortClaims } from './port-claims.ts'
+import { PortClaims } from './port-reservations.ts'
 
 /** The addresses of all Services after an update. */
 export interface NodeBalance {

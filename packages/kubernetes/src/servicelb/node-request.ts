@@ -2,7 +2,7 @@ import { type EndpointSlice, type Node, type Service, serviceKey } from '@carill
 import type { HostPorts } from './host-ports.ts'
 import { NodeProxySelection, nodeProxyType } from './node-proxy.ts'
 import { NodeSelection, type SelectedNodes } from './node-selection.ts'
-import type { TakenPort } from './port-claims.ts'
+import type { TakenPort } from './port-reservations.ts'
 import { addressesOf } from './published-addresses.ts'
 
 /** A Service and its candidate nodes. */

@@ -1,7 +1,7 @@
 import type { Node, ReportedLease, UsedAddresses } from '@carillon/model'
 import { familyOf, formatAddress, maskAddress, tryParseAddress } from '@carillon/runtime'
 import type { KubeObject } from '../client/index.ts'
-import { leasesCondition, readLeases } from './lease-reports.ts'
+import { leasesCondition, readLeases } from './dhcp-lease-reports.ts'
 import { ObjectList } from './object-list.ts'
 import { prefixesCondition, type ReportedPrefixes, reportedPrefixes } from './reported-prefixes.ts'
 

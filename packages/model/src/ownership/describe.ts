@@ -3,7 +3,7 @@ import type { Assignment, PoolUsage } from '../allocation/index.ts'
 import type { Problem } from '../problem.ts'
 import type { Plan, PlannedAnnouncement, ServicePlan } from './plan.ts'
 import type { Protocol } from './protocol.ts'
-import type { SilenceReason } from './verdict.ts'
+import type { SilenceReason } from './node-verdict.ts'
 
 /** A node that does not announce a Service, and why. */
 export interface SilentNode {

@@ -3,8 +3,8 @@ import type { Assignment } from '../allocation/index.ts'
 import type { AddressPlan } from './layer2/address-plan.ts'
 import type { Plan } from './plan.ts'
 import type { Protocol } from './protocol.ts'
-import type { CheckResult } from './verdict.ts'
-import { type ReasonText, reasonText, type Verdict } from './verdict.ts'
+import type { CheckResult } from './node-verdict.ts'
+import { type ReasonText, reasonText, type Verdict } from './node-verdict.ts'
 
 /** The verdict on one node. */
 export interface NodeExplanation {

@@ -23,7 +23,7 @@ import {
   type SilenceReason,
   type Verdict,
   verdictOf,
-} from './verdict.ts'
+} from './node-verdict.ts'
 
 /** One address of a Service and its announcement on the local segment. */
 export interface Layer2Announcement {

@@ -5,7 +5,7 @@ import type { Cluster } from './cluster.ts'
 import { dutyOf } from './node-conditions.ts'
 import type { Plan, ServicePlan } from './plan.ts'
 import type { Protocol } from './protocol.ts'
-import type { SilenceReason } from './verdict.ts'
+import type { SilenceReason } from './node-verdict.ts'
 
 /** Why no node announces an address, as a code with fields. */
 export type UnannouncedCause =

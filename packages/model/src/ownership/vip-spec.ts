@@ -2,7 +2,7 @@ import type { Assignment } from '../allocation/index.ts'
 import type { Service } from '../resources/index.ts'
 import type { BgpPolicy } from './bgp/policy.ts'
 import type { Layer2Ad } from './layer2/node-matcher.ts'
-import type { SilenceReason } from './verdict.ts'
+import type { SilenceReason } from './node-verdict.ts'
 
 /** The entry of a program's address list behind a VIP. */
 export interface VipEntry {

@@ -1,4 +1,4 @@
-import { decodeClaims } from '../../../../packages/group/src/claims.ts'
+import { decodeClaims } from '../../../../packages/group/src/task-claims.ts'
 import { decodeDocument } from '../../../../packages/group/src/document.ts'
 import { MemoryGroups } from '../../../../packages/group/src/test-support/memory-groups.ts'
 import { versionInfoOf } from '../../../../packages/group/src/version-info.ts'

@@ -16,7 +16,7 @@ import { IpamClient } from '../../../../packages/kubernetes/src/ipam/ipam-client
 import { NetBox } from '../../../../packages/kubernetes/src/ipam/netbox.ts'
 import { PhpIpam } from '../../../../packages/kubernetes/src/ipam/phpipam.ts'
 import { microsecondsOf, readLease } from '../../../../packages/kubernetes/src/lease/lease-object.ts'
-import { readLeases } from '../../../../packages/kubernetes/src/source/lease-reports.ts'
+import { readLeases } from '../../../../packages/kubernetes/src/source/dhcp-lease-reports.ts'
 import { ObjectStore } from '../../../../packages/kubernetes/src/source/object-store.ts'
 import { watchedKinds } from '../../../../packages/kubernetes/src/source/watched-kind.ts'
 import { readAdmissionReview } from '../../../../packages/kubernetes/src/webhook/admission-review.ts'

@@ -6,7 +6,7 @@ import { readEvents } from '../../../../packages/cli/src/follow-events.ts'
 import { commandLine } from '../../../../packages/cli/src/program.ts'
 import { Printer } from '../../../../packages/cli/src/terminal.ts'
 import { healthFailure } from '../../../../packages/host/src/health/grpc-probe.ts'
-import { parseLeases } from '../../../../packages/host/src/leases/lease-store.ts'
+import { parseLeases } from '../../../../packages/host/src/dhcp/dhcp-lease-store.ts'
 import { coded, kindsOf, type Parser, textOf } from '../parser.ts'
 
 const nowhere = new Printer({ print() {}, warn() {}, colour: false })

@@ -2,7 +2,7 @@ import type { Advertisement, Plan } from '@carillon/model'
 import { FakeClock, MemoryMembership } from '@carillon/runtime/testing'
 import { expect, it } from 'vitest'
 import { Peers } from '../inputs/peers.ts'
-import { ClaimOrder } from './claim-order.ts'
+import { ClaimOrder } from './external-claim-order.ts'
 import { Overlaps } from './overlaps.ts'
 
 const names = Array.from({ length: 40 }, (_, i) => `peer-${i}`)

@@ -19,7 +19,7 @@ import type { IneligibleReason } from './eligibility/ineligible-reason.ts'
 import type { Faults } from './faults/faults.ts'
 import type { OwnerTracker } from './owner-tracker.ts'
 import type { ServiceMistake } from './verdicts/service-mistakes.ts'
-import { type VipVerdict, verdictSeverity } from './verdicts/verdict.ts'
+import { type VipVerdict, verdictSeverity } from './verdicts/vip-verdict.ts'
 
 /** The status of a speaker and its cluster; `carillon status --json`, `/api/v1/status`. Dates are ISO 8601. */
 export interface SpeakerStatus {

@@ -19,7 +19,7 @@ import {
 import { explain } from '../explain.ts'
 import type { BgpAnnouncement, Plan } from '../plan.ts'
 import { Planner, plan } from '../planner.ts'
-import { reasonText } from '../verdict.ts'
+import { reasonText } from '../node-verdict.ts'
 
 /** Inputs whose only pool is announced by BGP. */
 function bgp(

@@ -2,7 +2,7 @@ import { type Family, familyOf, formatAddress, maskAddress, parseAddress } from 
 import { sameSet } from '@carillon/runtime/unstable'
 import type { NodeAddresses } from '../../node-addresses.ts'
 import type { Cluster, NodeFacts } from '../cluster.ts'
-import type { EligibilityCheck, SilenceReason } from '../verdict.ts'
+import type { EligibilityCheck, SilenceReason } from '../node-verdict.ts'
 import type { BgpSpec } from '../vip-spec.ts'
 import type { BgpPolicy } from './policy.ts'
 

@@ -5,7 +5,7 @@ import { compareCommunities } from '../../config/advertisements/community.ts'
 import type { BgpAd, LabelMap, Pool } from '../../config/config.ts'
 import { localPrefConflict } from '../../config/conflict.ts'
 import { matchesAny } from '../../config/selector.ts'
-import type { SilenceReason } from '../verdict.ts'
+import type { SilenceReason } from '../node-verdict.ts'
 import type { PeerSet } from './peer-set.ts'
 
 const byPeer = (a: PeerRoute, b: PeerRoute): number => compareText(a.peer, b.peer)

@@ -7,7 +7,7 @@ import {
   serviceKey,
 } from '@carillon/model'
 import { chosenEndpoints, SegmentIndex, serviceOf } from '@carillon/model/unstable'
-import type { VipVerdict } from './verdict.ts'
+import type { VipVerdict } from './vip-verdict.ts'
 
 /** Why clients may not reach a Kubernetes Service, although its VIP is announced. */
 export type ServiceMistake = Pick<VipVerdict, 'message' | 'advice'> &

@@ -1,5 +1,5 @@
 import type { Gauge, Metrics } from '@carillon/runtime'
-import { type VipVerdict, verdictSeverity } from './verdict.ts'
+import { type VipVerdict, verdictSeverity } from './vip-verdict.ts'
 
 /** Every node exports the problems of all VIPs, so their number is limited. */
 const maxProblems = 100

@@ -4,7 +4,7 @@ import { Debounce, sameList, VersionedMap } from '@carillon/runtime/unstable'
 import type { AddressFault } from '../../fault-message.ts'
 import type { LeasedVips } from '../../leased-vips.ts'
 import { replannedAddresses } from '../replanned-addresses.ts'
-import { type VipFindings, type VipVerdict, verdictOf, withQuorum } from './verdict.ts'
+import { type VipFindings, type VipVerdict, verdictOf, withQuorum } from './vip-verdict.ts'
 import { VerdictMetrics } from './verdict-metrics.ts'
 import { findingsFor, type Observations } from './vip-findings.ts'
 

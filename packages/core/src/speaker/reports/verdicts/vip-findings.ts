@@ -6,7 +6,7 @@ import type { Messages } from '../../messages.ts'
 import { linkProblemOf } from '../link-problems.ts'
 import type { ClusterOutcomes } from '../outcomes/cluster-outcomes.ts'
 import { announced, type Outcome } from '../outcomes/outcome.ts'
-import type { NodeFindings, VipFindings } from './verdict.ts'
+import type { NodeFindings, VipFindings } from './vip-verdict.ts'
 
 /** What this node knows about the whole cluster at one moment. */
 export interface Observations {

@@ -1,5 +1,5 @@
-import { ClaimTable } from './claim-table.ts'
-import type { TaskClaims } from './claims.ts'
+import { ClaimTable } from './task-claim-table.ts'
+import type { TaskClaims } from './task-claims.ts'
 import { type ElectionMode, modeOf } from './election-claims.ts'
 
 /** A live peer with its claims. `claims` is replaced, never modified. */

@@ -7,7 +7,7 @@ import {
   maxChanges,
   memberId,
   votes,
-} from './lease-messages.ts'
+} from './quorum-lease-messages.ts'
 import { VoterLink } from './voter-link.ts'
 
 /** Heartbeats in the usable share of a lease: eight per lease with the default margin. */

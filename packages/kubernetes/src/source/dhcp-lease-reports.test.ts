@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest'
-import { currentLeases, leaseText, readLeases } from './lease-reports.ts'
+import { currentLeases, leaseText, readLeases } from './dhcp-lease-reports.ts'
 
 const at = (minutes: number): Date => new Date(Date.UTC(2026, 0, 1, 0, minutes))
 const lease = (address: string, from: number, until: number) => ({

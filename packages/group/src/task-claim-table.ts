@@ -5,7 +5,7 @@ import {
   hasSameKeys,
   type TaskClaim,
   type TaskClaims,
-} from './claims.ts'
+} from './task-claims.ts'
 
 /**
  * An immutable map of claims that stays in wire format, and decodes a claim on access. An election changes a few

@@ -4,7 +4,7 @@ import { Informer } from '../source/informer.ts'
 import { ObjectList } from '../source/object-list.ts'
 import { reflectorDefaults } from '../source/reflector-state.ts'
 import { asNewAs } from '../writers/resource-version.ts'
-import { type Claim, type ClaimRecord, readRecord, withClaims } from './claims.ts'
+import { type Claim, type ClaimRecord, readRecord, withClaims } from './failover-claims.ts'
 import type { HedgedRequests } from './hedged-requests.ts'
 
 /** Name of the Lease in which the controllers record their claims. */

@@ -20,8 +20,8 @@ import {
 import { EventEmitter } from 'eventemitter3'
 import { expect, it } from 'vitest'
 import { DhcpAddresses } from '../controller/dhcp-addresses.ts'
-import { readLeases } from '../source/lease-reports.ts'
-import { ServiceLeases } from './service-leases.ts'
+import { readLeases } from '../source/dhcp-lease-reports.ts'
+import { ServiceLeases } from './service-dhcp-leases.ts'
 
 const second = 1000
 const minute = 60 * second

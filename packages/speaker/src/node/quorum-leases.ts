@@ -6,7 +6,7 @@ import type { AnnouncerContext } from '@carillon/model'
 import type { Gauge, TermLease } from '@carillon/runtime'
 import { platformOf, sleep } from '@carillon/runtime/unstable'
 import { fenceTerm } from '../term-fence.ts'
-import { LeasedSessions } from './leased-sessions.ts'
+import { LeasedSessions } from './leased-vip-sessions.ts'
 import type { SpeakerNode } from './open-node.ts'
 
 /** The part of a `Group` with a quorum that grants the leases. */

@@ -1,6 +1,6 @@
 import fc from 'fast-check'
 import { expect, test } from 'vitest'
-import { decodeClaims, encodeClaims, maxClaims, type TaskClaim, taskKey } from './claims.ts'
+import { decodeClaims, encodeClaims, maxClaims, type TaskClaim, taskKey } from './task-claims.ts'
 
 const claims = fc
   .uniqueArray(fc.string(), { maxLength: maxClaims })

@@ -4,7 +4,7 @@ import { join } from 'node:path'
 import { MemoryDhcpServer } from '@carillon/dhcp/testing'
 import { FakeClock, MemoryNetwork, RecordingLogger, seededRandom } from '@carillon/runtime/testing'
 import { afterEach, beforeEach, expect, it, vi } from 'vitest'
-import { LeasedAddresses } from './leased-addresses.ts'
+import { LeasedAddresses } from './dhcp-addresses.ts'
 
 let folder = ''
 beforeEach(() => {

@@ -2,7 +2,7 @@ import { FakeClock } from '@carillon/runtime/testing'
 import type { ConnectionDetails } from '@carillon/sockets/unstable'
 import { beforeEach, describe, expect, it } from 'vitest'
 import { bucketOf, bucketsOf, listBuckets } from './bucket.ts'
-import { connectionLabel, OwnClaims, portKeyOf } from './own-claims.ts'
+import { connectionLabel, OwnClaims, portKeyOf } from './own-bucket-claims.ts'
 
 const to = { address: '192.0.2.100', port: 80 }
 const key = portKeyOf(to.address, 'tcp', to.port)

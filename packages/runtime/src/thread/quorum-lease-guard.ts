@@ -35,7 +35,7 @@ export function shareDeadlines(
   context: ThreadDependencies,
   addresses: readonly string[],
 ): { set(deadline: Deadline): Promise<void>; close(): void } {
-  const connect = threadConnector(context, { url: threadModule('lease-guard', import.meta.url), serve })
+  const connect = threadConnector(context, { url: threadModule('quorum-lease-guard', import.meta.url), serve })
   let channel: Channel<GuardProcedures> | undefined
   return {
     async set(deadline) {

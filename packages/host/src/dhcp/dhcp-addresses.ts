@@ -2,7 +2,7 @@ import type { LeaseStatus } from '@carillon/core'
 import { leaseStatus } from '@carillon/core/unstable'
 import { Lease, type LeasedAddress, type LeaseOptions } from '@carillon/dhcp'
 import type { Clock, Logger, Network } from '@carillon/runtime'
-import { LeaseStore } from './lease-store.ts'
+import { LeaseStore } from './dhcp-lease-store.ts'
 
 /** Options of `LeasedAddresses.open`. */
 export interface LeaseContext {

@@ -1,5 +1,5 @@
-import { ClaimTable } from './claim-table.ts'
-import { concatClaims, encodeClaims, type TaskClaims } from './claims.ts'
+import { ClaimTable } from './task-claim-table.ts'
+import { concatClaims, encodeClaims, type TaskClaims } from './task-claims.ts'
 
 /** The two places in which a member publishes claims. */
 interface ClaimParts {

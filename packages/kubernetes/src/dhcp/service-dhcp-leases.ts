@@ -6,7 +6,7 @@ import { addressesFromAnnotation, poolOf } from '@carillon/model/unstable'
 import type { Clock, Family, Link, Logger, Network } from '@carillon/runtime'
 import { familyOf, tryParseAddress } from '@carillon/runtime'
 import { definedFields, localAddressFor } from '@carillon/runtime/unstable'
-import { currentLeases, leaseNames, leaseText } from '../source/lease-reports.ts'
+import { currentLeases, leaseNames, leaseText } from '../source/dhcp-lease-reports.ts'
 import { isInPool, type LeaseRequest, wantedAddress } from './wanted-address.ts'
 
 /** Options of `ServiceLeases`. */

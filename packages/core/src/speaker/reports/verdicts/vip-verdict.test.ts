@@ -1,6 +1,6 @@
 import { expect, it } from 'vitest'
 import type { AddressFault } from '../../fault-message.ts'
-import { type NodeFindings, type VipFindings, verdictOf } from './verdict.ts'
+import { type NodeFindings, type VipFindings, verdictOf } from './vip-verdict.ts'
 
 const node = (name: string, fields: Partial<NodeFindings> = {}): NodeFindings => ({
   node: name,

@@ -1,8 +1,8 @@
 import fc from 'fast-check'
 import { expect, it } from 'vitest'
-import { ClaimIndex, type ClaimingPeer } from './claim-index.ts'
-import { ClaimTable } from './claim-table.ts'
-import { concatClaims, encodeClaims, type TaskClaim, type TaskClaims, taskKey } from './claims.ts'
+import { ClaimIndex, type ClaimingPeer } from './task-claim-index.ts'
+import { ClaimTable } from './task-claim-table.ts'
+import { concatClaims, encodeClaims, type TaskClaim, type TaskClaims, taskKey } from './task-claims.ts'
 
 const keys = ['x', 'y', 'z'].map(taskKey)
 const [x, y] = keys as [string, string]

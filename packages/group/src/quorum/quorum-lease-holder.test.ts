@@ -1,7 +1,7 @@
 import { FakeClock, seededRandom } from '@carillon/runtime/testing'
 import { beforeEach, expect, it } from 'vitest'
-import { LeaseHolder } from './lease-holder.ts'
-import { isLeaseRequest, isLeaseResponse, type LeaseResponse } from './lease-messages.ts'
+import { LeaseHolder } from './quorum-lease-holder.ts'
+import { isLeaseRequest, isLeaseResponse, type LeaseResponse } from './quorum-lease-messages.ts'
 import { Voter } from './voter.ts'
 
 const leaseMs = 1000
