@@ -1,7 +1,7 @@
 import { env } from 'node:process'
 import { setTimeout as pause } from 'node:timers/promises'
 import { it } from 'vitest'
-import { claimsIn, wrongClaims } from '../../test/support/cluster/arp-claims.ts'
+import { arpClaimsIn, wrongArpClaims } from '../../test/support/cluster/arp-claims.ts'
 import { KubernetesCluster } from '../../test/support/cluster/cluster.ts'
 import { ConnectingClient, lastBeforePause } from '../../test/support/cluster/connections.ts'
 import { enableDirectReturn } from '../../test/support/cluster/direct-return.ts'
@@ -84,11 +84,11 @@ class Trial {
     const failed = (await client.stop()).filter(({ at, failure }) => at >= since && failure !== undefined)
     await capture.stop()
     const nodes = await nodesByMac(cluster)
-    const claims = (await claimsIn(capture, this.#addresses)).map(claim => ({
+    const claims = (await arpClaimsIn(capture, this.#addresses)).map(claim => ({
       ...claim,
       node: nodes.get(claim.mac) ?? claim.mac,
     }))
-    const wrong = wrongClaims(claims, before, await this.#owners())
+    const wrong = wrongArpClaims(claims, before, await this.#owners())
     record({ name: 'rejoin: failed connections', product: 'Carillon', value: failed.length, unit: '' })
     record({ name: 'rejoin: ARP claims by other nodes', product: 'Carillon', value: wrong.length, unit: '' })
   }

@@ -2,7 +2,7 @@ import { readFileSync } from 'node:fs'
 import { env } from 'node:process'
 import { setTimeout as pause } from 'node:timers/promises'
 import { it } from 'vitest'
-import { type Claim, claimsIn } from '../../test/support/cluster/arp-claims.ts'
+import { type ArpClaim, arpClaimsIn } from '../../test/support/cluster/arp-claims.ts'
 import { KubernetesCluster } from '../../test/support/cluster/cluster.ts'
 import { longestGapWhile } from '../../test/support/cluster/gaps.ts'
 import { metallbSpeaker, rejoinMetallb, switchToMetallb } from '../../test/support/cluster/metallb.ts'
@@ -80,7 +80,7 @@ add rule inet loss in tcp sport 7946 ${drop}`)
 }
 
 /** Counts the bursts in a series of claims. A new owner repeats its gratuitous ARP, with pauses of up to about a second in MetalLB. */
-const bursts = (claims: readonly Claim[]): number =>
+const bursts = (claims: readonly ArpClaim[]): number =>
   claims.filter(({ at }, i) => at - (claims[i - 1]?.at ?? 0) > 3000).length
 
 /** Records how often a node announces the IP of another, healthy node, with busy cores and packet loss. */
@@ -97,7 +97,7 @@ async function falseFailovers(speakers: Speakers): Promise<void> {
   })
   await capture.stop()
   const nodes = await nodesByMac(cluster)
-  const claims = await claimsIn(capture, addresses)
+  const claims = await arpClaimsIn(capture, addresses)
   const foreign = claims.filter(({ address, mac }) => nodes.get(mac) !== owners.get(address))
   const total = addresses.reduce(
     (sum, ip) => sum + bursts(foreign.filter(({ address }) => address === ip)),

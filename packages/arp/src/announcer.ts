@@ -62,7 +62,7 @@ export class Layer2Announcer implements ClosableAnnouncer {
   readonly families: readonly Family[]
   readonly events: EventEmitter<AnnouncerEvents> = new EventEmitter<AnnouncerEvents>()
   /** Called when another host claims an address that this node announces without probes. */
-  onClaimed: (address: string) => void = () => {}
+  onForeignClaim: (address: string) => void = () => {}
   readonly #protocol: Protocol
   readonly #subnets: Subnets
   readonly #segments: SharedSegments
@@ -167,7 +167,7 @@ export class Layer2Announcer implements ClosableAnnouncer {
       // After a process pause, the sockets hold stale requests that the new owner has already answered.
       maySend: (entry, request) =>
         !isSilent(entry.owned.text) && (this.#machines?.allow(entry, request) ?? true),
-      claimed: (responder, owned, frame, at) => this.#onForeignClaim(responder, owned, frame, at),
+      foreignClaim: (responder, owned, frame, at) => this.#handleForeignClaim(responder, owned, frame, at),
       probed: (entry, frame, at) => this.#onProbe(entry, frame, at),
       changed: responder => this.#onResponderChanged(responder),
     }
@@ -180,14 +180,19 @@ export class Layer2Announcer implements ClosableAnnouncer {
   }
 
   /** Handles a frame in which another host says that it has one of this node's addresses. Its MAC address starts at `at`. */
-  #onForeignClaim(responder: InterfaceResponder, owned: OwnedAddress, frame: Uint8Array, at: number): void {
+  #handleForeignClaim(
+    responder: InterfaceResponder,
+    owned: OwnedAddress,
+    frame: Uint8Array,
+    at: number,
+  ): void {
     owned.conflicts++
     this.#counters.count(owned)
 
     // A host that has ignored this node's replies cannot receive. This node does not defer to it, but announces again.
     const entry = responder.entries.get(owned)
     const holds = entry && this.#holds(entry)
-    const hasIgnoredReplies = entry && this.#ignoredReplies.onClaim(entry, frame, at)
+    const hasIgnoredReplies = entry && this.#ignoredReplies.onForeignClaim(entry, frame, at)
     const isFromDeafHost = hasIgnoredReplies && holds
     if (entry && !isFromDeafHost)
       this.#machines?.handle(entry, isMac(frame, 0, responder.link.mac) ? 'claim' : 'broadcastClaim')
@@ -195,8 +200,10 @@ export class Layer2Announcer implements ClosableAnnouncer {
     // After `prepareShutdown`, a claim comes from the next owner and is not a conflict.
     if (this.#isShuttingDown || this.#isLateReply(responder, owned, frame)) return
     if (isFromDeafHost && this.#settings.defend && !this.#isSilent(owned.text)) responder.announceNow(owned)
-    this.#conflicts.claim(owned, responder.link.name, () => formatMac(frame.subarray(at, at + 6)))
-    if (!this.#machines && !isFromDeafHost) this.onClaimed(owned.text)
+    this.#conflicts.recordForeignClaim(owned, responder.link.name, () =>
+      formatMac(frame.subarray(at, at + 6)),
+    )
+    if (!this.#machines && !isFromDeafHost) this.onForeignClaim(owned.text)
   }
 
   /** Handles another host's probe for one of this node's addresses. Its MAC address starts at `at`. */

@@ -31,7 +31,8 @@ const setUp = (addresses = ['10.0.0.1', '10.0.0.2']) => {
       [ours, oursToo].some(own => formatMac(own) === formatMac(frame.subarray(at, at + 6))),
     mayAnswer: () => true,
     probed: () => {},
-    claimed: (address, frame, at) => claims.push(`${address.text} ${formatMac(frame.subarray(at, at + 6))}`),
+    foreignClaim: (address, frame, at) =>
+      claims.push(`${address.text} ${formatMac(frame.subarray(at, at + 6))}`),
   })
   const dropped = (reason: string): number => {
     counters.flush()

@@ -75,7 +75,7 @@ export class ArpResponder implements Responder {
     // Another host uses an owned address as its sender address: a claim, in a request or a reply (RFC 5227
     // section 2.4).
     if (sender && !context.isOwnMac(frame, SENDER_MAC) && !context.isOwnMac(frame, SOURCE)) {
-      context.claimed(sender, frame, SENDER_MAC)
+      context.foreignClaim(sender, frame, SENDER_MAC)
     }
     if (operation === arpOperations.reply) return undefined
     const target = context.table.find4(frame, TARGET)

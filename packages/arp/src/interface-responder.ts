@@ -41,7 +41,7 @@ export interface InterfaceResponderContext {
   readonly isCurrent: (entry: InterfaceAddress) => boolean
   readonly isOwnMac: (frame: Uint8Array, at: number) => boolean
   /** Another host claims an owned address. Its MAC address is at offset `at` of the frame. */
-  readonly claimed: (
+  readonly foreignClaim: (
     responder: InterfaceResponder,
     owned: OwnedAddress,
     frame: Uint8Array,
@@ -191,7 +191,7 @@ export class InterfaceResponder {
     this.#responder?.receive(frame)
   }
 
-  /** Sends a conflict probe for the address. A reply is reported through `claimed`. */
+  /** Sends a conflict probe for the address. A reply is reported through `foreignClaim`. */
   probe(owned: OwnedAddress, onTurn: () => boolean = () => this.entries.has(owned)): void {
     const entry = this.entries.get(owned)
     if (entry) entry.probedAt = this.#context.clock.now()
@@ -267,7 +267,7 @@ export class InterfaceResponder {
   }
 
   #createResponder(): Responder {
-    const { acceptance, claimed, counters, isOwnMac, maySend, probed, protocol, routing, settings } =
+    const { acceptance, foreignClaim, counters, isOwnMac, maySend, probed, protocol, routing, settings } =
       this.#context
     return protocol.responder({
       mac: this.#link.mac,
@@ -278,7 +278,7 @@ export class InterfaceResponder {
       isRouter: ({ text }) =>
         (settings.hostAddresses.has(text) || text.startsWith('fe80:')) && routing.forwardsIpv6(this.#link),
       isOwnMac,
-      claimed: (owned, frame, at) => claimed(this, owned, frame, at),
+      foreignClaim: (owned, frame, at) => foreignClaim(this, owned, frame, at),
       mayAnswer: (owned, request) => {
         const entry = this.entries.get(owned)
         if (entry === undefined || !maySend(entry, request)) return false

@@ -40,7 +40,8 @@ const setUp = (addresses = ['fd00::1', 'fd00:0:0:1::1']) => {
       [ours, oursToo].some(own => formatMac(own) === formatMac(frame.subarray(at, at + 6))),
     mayAnswer: () => true,
     probed: () => {},
-    claimed: (address, frame, at) => claims.push(`${address.text} ${formatMac(frame.subarray(at, at + 6))}`),
+    foreignClaim: (address, frame, at) =>
+      claims.push(`${address.text} ${formatMac(frame.subarray(at, at + 6))}`),
   })
   const dropped = (reason: string): number => {
     counters.flush()

@@ -168,7 +168,7 @@ export class NdpResponder implements Responder {
     const from = option === ABSENT ? SOURCE_MAC : option
     if (!isUnicastMac(frame, from)) return 'sender'
     if (!context.isOwnMac(frame, from) && !context.isOwnMac(frame, SOURCE_MAC))
-      context.claimed(owned, frame, from)
+      context.foreignClaim(owned, frame, from)
     return undefined
   }
 

@@ -16,7 +16,7 @@ export interface ResponderContext {
   /** Whether the six bytes at `at` are the MAC address of any interface of this host. */
   isOwnMac(frame: Uint8Array, at: number): boolean
   /** Another host claims an owned address. Its MAC address is at offset `at` of the frame. */
-  claimed(owned: OwnedAddress, frame: Uint8Array, at: number): void
+  foreignClaim(owned: OwnedAddress, frame: Uint8Array, at: number): void
   /** Whether a request for an owned address may be answered now. A deferred request is passed to `receive` again later. */
   mayAnswer(owned: OwnedAddress, request: Uint8Array): boolean
   /** Another host probes for an owned address. Its MAC address is at offset `at` of the frame. */

@@ -9,8 +9,8 @@ const textOf = ({ name, address, until, failing }: LeaseStatus): string => {
   return `no DHCP server renews the lease of ${address} (${name}): it expires at ${until}; check that the server is running`
 }
 
-/** One warning for each lease that is missing or cannot be renewed. */
-export const leaseLines = (
+/** One warning for each DHCP lease that is missing or cannot be renewed. */
+export const dhcpLeaseLines = (
   { leases = [] }: Pick<SpeakerStatus, 'leases'>,
   terminal: Printer,
 ): readonly string[] =>

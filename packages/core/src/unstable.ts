@@ -4,7 +4,7 @@
  * @packageDocumentation
  */
 
-export { leaseStatus } from './dhcp/dhcp-lease-status.ts'
+export { dhcpLeaseStatus } from './dhcp/dhcp-lease-status.ts'
 export { isMemberMac, mayBeNodeMac } from './dhcp/peer-macs.ts'
 export { type Outgoing, PeerDelivery } from './peer-delivery.ts'
 export { informersOf } from './source/informer-revisions.ts'

@@ -31,7 +31,7 @@ const refusedMs = 5000
 /** Pause after a DECLINE (RFC 2131 section 3.1, step 5). */
 const declinedMs = 10_000
 /** Minimum interval between claims to a peer that holds another address. */
-const claimIntervalMs = 10_000
+const leaseClaimIntervalMs = 10_000
 /** Jitter of the responses to a peer. */
 const jitterMs = 100
 /** Longest renewal interval, so that a server that has lost its database relearns long leases. */
@@ -43,7 +43,7 @@ const longestMs = 43_200_000
  *
  * - **Renewal uses INIT-REBOOT.** The reply to a RENEWING request would go to the leased address, which another host may
  *   announce.
- * - **Claims.** A REQUEST without a server identifier means that its sender has an unexpired lease. A holder responds with
+ * - **Lease claims.** A REQUEST without a server identifier means that its sender has an unexpired lease. A holder responds with
  *   such a claim to the DISCOVER of a peer, and a host without a lease adopts the claimed address. Two holders that
  *   disagree use `Divergence`.
  * - **A silent server** may have lost its database. REQUEST and DISCOVER alternate, and an offer of another address is
@@ -402,17 +402,18 @@ export class LeaseClient {
   #onPeerRequest({ type, requestedAddress: address, server }: DhcpMessage): void {
     const { clock, random } = this.#options
     const soon = clock.now() + jitterMs * random()
-    const isClaim = type === 'request' && server === undefined
+    const isLeaseClaim = type === 'request' && server === undefined
     const isOther = address !== this.#wanted
     const tentative = this.#tentative
     if (tentative && (this.#held || address === tentative.held.leased.address)) {
-      if (isClaim && address === tentative.held.leased.address) this.#bind(tentative.held, tentative.renewAt)
+      if (isLeaseClaim && address === tentative.held.leased.address)
+        this.#bind(tentative.held, tentative.renewAt)
     } else if (this.#held && !this.#isRefused) {
       // Without a server, all holders send DISCOVER, and would trigger each other forever.
       if (!isOther && (type === 'request' || this.#attempt > 0)) return
       if (this.#yieldTo !== undefined || this.#sendAt === Number.POSITIVE_INFINITY) return
       const ours = this.#held.leased.address
-      const theirs = isClaim ? address : undefined
+      const theirs = isLeaseClaim ? address : undefined
       if (theirs !== undefined && this.#divergence.shouldYield(ours, theirs, clock.now(), this.#elapsedMs)) {
         this.#restart(soon)
         this.#declined.delete(theirs)
@@ -420,12 +421,16 @@ export class LeaseClient {
         return
       }
       // The claim shows the peer this address, and its reply shows this host whether the address is still valid.
-      const at = type === 'discover' ? soon : Math.max(soon, this.#sentAt + claimIntervalMs)
+      const at = type === 'discover' ? soon : Math.max(soon, this.#sentAt + leaseClaimIntervalMs)
       if (at < this.#sendAt) this.#restart(at)
-    } else if (type === 'request' && address !== undefined && (isClaim || !this.#declined.has(address))) {
+    } else if (
+      type === 'request' &&
+      address !== undefined &&
+      (isLeaseClaim || !this.#declined.has(address))
+    ) {
       this.#declined.delete(address)
       this.#wanted = address
-      this.#isClaimed = isClaim || (this.#isClaimed && !isOther)
+      this.#isClaimed = isLeaseClaim || (this.#isClaimed && !isOther)
       if (isOther || (this.#offer && server !== undefined)) this.#restart(soon)
     }
   }

@@ -38,7 +38,7 @@ function addressAt(offset: number, address: Uint8Array): readonly Field[] {
   return Array.from({ length: address.length / 4 }, (_, i) => [loadWord, offset + 4 * i, r.u32()])
 }
 
-/** An ARP probe (RFC 5227 section 2.1.1). Any ARP packet with the target as its sender address is a claim. */
+/** An ARP probe (RFC 5227 section 2.1.1). Any ARP packet with the target as its sender address is a foreign claim. */
 function arpProbe(target: Uint8Array, mac: Uint8Array): Probe {
   const frame = new Writer(42)
     .bytes(new Uint8Array(6).fill(0xff))
@@ -53,7 +53,7 @@ function arpProbe(target: Uint8Array, mac: Uint8Array): Probe {
   return { etherType: arp, frame, filter: matchAll(addressAt(28, target)) }
 }
 
-/** Duplicate address detection (RFC 4862 section 5.4.2). A neighbour advertisement for the target is a claim. */
+/** Duplicate address detection (RFC 4862 section 5.4.2). A neighbour advertisement for the target is a foreign claim. */
 function dadProbe(target: Uint8Array, mac: Uint8Array): Probe {
   const group = parseAddress('ff02::1:ff00:0').slice()
   group.set(target.subarray(13), 13)

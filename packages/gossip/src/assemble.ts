@@ -154,7 +154,7 @@ export function assemble(
     clock,
     slowClock,
     // An overloaded node checks only after pauses that can have caused a failover. It stays confirmed for longer
-    // meanwhile, but a peer's verdict still ends that at once.
+    // meanwhile, but a peer's failure report still ends that at once.
     toleratedMs: () => Math.max(pauseMs, Math.min(lag.stretch(pauseMs), failoverMs())),
     failoverMs: () => lag.stretch(failoverMs()),
     hasOnePeer: () => swim.members.liveCount <= 2,

@@ -19,4 +19,4 @@ export const notifyDeadMs = 300
 /** A TCP handshake starts anew after this time. The kernel's back-off would find a returning peer seconds late. */
 export const handshakeMs = 2000
 /** Time after a member's rejoin in which its earlier dead messages may still be gossiped. */
-export const staleVerdictsMs = 3000
+export const staleFailureReportsMs = 3000

@@ -1,6 +1,6 @@
-import type { TaskClaim, TaskClaims } from './task-claims.ts'
 import { claimId, modeClaim } from './election-claims.ts'
 import type { OwnEntry } from './election-view.ts'
+import type { TaskClaim, TaskClaims } from './task-claims.ts'
 import type { TaskRunner } from './task-runner.ts'
 
 type Phase =
@@ -49,7 +49,7 @@ export const isLeading = ({ phase }: Candidacy): boolean => phase === 'leading' 
  * @param voters `VoterSets.claims`; undefined without a quorum
  * @param awaitsVoters see `ElectionView.awaitsVoters`
  */
-export function claimsOf(
+export function taskClaimsOf(
   candidacies: ReadonlyMap<string, Candidacy>,
   voters: TaskClaims | undefined,
   awaitsVoters: boolean,

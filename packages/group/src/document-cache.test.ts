@@ -1,10 +1,10 @@
 import type { MemoryHost } from '@carillon/runtime/testing'
 import fc from 'fast-check'
 import { expect, it, vi } from 'vitest'
-import type { ClaimTable } from './task-claim-table.ts'
-import { encodeClaims, type TaskClaim, taskKey } from './task-claims.ts'
 import type { Group } from './group.ts'
-import { mergeClaims } from './merge-task-claims.ts'
+import { mergeTaskClaims } from './merge-task-claims.ts'
+import type { TaskClaimTable } from './task-claim-table.ts'
+import { encodeTaskClaims, type TaskClaim, taskKey } from './task-claims.ts'
 import { MemoryGroups } from './test-support/memory-groups.ts'
 import { digestOf } from './version-info.ts'
 
@@ -69,15 +69,15 @@ it('decodes claims incrementally to the same result, and keeps the identity of u
     .map(([some, values]) => new Map(some.map((key, i) => [key, values[i] as TaskClaim])))
   fc.assert(
     fc.property(fc.array(fc.tuple(claims, claims), { minLength: 10 }), versions => {
-      let before: (Parameters<typeof mergeClaims>[0] & { all: ClaimTable }) | undefined
+      let before: (Parameters<typeof mergeTaskClaims>[0] & { all: TaskClaimTable }) | undefined
       for (const [inMeta, inDocument] of versions) {
-        const parts = { inMeta, inDocument: encodeClaims(inDocument) }
-        const all = mergeClaims(parts, before)
+        const parts = { inMeta, inDocument: encodeTaskClaims(inDocument) }
+        const all = mergeTaskClaims(parts, before)
         expect(new Map(all)).toEqual(new Map([...inDocument, ...inMeta]))
         before = { ...parts, all }
-        expect(mergeClaims({ inMeta: new Map(inMeta), inDocument: encodeClaims(inDocument) }, before)).toBe(
-          all,
-        )
+        expect(
+          mergeTaskClaims({ inMeta: new Map(inMeta), inDocument: encodeTaskClaims(inDocument) }, before),
+        ).toBe(all)
       }
     }),
   )

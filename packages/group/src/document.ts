@@ -1,5 +1,5 @@
-import { encodeClaims, type TaskClaims } from './task-claims.ts'
 import { isRecord, type MemberData } from './member-data.ts'
+import { encodeTaskClaims, type TaskClaims } from './task-claims.ts'
 
 /** Member state that does not fit into gossip metadata: user data and overflow claims. The metadata carries only its digest. */
 export interface MemberDocument {
@@ -15,7 +15,7 @@ export function encodeDocument(data: MemberData | undefined, claims: TaskClaims)
   if (data === undefined && claims.size === 0) return ''
   return JSON.stringify({
     data,
-    claims: claims.size > 0 ? Buffer.from(encodeClaims(claims)).toString('base64') : undefined,
+    claims: claims.size > 0 ? Buffer.from(encodeTaskClaims(claims)).toString('base64') : undefined,
   })
 }
 

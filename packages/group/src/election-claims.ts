@@ -19,7 +19,7 @@ export function modeOf(claims: TaskClaims): ElectionMode {
   return token === 2 ? 'quorum' : 'gossip'
 }
 
-/** The claim keys of a task. The priority and the successor have the leader flag, so that `ClaimIndex` lists them. */
+/** The claim keys of a task. The priority and the successor have the leader flag, so that `TaskClaimIndex` lists them. */
 export interface TaskKeys {
   readonly key: string
   /** The token is the candidate's priority. Absent for priority 0. */

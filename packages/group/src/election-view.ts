@@ -1,13 +1,13 @@
 import type { Logger } from '@carillon/runtime'
-import { ClaimIndex, type ClaimingPeer } from './task-claim-index.ts'
-import type { TaskClaim } from './task-claims.ts'
 import { claimId, type TaskKeys } from './election-claims.ts'
 import type { Placement } from './placement.ts'
 import type { Quorum } from './quorum/quorum.ts'
+import { type PeerWithTaskClaims, TaskClaimIndex } from './task-claim-index.ts'
+import type { TaskClaim } from './task-claims.ts'
 
 /** The parts of `MemberList` that elections read. */
 export interface ElectionMembers {
-  readonly peers: readonly ClaimingPeer[]
+  readonly peers: readonly PeerWithTaskClaims[]
   readonly placement: Placement
 }
 
@@ -44,7 +44,7 @@ export const prevails = (a: Leader, b: Leader): boolean =>
  */
 export class ElectionView {
   readonly #options: ElectionViewOptions
-  readonly #index = new ClaimIndex()
+  readonly #index = new TaskClaimIndex()
   #placement: Placement | undefined
   #omitted = new Set<string>()
   /** Candidates that lack the `quorum` option although this member has it. */

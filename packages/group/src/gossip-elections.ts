@@ -2,8 +2,7 @@ import type { Gossip } from '@carillon/gossip'
 import { CarillonError, type Clock, type Logger } from '@carillon/runtime'
 import { coalesce } from '@carillon/runtime/unstable'
 import { EventEmitter } from 'eventemitter3'
-import { type Candidacy, claimsOf, isLeading } from './candidacy.ts'
-import { type TaskClaims, taskKey } from './task-claims.ts'
+import { type Candidacy, isLeading, taskClaimsOf } from './candidacy.ts'
 import { keysOf } from './election-claims.ts'
 import type { HandOverOptions, LeadOptions } from './election-options.ts'
 import { type ElectionMembers, ElectionView, prevails } from './election-view.ts'
@@ -11,6 +10,7 @@ import { type ElectionEvents, type Elections, notLeaderError } from './elections
 import { FencingTokens } from './fencing-tokens.ts'
 import type { Quorum } from './quorum/quorum.ts'
 import { cooldownMs, type LeaderTask, type TermEnd } from './task.ts'
+import { type TaskClaims, taskKey } from './task-claims.ts'
 import { TaskRunner } from './task-runner.ts'
 import { TokenRefused } from './token-refused.ts'
 
@@ -48,7 +48,7 @@ export interface GossipElectionsOptions {
 
 /**
  * Leader election by gossip. Each member publishes a `TaskClaim` per task, and decides locally; `ElectionView`
- * ranks the candidates. With a quorum, gossip only selects the bidder: safety rests on `LeaseHolder` alone.
+ * ranks the candidates. With a quorum, gossip only selects the bidder: safety rests on `QuorumLeaseHolder` alone.
  *
  * - `candidate` to `leading`: no peer claims leadership, this member ranks first, `readyAt` has passed
  *   (unless it has no peers), and all peers' documents are settled. With a quorum, the way leads through
@@ -89,7 +89,7 @@ export class GossipElections implements Elections {
   readonly #publish = coalesce(() => {
     const { memberList, quorum } = this.#options
     if (!this.#isClosed)
-      memberList.publishClaims(claimsOf(this.#candidacies, quorum?.voterSets.claims, this.#awaitsVoters))
+      memberList.publishClaims(taskClaimsOf(this.#candidacies, quorum?.voterSets.claims, this.#awaitsVoters))
   })
   readonly #emitChanged = coalesce(() => {
     const keys = this.#changedKeys

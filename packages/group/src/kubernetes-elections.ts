@@ -4,7 +4,7 @@ import { CarillonError, type Clock, type Logger, type TermLease } from '@carillo
 import { EventEmitter } from 'eventemitter3'
 import type { HandOverOptions, LeadOptions } from './election-options.ts'
 import { type ElectionEvents, type Elections, notLeaderError } from './elections.ts'
-import { leaseClock } from './suspend-aware-clock.ts'
+import { quorumLeaseClock } from './suspend-aware-clock.ts'
 import { cooldownMs, type LeaderTask, type TermEnd } from './task.ts'
 import { TaskRunner } from './task-runner.ts'
 import { TokenRefused } from './token-refused.ts'
@@ -26,8 +26,8 @@ interface Candidacy {
   cancel: () => void
 }
 
-/** Options of `LeaseElections`. */
-export interface LeaseElectionsOptions {
+/** Options of `KubernetesElections`. */
+export interface KubernetesElectionsOptions {
   readonly name: string
   readonly clock: Clock
   readonly random: () => number
@@ -37,10 +37,11 @@ export interface LeaseElectionsOptions {
   readonly client?: Client
 }
 
-type Connected = LeaseElectionsOptions & Required<Pick<LeaseElectionsOptions, 'client' | 'namespace'>>
+type Connected = KubernetesElectionsOptions &
+  Required<Pick<KubernetesElectionsOptions, 'client' | 'namespace'>>
 
 /** Leader election with one Kubernetes Lease per task, named after the task. */
-export class LeaseElections implements Elections {
+export class KubernetesElections implements Elections {
   readonly events: EventEmitter<ElectionEvents> = new EventEmitter()
   readonly #options: Connected
   /** Holder identity. Unique per process, because member names are reused. */
@@ -54,10 +55,15 @@ export class LeaseElections implements Elections {
   }
 
   /** Connects to the API server. Rejects if there are no credentials. */
-  static async open(options: LeaseElectionsOptions): Promise<LeaseElections> {
+  static async open(options: KubernetesElectionsOptions): Promise<KubernetesElections> {
     const { clock, client } = options
     const found = client ? { client } : await connect({ clock })
-    return new LeaseElections({ namespace: 'default', ...found, ...options, clock: leaseClock(clock) })
+    return new KubernetesElections({
+      namespace: 'default',
+      ...found,
+      ...options,
+      clock: quorumLeaseClock(clock),
+    })
   }
 
   lead(name: string, task: LeaderTask, { sticky, priority }: LeadOptions = {}): () => Promise<void> {

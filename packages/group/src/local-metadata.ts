@@ -1,8 +1,8 @@
-import type { TaskClaim, TaskClaims } from './task-claims.ts'
 import { encodeDocument } from './document.ts'
 import type { DocumentVersion } from './document-server.ts'
 import type { MemberData } from './member-data.ts'
-import { encodeMeta, maxClaimsInMeta } from './member-meta.ts'
+import { encodeMeta, maxTaskClaimsInMeta } from './member-meta.ts'
+import type { TaskClaim, TaskClaims } from './task-claims.ts'
 import { digestOf, protocolVersionOf } from './version-info.ts'
 
 /** The state that a member publishes. */
@@ -73,7 +73,7 @@ export class LocalMetadata {
   #split(claims: TaskClaims): void {
     const inMeta = new Map<string, TaskClaim>()
     const inDocument = new Map<string, TaskClaim>()
-    let free = maxClaimsInMeta - [...this.#inMeta.keys()].filter(key => claims.has(key)).length
+    let free = maxTaskClaimsInMeta - [...this.#inMeta.keys()].filter(key => claims.has(key)).length
     claims.forEach((claim, key) => {
       const isInMeta = this.#inMeta.has(key) || (free > 0 && !this.#inDocument.has(key) && free-- > 0)
       ;(isInMeta ? inMeta : inDocument).set(key, claim)

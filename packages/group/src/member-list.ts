@@ -2,8 +2,6 @@ import { isDeepStrictEqual } from 'node:util'
 import type { Gossip, MemberInfo } from '@carillon/gossip'
 import type { Clock, MembershipState } from '@carillon/runtime'
 import { EventEmitter } from 'eventemitter3'
-import type { ClaimTable } from './task-claim-table.ts'
-import type { TaskClaims } from './task-claims.ts'
 import type { MemberDocument } from './document.ts'
 import { DocumentCache } from './document-cache.ts'
 import { DocumentServer } from './document-server.ts'
@@ -11,8 +9,10 @@ import { HashUpgrade } from './hash-upgrade.ts'
 import type { LocalMetadata, LocalState } from './local-metadata.ts'
 import type { MemberData } from './member-data.ts'
 import { decodeMeta, type MemberFlags, type MemberMeta } from './member-meta.ts'
-import { mergeClaims } from './merge-task-claims.ts'
+import { mergeTaskClaims } from './merge-task-claims.ts'
 import { Placement } from './placement.ts'
+import type { TaskClaimTable } from './task-claim-table.ts'
+import type { TaskClaims } from './task-claims.ts'
 import type { Transport } from './transport.ts'
 
 /**
@@ -55,7 +55,7 @@ interface GossipState {
 
 /** A member with the inputs that it was decoded from, for change detection. */
 interface Entry extends ListedMember, GossipState {
-  readonly claims: ClaimTable
+  readonly claims: TaskClaimTable
   readonly document: MemberDocument
 }
 
@@ -228,7 +228,7 @@ export class MemberList extends EventEmitter<MemberListEvents> {
   #entryOf({ name, address, bytes, meta }: GossipState, known: Entry | undefined): Entry {
     const { protocolVersion, hasExtensions, isReady } = meta
     const document = this.#documents.of(name)
-    const claims = mergeClaims(
+    const claims = mergeTaskClaims(
       { inMeta: meta.claims, inDocument: document.claims },
       known && { inMeta: known.meta.claims, inDocument: known.document.claims, all: known.claims },
       this.#claimTables(known),
@@ -247,7 +247,7 @@ export class MemberList extends EventEmitter<MemberListEvents> {
     }
   }
 
-  *#claimTables(first: Entry | undefined): Iterable<ClaimTable> {
+  *#claimTables(first: Entry | undefined): Iterable<TaskClaimTable> {
     if (first) yield first.claims
     for (const { claims } of this.#entries.values()) yield claims
   }

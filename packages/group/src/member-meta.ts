@@ -1,4 +1,10 @@
-import { decodeChangedClaims, decodeClaims, encodeClaims, maxClaims, type TaskClaims } from './task-claims.ts'
+import {
+  decodeChangedTaskClaims,
+  decodeTaskClaims,
+  encodeTaskClaims,
+  maxTaskClaims,
+  type TaskClaims,
+} from './task-claims.ts'
 import { type VersionInfo, versionClaim, versionInfoOf, versionKey } from './version-info.ts'
 
 /** Flags in a member's metadata. They are not part of the protocol version, by which earlier releases select the hash. */
@@ -22,14 +28,14 @@ export interface MemberMeta extends VersionInfo, MemberFlags {
 const unreadyKey = 'ffffffffff00'
 
 /** Number of claims that fit alongside the version pseudo-claim. */
-export const maxClaimsInMeta: number = maxClaims - 1
+export const maxTaskClaimsInMeta: number = maxTaskClaims - 1
 
 export function encodeMeta(meta: MemberMeta): Uint8Array {
   const [key, { token }] = versionClaim(meta)
   const claims = new Map([[key, { leads: meta.hasExtensions, token }], ...meta.claims])
   // An unready member withdraws its claims. If they fill the metadata, the flag follows the first withdrawal.
-  if (!meta.isReady && claims.size < maxClaims) claims.set(unreadyKey, { leads: false, token: 0 })
-  return encodeClaims(claims)
+  if (!meta.isReady && claims.size < maxTaskClaims) claims.set(unreadyKey, { leads: false, token: 0 })
+  return encodeTaskClaims(claims)
 }
 
 /** With the member's previous metadata, a change of only the version pseudo-claim decodes no other claim. */
@@ -37,10 +43,10 @@ export function decodeMeta(
   bytes: Uint8Array,
   before?: { readonly bytes: Uint8Array; readonly meta: MemberMeta },
 ): MemberMeta {
-  const changed = before && decodeChangedClaims(before.bytes, bytes)
+  const changed = before && decodeChangedTaskClaims(before.bytes, bytes)
   if (before && changed?.size === 1 && changed.has(versionKey))
     return { ...before.meta, ...versionOf(changed) }
-  const claims = decodeClaims(bytes)
+  const claims = decodeTaskClaims(bytes)
   const version = versionOf(claims)
   claims.delete(versionKey)
   const isReady = !claims.delete(unreadyKey)

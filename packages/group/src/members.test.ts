@@ -83,9 +83,9 @@ it('shows members of the first release without data, and exposes members and cla
   a.lead('mail', endless)
   await cluster.clock.advanceAsync(2000)
   expect(a.members.map(({ data }) => data)).toEqual([undefined, { http: 8080 }])
-  const { taskKey, decodeClaims } = await import('./task-claims.ts')
+  const { taskKey, decodeTaskClaims } = await import('./task-claims.ts')
   const [, seen] = old.gossip.members()
-  expect(decodeClaims(seen?.meta as Uint8Array).get(taskKey('mail'))).toMatchObject({ leads: true })
+  expect(decodeTaskClaims(seen?.meta as Uint8Array).get(taskKey('mail'))).toMatchObject({ leads: true })
 })
 
 it('emits leader:changed, also on a member that only called leader()', async () => {

@@ -17,6 +17,6 @@ export async function openElections(
     })
   if (!leases) return new GossipElections(components)
   // Loaded on demand, to save the memory of the Kubernetes client.
-  const { LeaseElections } = await import('./kubernetes-elections.ts')
-  return LeaseElections.open({ ...components, ...leases })
+  const { KubernetesElections } = await import('./kubernetes-elections.ts')
+  return KubernetesElections.open({ ...components, ...leases })
 }

@@ -29,5 +29,5 @@ export function countSuspends(clock: Clock, uptimeMs: () => number): Clock {
 }
 
 /** The clock by which a leader measures its lease. */
-export const leaseClock = (clock: Clock): Clock =>
+export const quorumLeaseClock = (clock: Clock): Clock =>
   clock === systemClock ? countSuspends(clock, () => 1000 * uptime()) : clock

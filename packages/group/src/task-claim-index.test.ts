@@ -1,16 +1,22 @@
 import fc from 'fast-check'
 import { expect, it } from 'vitest'
-import { ClaimIndex, type ClaimingPeer } from './task-claim-index.ts'
-import { ClaimTable } from './task-claim-table.ts'
-import { concatClaims, encodeClaims, type TaskClaim, type TaskClaims, taskKey } from './task-claims.ts'
+import { type PeerWithTaskClaims, TaskClaimIndex } from './task-claim-index.ts'
+import { TaskClaimTable } from './task-claim-table.ts'
+import {
+  concatTaskClaims,
+  encodeTaskClaims,
+  type TaskClaim,
+  type TaskClaims,
+  taskKey,
+} from './task-claims.ts'
 
 const keys = ['x', 'y', 'z'].map(taskKey)
 const [x, y] = keys as [string, string]
 const candidate: TaskClaim = { leads: false, token: 1 }
 
-const peerOf = (name: string, ...claims: (readonly [string, TaskClaim])[]): ClaimingPeer => ({
+const peerOf = (name: string, ...claims: (readonly [string, TaskClaim])[]): PeerWithTaskClaims => ({
   name,
-  claims: new ClaimTable(encodeClaims(new Map(claims))),
+  claims: new TaskClaimTable(encodeTaskClaims(new Map(claims))),
 })
 
 it('tracks the leaders through any series of updates, and reports exactly the changed keys', () => {
@@ -21,13 +27,13 @@ it('tracks the leaders through any series of updates, and reports exactly the ch
   const update = fc.array(fc.tuple(part, part), { maxLength: 3 })
   fc.assert(
     fc.property(fc.array(update, { minLength: 10 }), updates => {
-      const index = new ClaimIndex()
-      const tables: ClaimTable[] = []
+      const index = new TaskClaimIndex()
+      const tables: TaskClaimTable[] = []
       const leadersOf = (key: string): string => [...index.leaders(key)].sort().join()
       for (const members of updates) {
         const peers = members.map((parts, i) => ({
           name: `n${i}`,
-          claims: new ClaimTable(concatClaims(...parts.map(encodeClaims)), tables),
+          claims: new TaskClaimTable(concatTaskClaims(...parts.map(encodeTaskClaims)), tables),
         }))
         tables.push(...peers.map(({ claims }) => claims))
         const before = keys.map(leadersOf)
@@ -47,8 +53,8 @@ it('tracks the leaders through any series of updates, and reports exactly the ch
 })
 
 it('reports a change of candidates, but not for the start or the end of a term', () => {
-  const index = new ClaimIndex()
-  const update = (...peers: ClaimingPeer[]): boolean => index.update(peers, () => {}).candidates
+  const index = new TaskClaimIndex()
+  const update = (...peers: PeerWithTaskClaims[]): boolean => index.update(peers, () => {}).candidates
   expect(update(peerOf('a', [x, candidate]))).toBe(true)
   expect(update(peerOf('a', [x, { leads: true, token: 2 }]))).toBe(false)
   expect(update(peerOf('a', [x, candidate]))).toBe(false)

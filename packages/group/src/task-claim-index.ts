@@ -1,15 +1,15 @@
-import { ClaimTable } from './task-claim-table.ts'
-import type { TaskClaims } from './task-claims.ts'
 import { type ElectionMode, modeOf } from './election-claims.ts'
+import { TaskClaimTable } from './task-claim-table.ts'
+import type { TaskClaims } from './task-claims.ts'
 
 /** A live peer with its claims. `claims` is replaced, never modified. */
-export interface ClaimingPeer {
+export interface PeerWithTaskClaims {
   readonly name: string
   readonly claims: TaskClaims
 }
 
 /** A peer in the index. */
-export interface IndexedPeer extends ClaimingPeer {
+export interface IndexedPeer extends PeerWithTaskClaims {
   readonly mode: ElectionMode
   /** The tokens of the claims that have the leader flag, by key. */
   readonly leads: ReadonlyMap<string, number>
@@ -30,7 +30,7 @@ export interface IndexChanges {
 const none: ReadonlyMap<string, number> = new Map()
 
 /** The peers' leader claims, indexed by task. An update reads only the claims that have changed. */
-export class ClaimIndex {
+export class TaskClaimIndex {
   /** The highest token in any claim so far. */
   highestToken = 0
   readonly #peers = new Map<string, PeerEntry>()
@@ -46,7 +46,7 @@ export class ClaimIndex {
   }
 
   /** Calls `changed` for each key whose leaders change. */
-  update(peers: readonly ClaimingPeer[], changed: (key: string) => void): IndexChanges {
+  update(peers: readonly PeerWithTaskClaims[], changed: (key: string) => void): IndexChanges {
     const changes: IndexChanges = { peers: false, candidates: false }
     for (const { name, claims } of peers) {
       const before = this.#peers.get(name)
@@ -55,7 +55,7 @@ export class ClaimIndex {
       const peer: PeerEntry = { name, claims, mode: modeOf(claims), leads }
       this.#peers.set(name, peer)
       changes.peers ||= peer.mode !== before?.mode
-      const changedClaims = before && ClaimTable.changesBetween(before.claims, claims)
+      const changedClaims = before && TaskClaimTable.changesBetween(before.claims, claims)
       if (!changedClaims) {
         changes.candidates = true
         for (const key of leads.keys()) if (!claims.has(key)) this.#setLeader(peer, key, undefined, changed)

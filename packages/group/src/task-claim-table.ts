@@ -1,6 +1,6 @@
 import {
   claimAt,
-  decodeChangedClaims,
+  decodeChangedTaskClaims,
   entryOffsets,
   hasSameKeys,
   type TaskClaim,
@@ -11,7 +11,7 @@ import {
  * An immutable map of claims that stays in wire format, and decodes a claim on access. An election changes a few
  * claims and keeps all keys, and members usually offer the same tasks, so tables share the index of their keys.
  */
-export class ClaimTable implements ReadonlyMap<string, TaskClaim> {
+export class TaskClaimTable implements ReadonlyMap<string, TaskClaim> {
   readonly #bytes: Uint8Array
   readonly #view: DataView
   readonly #offsets: ReadonlyMap<string, number>
@@ -20,13 +20,13 @@ export class ClaimTable implements ReadonlyMap<string, TaskClaim> {
    * @param bytes valid wire format. If a key occurs twice, the later entry counts.
    * @param others tables that may have the same keys in the same order
    */
-  constructor(bytes: Uint8Array, others: Iterable<ClaimTable> = []) {
+  constructor(bytes: Uint8Array, others: Iterable<TaskClaimTable> = []) {
     this.#bytes = bytes
     this.#view = new DataView(bytes.buffer, bytes.byteOffset, bytes.length)
     this.#offsets = this.#sharedOffsets(others) ?? entryOffsets(bytes)
   }
 
-  #sharedOffsets(others: Iterable<ClaimTable>): ReadonlyMap<string, number> | undefined {
+  #sharedOffsets(others: Iterable<TaskClaimTable>): ReadonlyMap<string, number> | undefined {
     for (const other of others) if (hasSameKeys(other.#view, this.#view)) return other.#offsets
     return undefined
   }
@@ -39,7 +39,7 @@ export class ClaimTable implements ReadonlyMap<string, TaskClaim> {
   /** The claims of `after` that may differ from `before`. Undefined unless both are tables with the same keys in order. */
   static changesBetween(before: TaskClaims, after: TaskClaims): TaskClaims | undefined {
     if (!(#bytes in before && #bytes in after)) return undefined
-    const changed = decodeChangedClaims(before.#bytes, after.#bytes)
+    const changed = decodeChangedTaskClaims(before.#bytes, after.#bytes)
     // A later entry may override a changed one.
     return changed && new Map([...changed.keys()].map(key => [key, after.get(key) as TaskClaim]))
   }

@@ -1,9 +1,9 @@
 import fc from 'fast-check'
 import { expect, test } from 'vitest'
-import { decodeClaims, encodeClaims, maxClaims, type TaskClaim, taskKey } from './task-claims.ts'
+import { decodeTaskClaims, encodeTaskClaims, maxTaskClaims, type TaskClaim, taskKey } from './task-claims.ts'
 
 const claims = fc
-  .uniqueArray(fc.string(), { maxLength: maxClaims })
+  .uniqueArray(fc.string(), { maxLength: maxTaskClaims })
   .chain(names =>
     fc.tuple(
       ...names.map(name =>
@@ -19,9 +19,9 @@ test('claims round-trip through metadata and fit its size limit', () => {
   fc.assert(
     fc.property(claims, entries => {
       const given = new Map<string, TaskClaim>(entries)
-      const meta = encodeClaims(given)
+      const meta = encodeTaskClaims(given)
       expect(meta.length).toBeLessThanOrEqual(512)
-      expect(decodeClaims(meta)).toEqual(given)
+      expect(decodeTaskClaims(meta)).toEqual(given)
     }),
   )
 })
@@ -30,8 +30,8 @@ test('decodes no claims from foreign metadata', () => {
   fc.assert(
     fc.property(fc.uint8Array({ maxLength: 512 }), meta => {
       fc.pre(meta[0] !== 1)
-      expect(decodeClaims(meta).size).toBe(0)
+      expect(decodeTaskClaims(meta).size).toBe(0)
     }),
   )
-  expect(decodeClaims(Uint8Array.of(1, 2, 3)).size).toBe(0)
+  expect(decodeTaskClaims(Uint8Array.of(1, 2, 3)).size).toBe(0)
 })

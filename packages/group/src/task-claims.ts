@@ -22,7 +22,7 @@ const leadsBit = 0x80
 const maxMetaBytes = 512
 
 /** Number of claims that fit into a member's gossip metadata. */
-export const maxClaims: number = Math.floor((maxMetaBytes - 1) / entryBytes)
+export const maxTaskClaims: number = Math.floor((maxMetaBytes - 1) / entryBytes)
 
 /** The fixed-length hash that identifies a task in claims. */
 export const taskKey = (task: string): string =>
@@ -31,7 +31,7 @@ export const taskKey = (task: string): string =>
     .digest('hex')
     .slice(0, 2 * keyBytes)
 
-export function encodeClaims(claims: TaskClaims): Uint8Array {
+export function encodeTaskClaims(claims: TaskClaims): Uint8Array {
   const bytes = Buffer.alloc(1 + claims.size * entryBytes)
   const view = viewOf(bytes)
   // One conversion for all keys: a native call per key would dominate the cost.
@@ -51,7 +51,7 @@ export function encodeClaims(claims: TaskClaims): Uint8Array {
 }
 
 /** Returns no claims for metadata in an unknown format. */
-export function decodeClaims(bytes: Uint8Array): Map<string, TaskClaim> {
+export function decodeTaskClaims(bytes: Uint8Array): Map<string, TaskClaim> {
   const claims = new Map<string, TaskClaim>()
   const view = viewOf(bytes)
   for (const [key, offset] of entryOffsets(bytes)) claims.set(key, claimAt(view, offset))
@@ -69,7 +69,7 @@ export function entryOffsets(from: Uint8Array): Map<string, number> {
 }
 
 /** Joins the entries of several encodings. Skips an encoding in an unknown format. */
-export const concatClaims = (...parts: readonly Uint8Array[]): Uint8Array =>
+export const concatTaskClaims = (...parts: readonly Uint8Array[]): Uint8Array =>
   Buffer.concat([Uint8Array.of(version), ...parts.filter(isValid).map(part => part.subarray(1))])
 
 /** Whether two valid encodings have the same keys in the same order. */
@@ -85,7 +85,7 @@ export function hasSameKeys(a: DataView, b: DataView): boolean {
  * The entries of `after` that differ from those of `before`. Decodes no other entries. Undefined unless both
  * encodings are valid and have the same keys in the same order.
  */
-export function decodeChangedClaims(before: Uint8Array, after: Uint8Array): TaskClaims | undefined {
+export function decodeChangedTaskClaims(before: Uint8Array, after: Uint8Array): TaskClaims | undefined {
   if (before.length !== after.length) return undefined
   const changed = new Map<string, TaskClaim>()
   if (after.length === 0) return changed

@@ -6,8 +6,8 @@
 
 export { isKubeObject } from './client/object.ts'
 export { DhcpAddresses } from './controller/dhcp-addresses.ts'
+export { ServiceDhcpLeases } from './dhcp/service-dhcp-leases.ts'
 export { aboutService } from './events/event-draft.ts'
 export { ForwardingMonitor } from './forwarding/forwarding-monitor.ts'
 export { peerOwners } from './forwarding/peer-owners.ts'
 export { reachesPods } from './forwarding/pod-network.ts'
-export { ServiceLeases } from './dhcp/service-dhcp-leases.ts'

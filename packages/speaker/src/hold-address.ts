@@ -24,7 +24,7 @@ import {
 } from './environment.ts'
 import { openGuestNode } from './guest-node.ts'
 import { HealthMonitor } from './health-check.ts'
-import { type HolderTerm, LeasedHolder, refreshingAnnouncers } from './leased-vip-holder.ts'
+import { type HolderTerm, LeasedVipHolder, refreshingAnnouncers } from './leased-vip-holder.ts'
 import type { SpeakerNode } from './node/open-node.ts'
 import type { NodeOptions } from './node/options.ts'
 import { shareSessions } from './shared-sessions.ts'
@@ -92,7 +92,7 @@ export async function holdAddress(address: string, options: HoldAddressOptions =
     interfaces: 'layer2',
   })
   const target = parseTarget(address)
-  const leased = options.term === undefined ? undefined : new LeasedHolder(options.term, target.addresses)
+  const leased = options.term === undefined ? undefined : new LeasedVipHolder(options.term, target.addresses)
   const { announcers: factories = leased && refreshingAnnouncers() } = options
   const environment = environmentOf({ ...options, announcers: factories })
   const { healthCheckIntervalMs, clock, metrics } = environment

@@ -26,7 +26,7 @@ export const refreshingAnnouncers = (): readonly AnnouncerFactory[] => [
 ]
 
 /** Ties a node of `holdAddress` to a term. */
-export class LeasedHolder {
+export class LeasedVipHolder {
   readonly #term: LeasedTerm
   readonly #addresses: readonly string[]
   #ended: (() => void) | undefined

@@ -16,7 +16,7 @@ import {
   service,
 } from './manifests.ts'
 
-interface Verdict {
+interface Validation {
   readonly valid: boolean
   readonly problems: readonly Problem[]
 }
@@ -24,7 +24,7 @@ interface Verdict {
 /** Returns every validation error as `Kind/name field`. */
 async function errors(manifests: readonly Manifest[]): Promise<readonly string[]> {
   const { code, out } = await runOnFiles({ 'all.yaml': asYaml(manifests) }, 'validate', '--json')
-  const { valid, problems } = JSON.parse(out) as Verdict
+  const { valid, problems } = JSON.parse(out) as Validation
   const found = problems.filter(({ severity }) => severity === 'error')
   expect(valid).toBe(found.length === 0)
   expect(code).toBe(valid ? 0 : 1)

@@ -1,7 +1,7 @@
 import type { Capture } from '../lab/capture.ts'
 
 /** An ARP frame in which a host claims an address. */
-export interface Claim {
+export interface ArpClaim {
   /** Milliseconds since 1970. */
   readonly at: number
   readonly address: string
@@ -9,7 +9,10 @@ export interface Claim {
 }
 
 /** Returns, in order, every captured ARP frame whose sender IP is one of `addresses`. */
-export async function claimsIn(capture: Capture, addresses: readonly string[]): Promise<readonly Claim[]> {
+export async function arpClaimsIn(
+  capture: Capture,
+  addresses: readonly string[],
+): Promise<readonly ArpClaim[]> {
   const fields = ['frame.time_epoch', 'arp.src.proto_ipv4', 'arp.src.hw_mac'] as const
   const frames = await capture.frames('arp', fields)
   return frames
@@ -25,7 +28,7 @@ export async function claimsIn(capture: Capture, addresses: readonly string[]): 
  * Returns the claims that violate a clean failover: an address moves once, from its owner in `before` to its
  * owner in `after`, and no other node ever claims it.
  */
-export function wrongClaims<Named extends Claim & { readonly node: string }>(
+export function wrongArpClaims<Named extends ArpClaim & { readonly node: string }>(
   claims: readonly Named[],
   before: ReadonlyMap<string, string>,
   after: ReadonlyMap<string, string>,

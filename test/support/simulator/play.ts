@@ -8,7 +8,7 @@ import { Situation } from './checkers/situation.ts'
 import { VipChecker } from './checkers/vip-checker.ts'
 import { Cluster } from './cluster.ts'
 import { inject, leadMs } from './faults.ts'
-import { runLeaseFaults } from './quorum-lease-faults.ts'
+import { runQuorumLeaseFaults } from './quorum-lease-faults.ts'
 import { routedVipsOf } from './routing.ts'
 import { describeFault, extraVip, type Fault, type Scenario } from './scenario.ts'
 import type { Violation } from './trace.ts'
@@ -148,7 +148,7 @@ async function runFaults(cluster: Cluster): Promise<Downtime> {
 async function run(cluster: Cluster): Promise<Downtime> {
   await cluster.form()
   if (!cluster.scenario.leaseMs) return runFaults(cluster)
-  return { outagesMs: await runLeaseFaults(cluster), routedOutagesMs: [] }
+  return { outagesMs: await runQuorumLeaseFaults(cluster), routedOutagesMs: [] }
 }
 
 /**

@@ -29,7 +29,7 @@ function mustKeepTerm({ faults, nodes, sticky }: Scenario, leader: string | unde
 }
 
 /** Injects the faults into a group with a leased VIP, and checks its invariants. Returns the outages. */
-export async function runLeaseFaults(cluster: Cluster): Promise<readonly number[]> {
+export async function runQuorumLeaseFaults(cluster: Cluster): Promise<readonly number[]> {
   const { scenario, site, trace, client, prober } = cluster
   const {
     faults,

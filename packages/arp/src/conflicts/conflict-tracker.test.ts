@@ -16,7 +16,7 @@ const setUp = (graceMs = 1000) => {
     defend: () => defended.push(clock.now()),
   })
   const owned = new OwnedAddress('10.0.0.1', 'all')
-  const claim = (mac = 'm1'): void => watch.claim(owned, 'eth0', () => mac)
+  const claim = (mac = 'm1'): void => watch.recordForeignClaim(owned, 'eth0', () => mac)
   return { clock, watch, owned, claim, reported, over, asked, defended }
 }
 
@@ -35,7 +35,7 @@ describe('ConflictTracker', () => {
     expect(defended).toEqual([DEFEND_AFTER_MS])
   })
 
-  it('defends once, without delay, when the claimant has released the address', () => {
+  it('defends once, without delay, when the other host has released the address', () => {
     const { clock, claim, watch, owned, defended } = setUp()
     claim()
     clock.advance(50)

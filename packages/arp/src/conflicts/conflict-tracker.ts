@@ -54,7 +54,7 @@ export interface ConflictListener {
 }
 
 /**
- * Decides which claims by other hosts are address conflicts (RFC 5227 section 2.4), and rate-limits reports
+ * Decides which foreign claims are address conflicts (RFC 5227 section 2.4), and rate-limits reports
  * and defences.
  *
  * The first claim starts a grace period, after which the address is probed. A reply confirms the conflict, which
@@ -82,7 +82,7 @@ export class ConflictTracker {
   }
 
   /** Records a claim by another host. `mac` is a function so that a flood of claims does not format a MAC address each time. */
-  claim(owned: OwnedAddress, interfaceName: string, mac: () => string): void {
+  recordForeignClaim(owned: OwnedAddress, interfaceName: string, mac: () => string): void {
     const now = this.#clock.now()
     const known = this.#ongoing.get(owned)
     if (!known) {

@@ -33,7 +33,7 @@ export class IgnoredReplies {
   readonly #clock: Clock
   readonly #series = new WeakMap<InterfaceAddress, Series>()
   /** The host that claimed each address last, and its probes since. */
-  readonly #claimants = new WeakMap<InterfaceAddress, { readonly mac: Uint8Array; probes: number }>()
+  readonly #claimingHosts = new WeakMap<InterfaceAddress, { readonly mac: Uint8Array; probes: number }>()
 
   constructor(clock: Clock) {
     this.#clock = clock
@@ -45,8 +45,12 @@ export class IgnoredReplies {
    */
   onProbe(entry: InterfaceAddress, frame: Uint8Array, at: number): boolean {
     this.#extendSeries(entry, frame, at)
-    const claimant = this.#claimants.get(entry)
-    return claimant !== undefined && isMac(frame, at, claimant.mac) && ++claimant.probes === probesPerSeries
+    const claimingHost = this.#claimingHosts.get(entry)
+    return (
+      claimingHost !== undefined &&
+      isMac(frame, at, claimingHost.mac) &&
+      ++claimingHost.probes === probesPerSeries
+    )
   }
 
   #extendSeries(entry: InterfaceAddress, frame: Uint8Array, at: number): void {
@@ -62,8 +66,8 @@ export class IgnoredReplies {
   }
 
   /** Records a claim from the MAC address at offset `at` of the frame. Returns whether to defend the address now. */
-  onClaim(entry: InterfaceAddress, frame: Uint8Array, at: number): boolean {
-    this.#claimants.set(entry, { mac: Uint8Array.from(frame.subarray(at, at + 6)), probes: 0 })
+  onForeignClaim(entry: InterfaceAddress, frame: Uint8Array, at: number): boolean {
+    this.#claimingHosts.set(entry, { mac: Uint8Array.from(frame.subarray(at, at + 6)), probes: 0 })
     const series = this.#current(entry, frame, at)
     if (!series || series.probes < probesPerSeries || series.lastAt - series.firstAt < minSeriesMs)
       return false

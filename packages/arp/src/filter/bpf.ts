@@ -13,7 +13,7 @@ const RETURN = 0x06
 // A conditional jump reaches 255 instructions; two may be inserted before it is written.
 const REACH = 253
 
-/** A jump target: a verdict, or code written before (and so executed after). */
+/** A jump target: a return instruction, or code written before (and so executed after). */
 export type Target = 'accept' | 'reject' | number
 
 /**

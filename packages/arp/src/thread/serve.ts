@@ -76,7 +76,7 @@ export function serve(port: ThreadPort, host: NetworkThreadHost): void {
 
   const onPeerSilent = (peer: string): void => announcer?.probeEarly(failover.standbyFor(peer))
 
-  const onClaimed = (address: string): void => {
+  const onForeignClaim = (address: string): void => {
     const change = failover.concede(address)
     if (change) apply(change)
   }
@@ -100,7 +100,7 @@ export function serve(port: ThreadPort, host: NetworkThreadHost): void {
         acceptance,
       )
       announcer = opened
-      opened.onClaimed = onClaimed
+      opened.onForeignClaim = onForeignClaim
       isIsolated = () => host.standings.get(node)?.() === 'isolated'
       updateProbing()
       opened.events.on('announcement:changed', statusChanged)

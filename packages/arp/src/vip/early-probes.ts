@@ -50,7 +50,7 @@ export class EarlyProbes {
       {
         ...context,
         maySend: () => false,
-        claimed: (_, { text }) => this.#unanswered.delete(text),
+        foreignClaim: (_, { text }) => this.#unanswered.delete(text),
         probed: ({ owned }) => this.#unanswered.delete(owned.text),
         changed: () => this.#prober.ready && this.#sent === 0 && !this.#isLinkTaken && this.#probe(),
       },

@@ -22,7 +22,7 @@ import { timeouts } from './timeouts.ts'
  * Invariants:
  *
  * - Only `active` answers clients. The other states queue their requests, and probe.
- * - Only `active` and `unconfirmed` do the owner's work: hooks, events, claims and custom announcers.
+ * - Only `active` and `unconfirmed` do the owner's work: hooks, events, ownership claims and custom announcers.
  * - A node that does not hold the VIP owes an announcement, so a takeover always updates the clients.
  */
 export interface VipState extends VipStatus {

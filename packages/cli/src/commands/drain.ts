@@ -183,14 +183,14 @@ async function fromSpeaker(node: string, getStatus: GetStatus): Promise<readonly
     liveness === 'alive' || liveness === 'suspect' ? name : [],
   )
   if (!aliveNodes.includes(node)) throw unknownNodeError(node, aliveNodes)
-  return withoutNode(node, await withVerdicts(status, aliveNodes, getStatus))
+  return withoutNode(node, await withNodeVerdicts(status, aliveNodes, getStatus))
 }
 
 /**
- * The Services with the verdicts of all nodes. The status of a large cluster leaves these out, so each
+ * The Services with the node verdicts of all nodes. The status of a large cluster leaves these out, so each
  * Service is requested separately.
  */
-async function withVerdicts(
+async function withNodeVerdicts(
   { services }: SpeakerStatus,
   aliveNodes: readonly string[],
   getStatus: GetStatus,
@@ -208,7 +208,7 @@ async function withVerdicts(
   return complete
 }
 
-/** Whether the status has a verdict for every alive node. */
+/** Whether the status has a node verdict for every alive node. */
 function isComplete({ announcements, silent }: ServiceStatus, aliveNodes: readonly string[]): boolean {
   if (announcements.length + silent.length === 0) return true
   const listed = new Set([...announcements, ...silent].map(({ node }) => node))

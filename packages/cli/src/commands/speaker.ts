@@ -4,7 +4,7 @@ import { directReturnStatus } from '@carillon/host/direct-return'
 import { egressStatus } from '@carillon/host/egress'
 import { expireDirectRules, parseReleaseHook } from '@carillon/host/unstable'
 import { EventRecorder, eventReasons, KubernetesSource, SpeakerReporter } from '@carillon/kubernetes'
-import { ServiceLeases } from '@carillon/kubernetes/unstable'
+import { ServiceDhcpLeases } from '@carillon/kubernetes/unstable'
 import { systemClock } from '@carillon/runtime'
 import { definedFields } from '@carillon/runtime/unstable'
 import { systemNetwork } from '@carillon/sockets'
@@ -78,7 +78,7 @@ export async function speaker(options: SpeakerOptions): Promise<number> {
   }
   const gossip = await gossipOf({ node, log, access, options, source, waiting, cluster: () => local.cluster })
   let reporter: SpeakerReporter | undefined
-  const leases = new ServiceLeases({
+  const leases = new ServiceDhcpLeases({
     ...common,
     node,
     source,

@@ -1,9 +1,9 @@
 import type { SpeakerStatus } from '@carillon/core'
 import { abbreviate, groupRoutes } from '../announcement-lines.ts'
 import type { QueryOptions } from '../command-line/flags/queries.ts'
+import { dhcpLeaseLines } from '../dhcp-lease-lines.ts'
 import { eligibilityLines } from '../eligibility-lines.ts'
 import { faultLines, leftTo } from '../faults.ts'
-import { leaseLines } from '../dhcp-lease-lines.ts'
 import { membershipLines } from '../membership-lines.ts'
 import { byOwner } from '../placements.ts'
 import { displayName, groupName, hostVipOf } from '../service-name.ts'
@@ -51,7 +51,7 @@ function show(current: SpeakerStatus, terminal: Printer): void {
       `${paint(terminal, 'yellow', 'warning')}: cannot reach the expected members at ${abbreviate(current.unanswered)}; "carillon doctor" shows why`,
     )
   for (const line of eligibilityLines(current, terminal)) terminal.print(line)
-  for (const line of leaseLines(current, terminal)) terminal.print(line)
+  for (const line of dhcpLeaseLines(current, terminal)) terminal.print(line)
   for (const { what, by, times, at } of current.restored ?? [])
     terminal.print(
       `${by ?? 'another program'} has removed ${what}, ${times === 1 ? 'once' : `${times} times`}, most recently ${ago(at, current.now)} ago; Carillon restored them`,

@@ -20,8 +20,8 @@ export interface Unserved {
   readonly unselected?: true
 }
 
-/** Maximum number of nodes whose layer 2 verdict is evaluated for a Service; a sample is enough. */
-const maxVerdicts = 20
+/** Maximum number of nodes whose node verdict for layer 2 is evaluated for a Service; a sample is enough. */
+const maxNodeVerdicts = 20
 
 const same = (a: AddressRow, b: AddressRow): boolean =>
   a.verdict === b.verdict &&
@@ -47,10 +47,10 @@ function interfacesOf(
 function mainReason(service: ServicePlan, nodes: readonly string[]): SilenceReason | undefined {
   const counts = new Map<SilenceReason, number>()
   for (const protocol of service.protocols)
-    for (const node of protocol === 'bgp' ? nodes : nodes.slice(0, maxVerdicts)) {
-      const verdict = service.verdict(node, protocol)
-      if (verdict.speak) return undefined
-      counts.set(verdict.because, (counts.get(verdict.because) ?? 0) + 1)
+    for (const node of protocol === 'bgp' ? nodes : nodes.slice(0, maxNodeVerdicts)) {
+      const nodeVerdict = service.verdict(node, protocol)
+      if (nodeVerdict.speak) return undefined
+      counts.set(nodeVerdict.because, (counts.get(nodeVerdict.because) ?? 0) + 1)
     }
   return [...counts].sort((a, b) => b[1] - a[1])[0]?.[0]
 }

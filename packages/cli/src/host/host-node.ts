@@ -1,12 +1,12 @@
 import { ManifestSource, type ManifestTranslation, manifestsOnDisk } from '@carillon/core'
 import { isMemberMac } from '@carillon/core/unstable'
 import { HostHealth, isDrained, PortWatch } from '@carillon/host'
-import { LeasedAddresses, openRoleFile, openTermFile, usualGossipPort } from '@carillon/host/unstable'
+import { DhcpAddresses, openRoleFile, openTermFile, usualGossipPort } from '@carillon/host/unstable'
 import type { AnnouncerContext } from '@carillon/model'
 import { formatEndpoint, type Logger, type Member, systemClock } from '@carillon/runtime'
 import { definedFields } from '@carillon/runtime/unstable'
 import { systemNetwork } from '@carillon/sockets'
-import { checkGossipPortFree, openNode, VipLeases } from '@carillon/speaker/unstable'
+import { checkGossipPortFree, openNode, QuorumLeases } from '@carillon/speaker/unstable'
 import { unusedPathsWarning } from '../commands/manifests.ts'
 import { withAnnouncers } from '../compose.ts'
 import type { Feed } from '../dashboard/feed.ts'
@@ -46,10 +46,10 @@ export interface HostNode {
 interface HostParts {
   readonly health: HostHealth
   /** The VIPs from DHCP. */
-  readonly leases: LeasedAddresses | undefined
-  readonly vipLeases: VipLeases
+  readonly dhcp: DhcpAddresses | undefined
+  readonly quorumLeases: QuorumLeases
   readonly problems: ManifestTranslation
-  /** Stops `health` and `leases`. */
+  /** Stops `health` and `dhcp`. */
   readonly dispose: () => Promise<void>
 }
 
@@ -63,21 +63,21 @@ export async function openHostNode(
   const clock = systemClock
   const metrics = (await import('../http/metrics.ts')).prometheusMetrics()
   const context = { node, clock, log, metrics, network: systemNetwork(), random: Math.random }
-  const vipLeases = new VipLeases(context, settings.gossip.bind.port, openTermFile(node, log))
+  const quorumLeases = new QuorumLeases(context, settings.gossip.bind.port, openTermFile(node, log))
   const needsListeners = accept === 'local' && values.checkPorts === 'on'
   const ports = (changed: () => void): PortWatch => new PortWatch(clock, changed)
   const health = new HostHealth({
     clock,
-    checks: RunningSettings.checksOf(settings, vipLeases),
+    checks: RunningSettings.checksOf(settings, quorumLeases),
     ...(needsListeners && { ports }),
   })
-  const leases = dhcpLeases.length > 0 ? new LeasedAddresses(dhcpLeases) : undefined
+  const dhcp = dhcpLeases.length > 0 ? new DhcpAddresses(dhcpLeases) : undefined
   const dispose = async (): Promise<void> => {
     health[Symbol.dispose]()
-    await leases?.[Symbol.asyncDispose]()
+    await dhcp?.[Symbol.asyncDispose]()
   }
   try {
-    return await announce(settings, context, { health, leases, vipLeases, problems, dispose })
+    return await announce(settings, context, { health, dhcp, quorumLeases, problems, dispose })
   } catch (error) {
     // Their timers would keep the process alive.
     await dispose()
@@ -88,17 +88,17 @@ export async function openHostNode(
 async function announce(
   settings: RunSettings,
   { log, metrics, network }: AnnouncerContext & { readonly metrics: ReturnType<typeof prometheusMetrics> },
-  { health, leases, vipLeases, problems, dispose }: HostParts,
+  { health, dhcp, quorumLeases, problems, dispose }: HostParts,
 ): Promise<HostNode> {
   const { node, values, http, announced, gossip, passwords, isWitness, accept, hooks, quorum } = settings
-  const running = new RunningSettings(settings, health, leases, vipLeases)
+  const running = new RunningSettings(settings, health, dhcp, quorumLeases)
   // Check before leasing or announcing anything, in case a speaker is already running.
   if (http) await (await import('../http/port.ts')).checkPort(http, nameOf(settings, 'http'))
   await checkGossipPortFree(network, gossip.bind)
   let members: () => readonly Member[] = () => []
   const isPeer = (mac: string, address: string): Promise<boolean> =>
     isMemberMac(mac, address, members(), network)
-  await leases?.open({ node, network, log, isPeer, ...definedFields({ interface: settings.dhcpInterface }) })
+  await dhcp?.open({ node, network, log, isPeer, ...definedFields({ interface: settings.dhcpInterface }) })
   const onDisk = manifestsOnDisk(values.manifests, { recursive: values.recursive })
   const origin = settings.origins.vips === 'flag' ? '--address' : 'addresses'
   const files = settings.hasObjects ? withObjects(onDisk, origin, running) : onDisk
@@ -118,7 +118,7 @@ async function announce(
         how: accept,
         checksEndpoints: values.checkPorts === 'on',
         pinned: () => running.routedVips,
-        leased: () => vipLeases.addresses,
+        leased: () => quorumLeases.addresses,
       },
     }),
     ...(isDirect && { directReturn: 'annotated' }),
@@ -134,8 +134,8 @@ async function announce(
     sticky: values.sticky,
     spread: values.spread,
     health,
-    barred: () => vipLeases.barred,
-    leasedVips: () => vipLeases.state,
+    barred: () => quorumLeases.barred,
+    leasedVips: () => quorumLeases.state,
     impliedLayer2: () => running.impliedLayer2,
     singleOwners: () => running.singleOwners,
     namedHosts: () => running.namedHosts,
@@ -156,14 +156,14 @@ async function announce(
     // A voter casts no vote during its first lease, so it starts first.
     voters = quorum && (await (await import('./voter.ts')).joinVoters(node, quorum, gossip, log))
     await local.start()
-    if (voters && quorum) vipLeases.follow({ ...quorum, node: local, health, group: voters })
+    if (voters && quorum) quorumLeases.follow({ ...quorum, node: local, health, group: voters })
     running.follow(local, source)
     // Announcing comes first: HTTP is loaded and served afterwards.
     feed = (await import('../dashboard/open-feed.ts')).openFeed(local, timeline)
     const served = servedBy(speaker, undefined, feed, local.routeFailures, () => ({
       losses: local.reconciler.losses(),
       onInterface: running.settings.vips?.flatMap(vip => (vip.onInterface ? vip.address : [])) ?? [],
-      ...(leases && { leases: leases.status() }),
+      ...(dhcp && { leases: dhcp.status() }),
       ...(direct && { directReturn: direct.status() }),
     }))
     server =
@@ -171,7 +171,7 @@ async function announce(
   } catch (error) {
     // Open sockets would keep the process alive.
     await local.abort()
-    await vipLeases.close()
+    await quorumLeases.close()
     await voters?.leave()
     await running.close()
     throw error
@@ -204,8 +204,8 @@ async function announce(
     apply: next => running.apply(next),
     drainRoutes: options => local.drainRoutes(options),
     async close() {
-      // The handover waits for the next owner, which needs the leases of this host, and its vote.
-      const released = vipLeases.close()
+      // The handover waits for the next owner, which needs the quorum leases of this host, and its vote.
+      const released = quorumLeases.close()
       await Promise.all([released, local.close({ cleanUp })])
       await voters?.leave()
       await dispose()

@@ -1,10 +1,10 @@
 import { isDeepStrictEqual } from 'node:util'
 import type { Source } from '@carillon/core'
 import type { Check, HostHealth } from '@carillon/host'
-import { InterfaceVips, type LeasedAddresses, selects, VipRoutes } from '@carillon/host/unstable'
+import { type DhcpAddresses, InterfaceVips, selects, VipRoutes } from '@carillon/host/unstable'
 import { systemClock } from '@carillon/runtime'
 import { within } from '@carillon/runtime/unstable'
-import type { SpeakerNode, VipLeases } from '@carillon/speaker/unstable'
+import type { QuorumLeases, SpeakerNode } from '@carillon/speaker/unstable'
 import type { RunSettings } from './run-settings.ts'
 import { hostListsOf } from './settings.ts'
 import { type ChangingObjects, objectsOf, servicesOf } from './source.ts'
@@ -33,9 +33,9 @@ const namedHostsOf = (settings: RunSettings): readonly string[] =>
 /** The VIPs, checks, hooks and routes of a running node, which a reload replaces. */
 export class RunningSettings implements ChangingObjects {
   readonly #health: HostHealth
-  readonly #leases: LeasedAddresses | undefined
+  readonly #dhcp: DhcpAddresses | undefined
   readonly #followed: Promise<Followed>
-  readonly #vipLeases: VipLeases
+  readonly #quorumLeases: QuorumLeases
   /** See `SpeakerOptions`. */
   impliedLayer2: ReadonlySet<string>
   namedHosts: readonly string[]
@@ -50,36 +50,36 @@ export class RunningSettings implements ChangingObjects {
   constructor(
     settings: RunSettings,
     health: HostHealth,
-    leases: LeasedAddresses | undefined,
-    vipLeases: VipLeases,
+    dhcp: DhcpAddresses | undefined,
+    quorumLeases: QuorumLeases,
   ) {
-    this.#vipLeases = vipLeases
-    vipLeases.replace(settings.leased, allLeasedOf(settings))
+    this.#quorumLeases = quorumLeases
+    quorumLeases.replace(settings.leased, allLeasedOf(settings))
     this.#settings = settings
     this.impliedLayer2 = impliedLayer2Of(settings)
     this.namedHosts = namedHostsOf(settings)
     this.singleOwners = singleOwnersOf(settings)
     this.#health = health
-    this.#leases = leases
+    this.#dhcp = dhcp
     this.#followed = new Promise(resolve => {
       this.#onFollow = resolve
     })
   }
 
-  /** The configured health checks, and a check for the lease of each leased VIP. A leased VIP has its own copy of each check. */
-  static checksOf({ checks, leased, vips = [] }: RunSettings, vipLeases: VipLeases): readonly Check[] {
+  /** The configured health checks, and a check for the quorum lease of each leased VIP. A leased VIP has its own copy of each check. */
+  static checksOf({ checks, leased, vips = [] }: RunSettings, quorumLeases: QuorumLeases): readonly Check[] {
     const services = servicesOf(vips)
     const adapted = checks.flatMap(check => {
       const guarded = leased.filter(address =>
         selects(check, { address, services: [services.get(address) ?? ''] }),
       )
       if (guarded.length === 0) return check
-      const copies = guarded.map(address => vipLeases.adapt(check, address))
+      const copies = guarded.map(address => quorumLeases.adapt(check, address))
       const isGeneral = check.address === undefined && check.service === undefined
       const id = check.id === undefined ? {} : { id: `except ${guarded} ${check.id}` }
       return isGeneral ? [...copies, { ...check, ...id, except: guarded }] : copies
     })
-    return [...adapted, ...leased.map(address => vipLeases.checkFor(address))]
+    return [...adapted, ...leased.map(address => quorumLeases.checkFor(address))]
   }
 
   get settings(): RunSettings {
@@ -95,14 +95,14 @@ export class RunningSettings implements ChangingObjects {
   }
 
   read(): readonly object[] {
-    const objects = objectsOf(this.#settings, this.#leases?.current)
+    const objects = objectsOf(this.#settings, this.#dhcp?.current)
     if (!isDeepStrictEqual(objects, this.#objects)) this.#objects = objects
     return this.#objects
   }
 
   watch(changed: () => void): void {
     this.#changed = changed
-    this.#leases?.watch(changed)
+    this.#dhcp?.watch(changed)
   }
 
   /** Call once the node has started. */
@@ -137,9 +137,9 @@ export class RunningSettings implements ChangingObjects {
   /** New checks and hooks start before the VIPs change, and old ones stop afterwards. */
   async apply(next: RunSettings): Promise<void> {
     const { node, source } = await this.#followed
-    const stopOldChecks = await this.#health.replace(RunningSettings.checksOf(next, this.#vipLeases))
+    const stopOldChecks = await this.#health.replace(RunningSettings.checksOf(next, this.#quorumLeases))
     const stopOldHooks = node.hooks.replace(next.hooks)
-    const endOldLeases = this.#vipLeases.replace(next.leased, allLeasedOf(next))
+    const endOldQuorumLeases = this.#quorumLeases.replace(next.leased, allLeasedOf(next))
     const before = this.read()
     this.#settings = next
     this.impliedLayer2 = impliedLayer2Of(next)
@@ -154,7 +154,7 @@ export class RunningSettings implements ChangingObjects {
     this.#setKernelState()
     stopOldChecks()
     stopOldHooks()
-    endOldLeases()
+    endOldQuorumLeases()
     node.cluster?.join(next.gossip.join)
   }
 

@@ -13,7 +13,7 @@ export type Values = Pick<RunOptions, SettingKey>
 
 /** A VIP of `--address` or of the configuration file. */
 export interface HostVip extends RoutedVip {
-  /** An IP in canonical text, or the name of a lease, such as `dhcp:web`. */
+  /** An IP in canonical text, or the name of a DHCP lease, such as `dhcp:web`. */
   readonly address: string
   /** The path of its entry, such as `addresses[0]`. Absent for a VIP of the flags. */
   readonly field?: string

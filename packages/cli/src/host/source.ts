@@ -6,13 +6,13 @@ import { addressNames, addressResources, hostsSelector } from '@carillon/speaker
 import type { HostVip, PartialSettings } from './settings.ts'
 import { isFromDhcp } from './vip-text.ts'
 
-/** A name for each address or lease. */
+/** A name for each address or DHCP lease. */
 function namesOf(vips: readonly HostVip[]): ReadonlyMap<string, string> {
   const addresses = vips.map(({ address }) => address)
   const fixed = addresses.filter(address => !isFromDhcp(address))
   const names = new Map(addressNames(fixed).map((name, i) => [fixed[i] as string, name]))
-  for (const lease of addresses.filter(isFromDhcp))
-    names.set(lease, lease.replace(/^dhcp:/, '').replace(/^dhcp6:/, '6-'))
+  for (const dhcpName of addresses.filter(isFromDhcp))
+    names.set(dhcpName, dhcpName.replace(/^dhcp:/, '').replace(/^dhcp6:/, '6-'))
   return names
 }
 
@@ -20,18 +20,18 @@ function namesOf(vips: readonly HostVip[]): ReadonlyMap<string, string> {
 export const servicesOf = (vips: readonly HostVip[]): ReadonlyMap<string, string> =>
   new Map(Array.from(namesOf(vips), ([address, name]) => [address, `default/address-${name}`]))
 
-/** Selects a VIP for its checks and hooks. The IP of a lease is not known yet, so that is selected by its Service. */
+/** Selects a VIP for its checks and hooks. The IP of a DHCP lease is not known yet, so that is selected by its Service. */
 export const selectorOf = (vip: HostVip): VipSelector =>
   isFromDhcp(vip.address) ? { service: servicesOf([vip]).get(vip.address) } : { address: vip.address }
 
 /**
  * Equal VIPs get equal objects, whether they come from flags or from a file.
  *
- * @param leased the address by lease name; leases without an address are omitted
+ * @param dhcpAddresses the address by the name of its DHCP lease; leases without an address are omitted
  */
 export function objectsOf(
   { vips = [], routerObjects = [] }: Pick<PartialSettings, 'vips' | 'routerObjects'>,
-  leased: ReadonlyMap<string, string> = new Map(),
+  dhcpAddresses: ReadonlyMap<string, string> = new Map(),
 ): readonly object[] {
   const names = namesOf(vips)
   // Version 0.3.0 knows a sync group by its first address.
@@ -40,7 +40,7 @@ export function objectsOf(
     if (syncGroup !== undefined) firstAddresses.set(syncGroup, address)
   const present = vips.flatMap(vip => {
     const { interfaces, preferredNodes, nodes, bgp, layer2, syncGroup } = vip
-    const address = isFromDhcp(vip.address) ? leased.get(vip.address) : vip.address
+    const address = isFromDhcp(vip.address) ? dhcpAddresses.get(vip.address) : vip.address
     if (address === undefined) return []
     const policy = definedFields({
       layer2: layer2 === 'off' ? undefined : definedFields({ interfaces }),

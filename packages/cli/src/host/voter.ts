@@ -1,7 +1,7 @@
 import { join } from '@carillon/group'
 import type { Logger } from '@carillon/runtime'
 import { definedFields } from '@carillon/runtime/unstable'
-import type { GossipSettings, LeaseGroup } from '@carillon/speaker/unstable'
+import type { GossipSettings, QuorumGroup } from '@carillon/speaker/unstable'
 import type { QuorumSettings } from './settings.ts'
 
 /** The network thread tells the members of a process apart by their names. */
@@ -11,13 +11,13 @@ const suffix = '#lease'
 const withNextPort = (peer: string): string =>
   peer.replace(/^(\[.*\]|[^:]*):(\d+)$/, (_, host, port) => `${host}:${Number(port) + 1}`)
 
-/** Joins the group that grants the leases, with the gossip settings of the speaker. */
+/** Joins the group that grants the quorum leases, with the gossip settings of the speaker. */
 export async function joinVoters(
   node: string,
   { voters, leaseMs }: QuorumSettings,
   { bind, advertise, join: peers, keyFile, label = '', profile }: GossipSettings,
   log: Logger,
-): Promise<LeaseGroup & { leave(): Promise<void> }> {
+): Promise<QuorumGroup & { leave(): Promise<void> }> {
   const group = await join({
     name: node + suffix,
     quorum: voters.map(name => name + suffix),

@@ -1,4 +1,4 @@
-/** What a node knows about the VIPs that need a lease. Immutable. */
+/** What a node knows about the VIPs that need a quorum lease. Immutable. */
 export interface LeasedVips {
   readonly addresses: ReadonlySet<string>
   /** The node that has each lease. It keeps its VIP as a sticky owner does. */

@@ -3,8 +3,8 @@ import type { Clock, Logger, Membership, Metrics, Network } from '@carillon/runt
 import type { ClusterChannel } from '../cluster-channel.ts'
 import type { Blackboard } from '../deprecated.ts'
 import type { Source } from '../source/source.ts'
-import type { ClaimSettings } from './announcers/external-claim-order.ts'
 import type { Delivery } from './announcers/delivery.ts'
+import type { ExternalClaimSettings } from './announcers/external-claim-order.ts'
 import type { LeasedVips } from './leased-vips.ts'
 import type { Messages } from './messages.ts'
 import type { ImpliedLayer2 } from './reports/outcomes/routed-only.ts'
@@ -142,7 +142,7 @@ export interface SpeakerOptions {
   /** Unstable: the VIPs that use layer 2 only by default. Outside the nodes' subnets, they are judged by their BGP routes. */
   readonly impliedLayer2?: () => ImpliedLayer2
   /** Unstable: decides when `addresses:affirmed` is emitted. */
-  readonly claims?: ClaimSettings
+  readonly claims?: ExternalClaimSettings
 }
 
 /** Events of a `Speaker`. */

@@ -14,7 +14,7 @@ import { cooldownFactor, Debounce } from '@carillon/runtime/unstable'
 import { EventEmitter } from 'eventemitter3'
 import { type Announcement, announcementFinder, announcementsOf } from './announcers/announcement.ts'
 import { AnnouncerSet } from './announcers/announcer-set.ts'
-import { ClaimOrder, runIdOf } from './announcers/external-claim-order.ts'
+import { ExternalClaimOrder, runIdOf } from './announcers/external-claim-order.ts'
 import { Overlaps } from './announcers/overlaps.ts'
 import { StandbyNotifier } from './announcers/standby-notifier.ts'
 import { Reconciler } from './election/reconciler.ts'
@@ -65,7 +65,7 @@ export class Speaker implements AsyncDisposable {
   /** The addresses that clients may be unable to reach, as detected by any speaker of the cluster. */
   readonly faults: Faults
   /** Unstable: hooks record their calls here. */
-  readonly claims: Pick<ClaimOrder, 'begin'>
+  readonly claims: Pick<ExternalClaimOrder, 'begin'>
   readonly #options: SpeakerOptions
   // Inputs
   readonly #inputs: NodeInputs
@@ -78,7 +78,7 @@ export class Speaker implements AsyncDisposable {
   readonly #announcers: AnnouncerSet
   readonly #standbyNotifier: StandbyNotifier
   readonly #overlaps: Overlaps
-  readonly #claims: ClaimOrder
+  readonly #externalClaims: ExternalClaimOrder
   // Reports
   readonly #journal: Journal
   readonly #reports: Reports
@@ -159,7 +159,7 @@ export class Speaker implements AsyncDisposable {
     this.#vips = new VipInputs(options, { classes, peers, hostPrefixes, changed })
     const isOutdated = (): boolean => reconciler.outdated !== undefined
     this.#overlaps = new Overlaps({ node, clock, membership, peers, isOutdated, ended: rejoin.contested })
-    this.#claims = new ClaimOrder({
+    this.#externalClaims = new ExternalClaimOrder({
       ...options.claims,
       node,
       clock,
@@ -168,7 +168,7 @@ export class Speaker implements AsyncDisposable {
       isOutdated,
       overtaken: this.#affirm,
     })
-    this.claims = this.#claims
+    this.claims = this.#externalClaims
     this.#reports = new Reports(options, {
       startedAt,
       classes,
@@ -296,7 +296,7 @@ export class Speaker implements AsyncDisposable {
     // 4. Reports
     this.#reports.applied(vips, plan, liveness.alive)
     const { rejoin, uplinks } = this.#inputs
-    this.#claims.update(plan, this.#announcers.vips.held, {
+    this.#externalClaims.update(plan, this.#announcers.vips.held, {
       isIsolated: rejoin.policy.isIsolated,
       doUplinksReply: uplinks.doAllReply,
     })
@@ -327,7 +327,7 @@ export class Speaker implements AsyncDisposable {
     this.#announcers.reannounce()
     this.#inputs.uplinks.check()
     void this.#announcers.prepare()
-    this.#claims.contested(addresses)
+    this.#externalClaims.contested(addresses)
   }
 
   /** Repeats the hooks and events of this node. */
@@ -519,7 +519,7 @@ export class Speaker implements AsyncDisposable {
     const parts = [
       this.#vips,
       this.#overlaps,
-      this.#claims,
+      this.#externalClaims,
       this.#reconciler,
       this.#standbyNotifier,
       this.#ownerChecks,

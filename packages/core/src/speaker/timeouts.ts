@@ -44,7 +44,7 @@ export const survivorMs = 700
 /** After an outage of this node, the peers that still run have rejoined within this time, and the others are declared dead. */
 export const missingPeerMs = 2000
 
-/** A peer that has returned reports its claims within this time. */
+/** A peer that has returned reports its external claims within this time. */
 export const reportMs = 1000
 
 /** In a clean handover, the previous owner releases a VIP within this time of its takeover. */

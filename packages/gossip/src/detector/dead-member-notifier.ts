@@ -45,7 +45,7 @@ export class DeadMemberNotifier {
   #notify(record: MemberRecord): void {
     const { swim, prober } = this.#options
     const { name: node, incarnation } = record
-    // This node may be on the wrong side of the partition, so it pings instead of spreading the verdict.
+    // This node may be on the wrong side of the partition, so it pings instead of spreading the failure report.
     const message = swim.isUnconfirmedDead(node)
       ? prober.ping(node, swim.nextSequence())
       : ({ type: 'dead', incarnation, node, from: swim.name } as const)

@@ -32,7 +32,7 @@ interface FastFailureDetectorOptions {
   readonly onPeerSilent?: ((peer: string) => void) | undefined
 }
 
-/** `onPeerSilent` precedes the verdict by this time, which the announcers of a pair need for their probes. */
+/** `onPeerSilent` precedes the failure report by this time, which the announcers of a pair need for their probes. */
 const earlyNoticeMs = 25
 
 /**
@@ -274,13 +274,13 @@ export class FastFailureDetector {
   }
 
   /**
-   * Records contact with the cluster. If this node is isolated, withdraws the verdicts that it reached
+   * Records contact with the cluster. If this node is isolated, withdraws the failure reports that it made
    * meanwhile. The isolation itself ends only after a push/pull has confirmed this node.
    */
   #onPacket(now: number): void {
     this.#lastReceivedAt = now
     if (this.#selfStatus.state !== 'isolated') return
-    this.#swim.withdrawVerdicts()
+    this.#swim.withdrawFailureReports()
     // The paths to the other members may need longer, for example to resolve their MAC addresses.
     for (const target of this.#list.all()) target.reset(now, this.#lag.stretch(startupMs))
     this.#selfStatus.onPeerHeard()
@@ -402,14 +402,14 @@ export class FastFailureDetector {
     const silence = target.silence(now)
     const alarmed = silence >= alarmMs
     const limit = this.#timeouts.of(target, now)
-    // Frequent pings make up for packet loss until the verdict. They would only burden a stalled process, which
+    // Frequent pings make up for packet loss until the failure report. They would only burden a stalled process, which
     // has a TCP ping to answer.
     const isPair = this.#swim.members.liveCount <= 2
-    const verdictMs = limit + (isPair ? this.#settings.aloneMs : 0)
-    const repeatMs = silence < verdictMs && !target.hostResponds ? retryMs : this.#lag.stretch(intervalMs)
+    const failAfterMs = limit + (isPair ? this.#settings.aloneMs : 0)
+    const repeatMs = silence < failAfterMs && !target.hostResponds ? retryMs : this.#lag.stretch(intervalMs)
     // A lost heartbeat is normal, so the other paths are tried only after a ping went unanswered too.
     const unanswered = silence >= alarmMs + retryMs
-    if (isPair && alarmed && silence >= verdictMs - earlyNoticeMs) this.#onPeerSilent?.(target.name)
+    if (isPair && alarmed && silence >= failAfterMs - earlyNoticeMs) this.#onPeerSilent?.(target.name)
     const pingDueAt = (): number => (alarmed ? target.pingedAt + repeatMs : target.pingDueAt(this.#settings))
     if (now >= pingDueAt()) {
       if (unanswered) this.#pings.pingOverStream(target, record)
@@ -458,7 +458,7 @@ export class FastFailureDetector {
     const due = first || now - target.suspectedAt >= resendSuspectMs
     const suspicion = due ? this.#suspect(target, record, now) : undefined
     this.#declareIfDead(target.name, now)
-    // In a large cluster, the verdict may not reach the other watchers at once, so each reaches its own.
+    // In a large cluster, the failure report may not reach the other watchers at once, so each makes its own.
     const isSettled =
       this.#dissemination.isSmallCluster && this.#swim.members.get(target.name)?.liveness === 'dead'
     if (!suspicion || isSettled) return

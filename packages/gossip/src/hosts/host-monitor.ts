@@ -294,7 +294,7 @@ export class HostMonitor implements AsyncDisposable {
     const { otherPorts = [10250] } = this.#options
     const round = probe.rounds++
     const remainingMs = probe.since + probe.timeoutMs - now
-    // A long timeout ends with a second window, so that the verdict rests on recent probes.
+    // A long timeout ends with a second window, so that the failure report rests on recent probes.
     const isLastWindow = remainingMs > 0 && remainingMs <= probeWindowMs
     if (now - probe.since < probeWindowMs || isLastWindow) {
       this.#ping(host, now)

@@ -6,18 +6,18 @@ export interface NameClaim {
   readonly upMs: number
   readonly incarnation: number
   /** Whether the receiver keeps the name (`stay`), must yield it (`go`), or the conflict is undecided (`wait`). */
-  readonly verdict: 'stay' | 'go' | 'wait'
+  readonly decision: 'stay' | 'go' | 'wait'
 }
 
 const form = /^carillon name (\d{1,10}) (\d{1,15}) (\d{1,10}) (stay|go|wait)$/
 
-export const encodeClaim = ({ id, upMs, incarnation, verdict }: NameClaim): Uint8Array =>
-  new TextEncoder().encode(`carillon name ${id} ${Math.floor(upMs)} ${incarnation} ${verdict}`)
+export const encodeNameClaim = ({ id, upMs, incarnation, decision }: NameClaim): Uint8Array =>
+  new TextEncoder().encode(`carillon name ${id} ${Math.floor(upMs)} ${incarnation} ${decision}`)
 
 /** Returns undefined for other payloads, such as memberlist's empty payload or Serf's network coordinates. */
-export function decodeClaim(payload: Uint8Array): NameClaim | undefined {
+export function decodeNameClaim(payload: Uint8Array): NameClaim | undefined {
   const match = payload.length > 64 ? null : form.exec(new TextDecoder().decode(payload))
   if (!match) return undefined
   const [id, upMs, incarnation] = match.slice(1, 4).map(Number) as [number, number, number]
-  return { id, upMs, incarnation, verdict: match[4] as NameClaim['verdict'] }
+  return { id, upMs, incarnation, decision: match[4] as NameClaim['decision'] }
 }

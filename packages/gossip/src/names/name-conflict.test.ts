@@ -3,7 +3,7 @@ import { FakeClock, seededRandom } from '@carillon/runtime/testing'
 import fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
 import type { NodeAddress } from '../swim/node-address.ts'
-import { decodeClaim, encodeClaim } from './name-claim.ts'
+import { decodeNameClaim, encodeNameClaim } from './name-claim.ts'
 import { NameConflict, type NameResponse } from './name-conflict.ts'
 
 const at = (address: string): NodeAddress => ({ addr: parseAddress(address), port: 7946 })
@@ -90,7 +90,7 @@ describe('a name that peers know at another address', () => {
   it('is taken over when that address also belongs to this host', () => {
     const { did, host, hosts, others } = lab()
     const conflict = host('10.0.0.1', 5)
-    others.set('10.0.0.9', { payload: encodeClaim({ id: 5, upMs: 9, incarnation: 3, verdict: 'wait' }) })
+    others.set('10.0.0.9', { payload: encodeNameClaim({ id: 5, upMs: 9, incarnation: 3, decision: 'wait' }) })
     conflict.seenAt(at('10.0.0.9'), 3)
     expect([did, hosts.size]).toEqual([['10.0.0.1 claims the name, above 3'], 1])
   })
@@ -209,16 +209,16 @@ it('decodes a name claim and rejects other payloads', () => {
     id: fc.nat(2 ** 32 - 1),
     upMs: fc.nat(1e12),
     incarnation: fc.nat(2 ** 32 - 1),
-    verdict: fc.constantFrom('stay' as const, 'go' as const, 'wait' as const),
+    decision: fc.constantFrom('stay' as const, 'go' as const, 'wait' as const),
   })
   fc.assert(
     fc.property(claim, one => {
-      expect(decodeClaim(encodeClaim(one))).toEqual(one)
+      expect(decodeNameClaim(encodeNameClaim(one))).toEqual(one)
     }),
   )
   fc.assert(
     fc.property(fc.uint8Array({ maxLength: 100 }), bytes => {
-      expect(decodeClaim(bytes)).toBeUndefined()
+      expect(decodeNameClaim(bytes)).toBeUndefined()
     }),
   )
 })

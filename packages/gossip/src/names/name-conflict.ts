@@ -1,6 +1,6 @@
 import type { Clock } from '@carillon/runtime'
 import { compareAddresses, type NodeAddress } from '../swim/node-address.ts'
-import { decodeClaim, encodeClaim } from './name-claim.ts'
+import { decodeNameClaim, encodeNameClaim } from './name-claim.ts'
 
 /** Query interval in milliseconds, and the number of queries after which a decision is made without a claim. */
 const retryMs = 100
@@ -53,7 +53,7 @@ const same = (a: NodeAddress | undefined, b: NodeAddress): boolean =>
  * - If the address is silent, it belonged to a previous run of this node or to a failed host, and this node
  *   takes the name.
  * - If both hosts are alive, the host that started first wins. Only the host with the lower address decides,
- *   and the other adopts its verdict, so the two always agree.
+ *   and the other adopts its decision, so the two always agree.
  * - A host that sends no claim, such as a plain memberlist node, wins.
  * - A host that has lost answers every query with `stay`, so that at least one host always keeps the name.
  */
@@ -103,8 +103,8 @@ export class NameConflict {
   ackPayload(to: NodeAddress): Uint8Array {
     const { own, id, incarnation } = this.#options
     if (!same(own(), to) && !this.#isLoser(to)) this.seenAt(to, 0)
-    const verdict = this.#winner ? 'stay' : this.#isLoser(to) ? 'go' : 'wait'
-    return encodeClaim({ id, upMs: this.#upMs(), incarnation: incarnation(), verdict })
+    const decision = this.#winner ? 'stay' : this.#isLoser(to) ? 'go' : 'wait'
+    return encodeNameClaim({ id, upMs: this.#upMs(), incarnation: incarnation(), decision })
   }
 
   #upMs(): number {
@@ -142,15 +142,15 @@ export class NameConflict {
     const { at } = query
     query.answered = true
     if (response === 'reachable') return
-    const claim = decodeClaim(response.payload)
+    const claim = decodeNameClaim(response.payload)
     if (claim?.id === this.#options.id) {
       this.#decide(query, 'silent')
       return
     }
     query.incarnation = Math.max(query.incarnation, claim?.incarnation ?? 0)
     // A decision holds for as long as the other host lives.
-    if (!claim || (claim.verdict === 'wait' && this.#winner)) this.#decide(query, 'go')
-    else if (claim.verdict !== 'wait') this.#decide(query, claim.verdict)
+    if (!claim || (claim.decision === 'wait' && this.#winner)) this.#decide(query, 'go')
+    else if (claim.decision !== 'wait') this.#decide(query, claim.decision)
     else if (this.#isArbiter(at))
       this.#decide(query, this.#isLoser(at) || this.#upMs() >= claim.upMs ? 'stay' : 'go')
   }

@@ -148,7 +148,7 @@ export class Dissemination {
     this.#sendToEach(peers, [encodeMessage(message)])
   }
 
-  /** Spreads this node's verdict without waiting for gossip. Verdicts in quick succession share packets. */
+  /** Spreads this node's failure report without waiting for gossip. Failure reports in quick succession share packets. */
   broadcastDeath(message: Dead): void {
     this.#deaths.set(message.node, message)
     this.#deathThrottle.request(true)

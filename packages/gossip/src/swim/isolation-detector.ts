@@ -41,7 +41,7 @@ export class IsolationDetector {
   onContact(): void {
     const { swim, selfStatus } = this.#options
     if (selfStatus.state === 'isolated') {
-      swim.withdrawVerdicts()
+      swim.withdrawFailureReports()
       selfStatus.onPeerHeard()
     }
     this.#isSuspected = false

@@ -7,12 +7,12 @@ const meta = new Uint8Array()
 const vsn = Uint8Array.of(1, 5, 2, 0, 1, 0)
 
 it.each([
-  { profile: 'fast', verdicts: 100, kept: 0 },
-  { profile: 'fast', verdicts: 10, kept: 10 },
-  { profile: 'lan', verdicts: 100, kept: 100 },
+  { profile: 'fast', reports: 100, kept: 0 },
+  { profile: 'fast', reports: 10, kept: 10 },
+  { profile: 'lan', reports: 100, kept: 100 },
 ] as const)(
-  'a $profile node that is declared dead keeps gossiping $kept of its $verdicts verdicts',
-  ({ profile, verdicts, kept }) => {
+  'a $profile node that is declared dead keeps gossiping $kept of its $reports failure reports',
+  ({ profile, reports, kept }) => {
     const swim = new Swim({
       name: 'self',
       address: { addr: Uint8Array.of(10, 0, 0, 1), port: 7946 },
@@ -26,7 +26,7 @@ it.each([
       emit: () => {},
     })
     swim.start()
-    for (let host = 1; host <= verdicts; host++) {
+    for (let host = 1; host <= reports; host++) {
       const [node, addr] = [`node-${host}`, Uint8Array.of(10, 1, 0, host)]
       swim.alive({ type: 'alive', incarnation: 1, node, addr, port: 7946, meta, vsn })
       swim.dead({ type: 'dead', incarnation: 1, node, from: 'self' })

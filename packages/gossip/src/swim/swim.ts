@@ -1,5 +1,5 @@
 import type { Delegate } from '../delegate.ts'
-import { staleVerdictsMs, startupMs } from '../timeouts.ts'
+import { staleFailureReportsMs, startupMs } from '../timeouts.ts'
 import {
   type Alive,
   type Dead,
@@ -63,7 +63,7 @@ export interface SwimListener {
 
 /** Number of new members in one push/pull, or of queued broadcasts, from which updates get fewer retransmissions. */
 const manyUpdates = 16
-/** Number of broadcasts that gossip cannot send within `staleVerdictsMs`. */
+/** Number of broadcasts that gossip cannot send within `staleFailureReportsMs`. */
 const longQueue = 64
 const stateNames: readonly Liveness[] = ['alive', 'suspect', 'dead', 'left']
 
@@ -232,7 +232,7 @@ export class Swim {
     if (!isLive(known)) {
       this.#emit('join', next)
       if (known.liveness === 'dead' && known.incarnation > 0) {
-        // After an isolation, this node was absent and not the member, whose verdicts are current.
+        // After an isolation, this node was absent and not the member, whose failure reports are current.
         const wasAbsent = this.#now() - this.#isolatedAt > startupMs
         if (wasAbsent) this.#absences.set(next.name, [known.since, this.#now()])
         this.#listener?.rejoined(next)
@@ -246,12 +246,12 @@ export class Swim {
    */
   #reportDeath(record: MemberRecord): void {
     const { name: node, liveness, incarnation } = record
-    // In a pair, every verdict is unconfirmed.
+    // In a pair, every failure report is unconfirmed.
     const isInDoubt = this.isUnconfirmedDead(node) && this.members.size > 2
     const wasDead = liveness === 'dead' && incarnation > 0 && !isInDoubt
     if (!wasDead || !this.dissemination.isSmallCluster) return
-    const verdict = encodeMessage({ type: 'dead', incarnation, node, from: this.name })
-    this.dissemination.sendRaw(record, [verdict], record)
+    const report = encodeMessage({ type: 'dead', incarnation, node, from: this.name })
+    this.dissemination.sendRaw(record, [report], record)
   }
 
   /**
@@ -316,12 +316,12 @@ export class Swim {
   }
 
   /**
-   * Withdraws the verdicts that this node reached during an isolation, as far as possible. Otherwise each
+   * Withdraws the failure reports that this node made during an isolation, as far as possible. Otherwise each
    * returning node would make healthy members refute suspicions, at a time when the cluster is busy anyway.
    */
-  withdrawVerdicts(): void {
+  withdrawFailureReports(): void {
     this.#isolatedAt = this.#now()
-    this.#stopGossipingVerdicts()
+    this.#stopGossipingFailureReports()
     for (const name of this.#unconfirmedSuspects) {
       const record = this.members.get(name)
       this.#cancelSuspicion(name)
@@ -329,7 +329,7 @@ export class Swim {
     }
   }
 
-  #stopGossipingVerdicts(): void {
+  #stopGossipingFailureReports(): void {
     const { suspect, dead } = messageTypes
     this.dissemination.broadcasts.forget(
       (key, [type]) => key !== this.name && (type === suspect || type === dead),
@@ -340,9 +340,9 @@ export class Swim {
   dead(message: Dead): boolean {
     if (message.node === this.name && !this.own.leaving) {
       if (!this.own.dead(message)) return false
-      // The verdicts may stem from a partition, and a long queue would spread them for longer than `staleVerdictsMs`.
+      // The failure reports may stem from a partition, and a long queue would spread them for longer than `staleFailureReportsMs`.
       if (this.options.settings.watch && this.dissemination.broadcasts.size >= longQueue)
-        this.#stopGossipingVerdicts()
+        this.#stopGossipingFailureReports()
       this.#listener?.declaredDead()
       return false
     }
@@ -355,7 +355,7 @@ export class Swim {
     this.#cancelSuspicion(message.node)
     if (!supersedes.dead({ type: 'dead', incarnation: message.incarnation }, known)) return false
     const left = message.node === message.from
-    // The verdict of an isolated node would depose healthy owners once its packets get through.
+    // The failure report of an isolated node would depose healthy owners once its packets get through.
     if (left || message.from !== this.name || !this.#listener?.isIsolated())
       this.dissemination.queue(message, message.node === this.name ? this.#onLeaveSent : undefined)
     if (message.node !== this.name && isLive(known)) this.#lastPeerLeft = left
@@ -381,7 +381,7 @@ export class Swim {
   #wasCutOff(name: string, { aliveAt = 0 }: MemberRecord): boolean {
     if (this.members.get(name)?.liveness === 'dead') return true
     const [from = 0, until = Number.NEGATIVE_INFINITY] = this.#absences.get(name) ?? []
-    return aliveAt <= from && this.#now() - until < staleVerdictsMs
+    return aliveAt <= from && this.#now() - until < staleFailureReportsMs
   }
 
   /** Estimates the silence of a dead member: the detection time plus the time spent as a suspect. */

@@ -26,7 +26,7 @@ export class ChangeBatcher {
 
   constructor(clock: Clock, post: (changes: ChangeBatch) => void) {
     this.#post = post
-    // A single failure takes up to three runs: a suspicion, its confirmation and the verdict.
+    // A single failure takes up to three runs: a suspicion, its confirmation and the failure report.
     this.#throttle = new BurstThrottle({
       clock,
       freeRuns: 3,

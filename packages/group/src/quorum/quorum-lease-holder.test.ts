@@ -1,15 +1,19 @@
 import { FakeClock, seededRandom } from '@carillon/runtime/testing'
 import { beforeEach, expect, it } from 'vitest'
-import { LeaseHolder } from './quorum-lease-holder.ts'
-import { isLeaseRequest, isLeaseResponse, type LeaseResponse } from './quorum-lease-messages.ts'
+import { QuorumLeaseHolder } from './quorum-lease-holder.ts'
+import {
+  isQuorumLeaseRequest,
+  isQuorumLeaseResponse,
+  type QuorumLeaseResponse,
+} from './quorum-lease-messages.ts'
 import { Voter } from './voter.ts'
 
 const leaseMs = 1000
 let clock: FakeClock
 let voter: Voter
-let holder: LeaseHolder
+let holder: QuorumLeaseHolder
 /** Responses in flight. */
-let responses: LeaseResponse[]
+let responses: QuorumLeaseResponse[]
 let events: string[]
 
 function deliver(): void {
@@ -35,9 +39,9 @@ beforeEach(() => {
   events = []
   const options = { clock, random: seededRandom(1), leaseMs }
   voter = new Voter(options)
-  holder = new LeaseHolder({
+  holder = new QuorumLeaseHolder({
     ...options,
-    send: (_, request) => responses.push(voter.receive('h', request) as LeaseResponse),
+    send: (_, request) => responses.push(voter.receive('h', request) as QuorumLeaseResponse),
   })
   for (const event of ['acquired', 'rejected', 'lost'] as const) holder.on(event, () => events.push(event))
   holder.setVoters(new Set(['v']), 1)
@@ -108,7 +112,7 @@ it.each([
   { holder: 1, sequence: 1, session: 0, changes: [['db', -1, 0]] },
   { holder: 1, sequence: 1, session: 0, votes: '', members: '', leaseMs: '1', highestToken: 0 },
 ])('rejects the malformed message %j', message => {
-  expect([isLeaseRequest(message), isLeaseResponse(message)]).toEqual([false, false])
+  expect([isQuorumLeaseRequest(message), isQuorumLeaseResponse(message)]).toEqual([false, false])
 })
 
 it('loses a lease with the first response after its own clock has stood still', () => {

@@ -1,11 +1,11 @@
 import type { Clock, TermLease } from '@carillon/runtime'
 import { EventEmitter } from 'eventemitter3'
 import {
-  type LeaseChange,
-  type LeaseRequest,
-  type LeaseResponse,
   maxChanges,
   memberId,
+  type QuorumLeaseChange,
+  type QuorumLeaseRequest,
+  type QuorumLeaseResponse,
   votes,
 } from './quorum-lease-messages.ts'
 import { VoterLink } from './voter-link.ts'
@@ -15,7 +15,7 @@ const heartbeatsPerShare = 7.2
 /** Heartbeats for which a bid may keep a minority of the votes. */
 const maxSplitHeartbeats = 3
 
-interface Lease {
+interface QuorumLease {
   readonly token: number
   readonly bidAt: number
   state: 'bidding' | 'held' | 'lost'
@@ -23,8 +23,8 @@ interface Lease {
   splitHeartbeats: number
 }
 
-/** Events of a `LeaseHolder`. `key` is a task key. */
-export interface LeaseEvents {
+/** Events of a `QuorumLeaseHolder`. `key` is a task key. */
+export interface QuorumLeaseEvents {
   acquired: (key: string) => void
   /** The bid has failed and is released. The next bid needs a new token, and should wait for `backoffMs`. */
   rejected: (key: string, backoffMs: number) => void
@@ -40,13 +40,13 @@ export interface LeaseEvents {
   'quorum:changed': () => void
 }
 
-interface LeaseHolderOptions {
+interface QuorumLeaseHolderOptions {
   readonly clock: Clock
   readonly random: () => number
   readonly leaseMs: number
   readonly marginMs?: number | undefined
   /** Best effort. Must not deliver synchronously. */
-  readonly send: (voter: string, request: LeaseRequest) => void
+  readonly send: (voter: string, request: QuorumLeaseRequest) => void
 }
 
 /**
@@ -62,15 +62,15 @@ interface LeaseHolderOptions {
  * above every token that its voters have granted for the task, so tokens rise unless the shared voter has
  * restarted. In a split vote the lower bid is outbid and releases its grants, and the higher bid wins.
  */
-export class LeaseHolder extends EventEmitter<LeaseEvents> {
+export class QuorumLeaseHolder extends EventEmitter<QuorumLeaseEvents> {
   readonly heartbeatMs: number
   /** The highest token that any voter has reported. */
   highestToken = 0
-  readonly #options: LeaseHolderOptions
+  readonly #options: QuorumLeaseHolderOptions
   /** The share of a lease on which the holder relies. The rest covers clock drift, and lets the task stop. */
   readonly #usableShare: number
   readonly #id: number
-  readonly #leases = new Map<string, Lease>()
+  readonly #leases = new Map<string, QuorumLease>()
   readonly #links = new Map<string, VoterLink>()
   /** The number of voters that have a session with each member, by member ID. */
   readonly #sessionCounts = new Map<string, number>()
@@ -83,7 +83,7 @@ export class LeaseHolder extends EventEmitter<LeaseEvents> {
   #cancelExpiry: () => void = () => {}
   #cancelFlush: (() => void) | undefined
 
-  constructor(options: LeaseHolderOptions) {
+  constructor(options: QuorumLeaseHolderOptions) {
     super()
     this.#options = options
     this.#id = Math.floor(options.random() * 2 ** 48)
@@ -163,7 +163,7 @@ export class LeaseHolder extends EventEmitter<LeaseEvents> {
     if (this.#leases.delete(key)) this.#changed(key)
   }
 
-  receive(from: string, response: LeaseResponse): void {
+  receive(from: string, response: QuorumLeaseResponse): void {
     // Before the response counts: it must not revive a lease that expired while the process was paused.
     this.checkExpiry()
     const link = this.#links.get(from)
@@ -208,7 +208,12 @@ export class LeaseHolder extends EventEmitter<LeaseEvents> {
     this.removeAllListeners()
   }
 
-  #count(link: VoterLink, [key, token]: LeaseChange, vote: string | undefined, soleSince: unknown): void {
+  #count(
+    link: VoterLink,
+    [key, token]: QuorumLeaseChange,
+    vote: string | undefined,
+    soleSince: unknown,
+  ): void {
     const lease = this.#leases.get(key)
     if (token !== this.#changeOf(key)[1]) return
     link.unsent.delete(key)
@@ -221,7 +226,7 @@ export class LeaseHolder extends EventEmitter<LeaseEvents> {
     else link.denied.add(key)
   }
 
-  #checkBid(key: string, lease: Lease): void {
+  #checkBid(key: string, lease: QuorumLease): void {
     const validUntil = this.#validUntil(key, lease)
     if (validUntil <= this.#options.clock.now()) return
     lease.state = 'held'
@@ -231,7 +236,7 @@ export class LeaseHolder extends EventEmitter<LeaseEvents> {
   }
 
   /** The time until which a quorum grants a lease. */
-  #validUntil(key: string, { token }: Lease): number {
+  #validUntil(key: string, { token }: QuorumLease): number {
     const times: number[] = []
     for (const link of this.#links.values()) if (link.grants.get(key) === token) times.push(link.validUntil)
     if (times.length < this.#needed) return Number.NEGATIVE_INFINITY
@@ -328,14 +333,14 @@ export class LeaseHolder extends EventEmitter<LeaseEvents> {
     })
   }
 
-  #changeOf(key: string): LeaseChange {
+  #changeOf(key: string): QuorumLeaseChange {
     const lease = this.#leases.get(key)
     return !lease || lease.state === 'lost' ? [key, 0, 0] : [key, lease.token, lease.state === 'held' ? 1 : 0]
   }
 
   #send(link: VoterLink): void {
     const { clock, send } = this.#options
-    const changes: LeaseChange[] = []
+    const changes: QuorumLeaseChange[] = []
     for (const key of link.unsent.keys()) if (changes.push(this.#changeOf(key)) === maxChanges) break
     const { session } = link
     const sequence = ++this.#sequence

@@ -5,23 +5,23 @@ import { isRecord } from '../member-data.ts'
  * A change to a session's grants. Token 0 releases the task. `isHeld` marks a term that has already begun:
  * its leader requests one more vote for the token that it has.
  */
-export type LeaseChange = readonly [key: string, token: number, isHeld: 0 | 1]
+export type QuorumLeaseChange = readonly [key: string, token: number, isHeld: 0 | 1]
 
 /** A heartbeat from a lease holder to a voter. It renews all grants of the session. */
-export interface LeaseRequest {
+export interface QuorumLeaseRequest {
   /** Random ID of the sending process. */
   readonly holder: number
   readonly sequence: number
   /** The session that the voter has opened. 0 ends that session, and requests a new one. */
   readonly session: number
-  readonly changes: readonly LeaseChange[]
+  readonly changes: readonly QuorumLeaseChange[]
 }
 
 /** A voter's decision on one change: `busy` may succeed later, `outbid` needs a higher token. */
 export const votes = { granted: 'g', busy: 'b', outbid: 'o' } as const
 
-/** A voter's response to a `LeaseRequest`. */
-export interface LeaseResponse {
+/** A voter's response to a `QuorumLeaseRequest`. */
+export interface QuorumLeaseResponse {
   readonly holder: number
   readonly sequence: number
   /** If this is not the session of the request, it is a new session, and the voter has applied no change. */
@@ -56,10 +56,10 @@ const hasHeader = (value: unknown): value is Readonly<Record<string, unknown>> =
 const isChange = (value: unknown): boolean =>
   Array.isArray(value) && typeof value[0] === 'string' && isCount(value[1])
 
-export const isLeaseRequest = (value: unknown): value is LeaseRequest =>
+export const isQuorumLeaseRequest = (value: unknown): value is QuorumLeaseRequest =>
   hasHeader(value) && Array.isArray(value.changes) && value.changes.every(isChange)
 
-export const isLeaseResponse = (value: unknown): value is LeaseResponse =>
+export const isQuorumLeaseResponse = (value: unknown): value is QuorumLeaseResponse =>
   hasHeader(value) &&
   typeof value.votes === 'string' &&
   typeof value.members === 'string' &&

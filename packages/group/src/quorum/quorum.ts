@@ -1,9 +1,9 @@
 import type { Clock, Logger } from '@carillon/runtime'
 import { sleep } from '@carillon/runtime/unstable'
-import { leaseClock } from '../suspend-aware-clock.ts'
+import { quorumLeaseClock } from '../suspend-aware-clock.ts'
 import type { Frame, Transport } from '../transport.ts'
-import { LeaseHolder } from './quorum-lease-holder.ts'
-import { isLeaseRequest, isLeaseResponse } from './quorum-lease-messages.ts'
+import { QuorumLeaseHolder } from './quorum-lease-holder.ts'
+import { isQuorumLeaseRequest, isQuorumLeaseResponse } from './quorum-lease-messages.ts'
 import { Voter } from './voter.ts'
 import { majorityOf, VoterSets } from './voter-sets.ts'
 
@@ -47,7 +47,7 @@ export interface QuorumOptions {
  * answers requests, even if its own list of voters omits it, so that the list can change in a rolling update.
  */
 export class Quorum {
-  readonly leases: LeaseHolder
+  readonly leases: QuorumLeaseHolder
   readonly leaseMs: number
   readonly voterSets: VoterSets
   readonly #options: QuorumOptions
@@ -66,9 +66,9 @@ export class Quorum {
     this.#voter = new Voter(options)
     const { name, quorum, clock, log } = options
     this.voterSets = new VoterSets(name, quorum, log)
-    this.leases = new LeaseHolder({
+    this.leases = new QuorumLeaseHolder({
       ...options,
-      clock: leaseClock(clock),
+      clock: quorumLeaseClock(clock),
       send: (to, request) => this.#send(to, { lease: request }),
     })
     options.transport.onFrame(frame => this.#receive(frame))
@@ -191,9 +191,9 @@ export class Quorum {
   #receive({ from, lease: request, vote: response }: Frame): boolean {
     if (request === undefined && response === undefined) return false
     if (this.#isClosed) return true
-    if (isLeaseResponse(response)) this.leases.receive(from, response)
+    if (isQuorumLeaseResponse(response)) this.leases.receive(from, response)
     // Two processes must not vote under one name.
-    else if (isLeaseRequest(request) && this.#options.gossip.namesake === undefined) {
+    else if (isQuorumLeaseRequest(request) && this.#options.gossip.namesake === undefined) {
       const vote = this.#voter.receive(from, request)
       if (vote) this.#send(from, { vote })
     }

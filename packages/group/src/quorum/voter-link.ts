@@ -1,11 +1,11 @@
-import { type LeaseChange, memberIdLength } from './quorum-lease-messages.ts'
+import { memberIdLength, type QuorumLeaseChange } from './quorum-lease-messages.ts'
 
 /** A request that awaits its response. */
 export interface PendingRequest {
   readonly sequence: number
   readonly sentAt: number
   readonly session: number
-  readonly changes: readonly LeaseChange[]
+  readonly changes: readonly QuorumLeaseChange[]
 }
 
 /** A lease holder's record of its session with one voter. */
@@ -19,7 +19,7 @@ export class VoterLink {
   validUntil: number = Number.NEGATIVE_INFINITY
   /** The tokens that the voter has granted in this session, by task key. */
   readonly grants: Map<string, number> = new Map()
-  /** `LeaseResponse.soleSince` of each task in `grants`. */
+  /** `QuorumLeaseResponse.soleSince` of each task in `grants`. */
   readonly soleSince: Map<string, number> = new Map()
   /** Tasks whose state the voter has yet to acknowledge, each with the last sequence number before its change. */
   readonly unsent: Map<string, number> = new Map()
@@ -27,7 +27,7 @@ export class VoterLink {
   readonly denied: Set<string> = new Set()
   /** Oldest first. */
   pending: PendingRequest[] = []
-  /** `LeaseResponse.members` of the newest response. */
+  /** `QuorumLeaseResponse.members` of the newest response. */
   members = ''
   isStarting = false
 

@@ -1,7 +1,7 @@
 import type { Logger } from '@carillon/runtime'
-import type { ClaimingPeer } from '../task-claim-index.ts'
-import type { TaskClaims } from '../task-claims.ts'
 import { claimId } from '../election-claims.ts'
+import type { PeerWithTaskClaims } from '../task-claim-index.ts'
+import type { TaskClaims } from '../task-claims.ts'
 
 /** The `quorum` option, with each name replaced by its `claimId`. Without voters, every member votes. */
 interface VoterSet {
@@ -56,7 +56,7 @@ export class VoterSets {
   }
 
   /** @param peers the live peers that have the `quorum` option */
-  update(peers: readonly ClaimingPeer[]): void {
+  update(peers: readonly PeerWithTaskClaims[]): void {
     let members: readonly number[] | undefined
     const named = (set: VoterSet): VoterSet => {
       if (set.voters.length > 0) return set

@@ -1,5 +1,11 @@
 import type { Clock } from '@carillon/runtime'
-import { type LeaseChange, type LeaseRequest, type LeaseResponse, memberId, votes } from './quorum-lease-messages.ts'
+import {
+  memberId,
+  type QuorumLeaseChange,
+  type QuorumLeaseRequest,
+  type QuorumLeaseResponse,
+  votes,
+} from './quorum-lease-messages.ts'
 
 /** Number of tasks whose highest token is kept separately. Beyond it, one token covers all earlier tasks. */
 const maxFloors = 100_000
@@ -22,7 +28,7 @@ interface VoterOptions {
   readonly leaseMs: number
 }
 
-/** The acceptor of the lease protocol. See `LeaseHolder` for the invariants. */
+/** The acceptor of the lease protocol. See `QuorumLeaseHolder` for the invariants. */
 export class Voter {
   readonly #options: VoterOptions
   /** An earlier process may have made grants that last until this time. */
@@ -54,7 +60,7 @@ export class Voter {
   }
 
   /** Returns undefined for a duplicate or reordered request. */
-  receive(from: string, request: LeaseRequest): LeaseResponse | undefined {
+  receive(from: string, request: QuorumLeaseRequest): QuorumLeaseResponse | undefined {
     const { clock, leaseMs } = this.#options
     const { holder, sequence } = request
     const now = clock.now()
@@ -93,7 +99,7 @@ export class Voter {
     }
   }
 
-  #vote(session: Session, [key, token, isHeld]: LeaseChange, now: number): string {
+  #vote(session: Session, [key, token, isHeld]: QuorumLeaseChange, now: number): string {
     if (token === 0) {
       if (session.grants.delete(key)) this.#owners.delete(key)
       return votes.granted

@@ -6,11 +6,11 @@ import {
   RecordingLogger,
   seededRandom,
 } from '@carillon/runtime/testing'
-import { encodeClaims, type TaskClaims } from '../task-claims.ts'
 import type { Group } from '../group.ts'
 import { join } from '../join.ts'
 import type { JoinOptions } from '../join-options.ts'
 import type { Task } from '../task.ts'
+import { encodeTaskClaims, type TaskClaims } from '../task-claims.ts'
 
 const decoder = new TextDecoder()
 
@@ -53,7 +53,7 @@ export class MemoryGroups {
       ...options,
       join: peers,
       label: 'group',
-      meta: encodeClaims(claims),
+      meta: encodeTaskClaims(claims),
     })
     const heard: unknown[] = []
     gossip.on('user:message', payload => heard.push(JSON.parse(decoder.decode(payload))))

@@ -1,14 +1,14 @@
 import { setImmediate } from 'node:timers/promises'
 import { type Clock, silentLogger, TimerQueue } from '@carillon/runtime'
 import { FakeClock, seededRandom } from '@carillon/runtime/testing'
-import type { ClaimingPeer } from '../task-claim-index.ts'
-import { ClaimTable } from '../task-claim-table.ts'
-import { encodeClaims, type TaskClaims } from '../task-claims.ts'
 import { defaultQuorumLeaseMs as leaseMs } from '../election-options.ts'
 import { GossipElections } from '../gossip-elections.ts'
 import { Placement } from '../placement.ts'
 import { Quorum } from '../quorum/quorum.ts'
 import type { Term } from '../task.ts'
+import type { PeerWithTaskClaims } from '../task-claim-index.ts'
+import { TaskClaimTable } from '../task-claim-table.ts'
+import { encodeTaskClaims, type TaskClaims } from '../task-claims.ts'
 import type { Frame } from '../transport.ts'
 
 const tasks = ['sticky', 'plain', 'preferred']
@@ -21,9 +21,9 @@ interface Process {
   readonly name: string
   readonly startedAt: number
   readonly elections: GossipElections
-  readonly view: { peers: readonly ClaimingPeer[]; placement: Placement; changed: () => void }
+  readonly view: { peers: readonly PeerWithTaskClaims[]; placement: Placement; changed: () => void }
   readonly receive: (frame: Frame) => void
-  claims: ClaimTable
+  claims: TaskClaimTable
   wallOffsetMs: number
   /** Whether name resolution has finished. */
   hasJoined: boolean
@@ -285,7 +285,11 @@ export class QuorumSimulation {
       date: () => new Date(epoch + this.#now + process.wallOffsetMs),
       after: (ms, run) => this.#schedule(() => process, Math.max(0, ms) / rate + 0.001, run),
     }
-    const view = { peers: [] as readonly ClaimingPeer[], placement: placementOf([name]), changed: () => {} }
+    const view = {
+      peers: [] as readonly PeerWithTaskClaims[],
+      placement: placementOf([name]),
+      changed: () => {},
+    }
     let receive: (frame: Frame) => void = () => {}
     const shared = {
       name,
@@ -307,7 +311,7 @@ export class QuorumSimulation {
       on: (_: string, listener: () => void) => (view.changed = listener),
       isSettled: () => true,
       publishClaims: (claims: TaskClaims) =>
-        (process.claims = new ClaimTable(encodeClaims(claims), [process.claims])),
+        (process.claims = new TaskClaimTable(encodeTaskClaims(claims), [process.claims])),
     })
     const process: Process = {
       name,
@@ -315,7 +319,7 @@ export class QuorumSimulation {
       elections: new GossipElections({ ...shared, memberList, quorum }),
       view,
       receive,
-      claims: new ClaimTable(encodeClaims(new Map())),
+      claims: new TaskClaimTable(encodeTaskClaims(new Map())),
       wallOffsetMs: previous?.wallOffsetMs ?? 0,
       hasJoined: false,
       isAlive: true,

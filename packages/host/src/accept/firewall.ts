@@ -11,8 +11,8 @@ export interface Connections {
 }
 
 type Hook = 'input' | 'forward'
-/** `unknown`: a rule with an unreadable match may exempt the connections from the rules after it. */
-type Verdict = 'accept' | 'drop' | 'unknown'
+/** What nftables does with a packet. `unknown`: a rule with an unreadable match may exempt the connections from the rules after it. */
+type NftVerdict = 'accept' | 'drop' | 'unknown'
 
 /**
  * Result of testing a rule's condition against new connections.
@@ -152,14 +152,14 @@ function chainsIn(table: string): ReadonlyMap<string, readonly string[]> {
 }
 
 /** The verdict of a chain, including the chains that it jumps to, on new connections. Undefined if no rule decides. */
-function verdictOf(
+function nftVerdictOf(
   chains: ReturnType<typeof chainsIn>,
   name: string,
   connections: Connections,
   hook: Hook,
   /** Whether only some of the connections reach this chain, and whether a rule on the path is meant for them. */
   way: { readonly isPartial: boolean; readonly isNamed: boolean } = { isPartial: false, isNamed: false },
-): Verdict | undefined {
+): NftVerdict | undefined {
   for (const { condition, verdict, target } of (chains.get(name) ?? []).flatMap(rulesIn)) {
     const { matches, isSpecific } = matchRule(condition, connections, hook)
     if (matches === 'none') continue
@@ -169,7 +169,7 @@ function verdictOf(
     const isJump = verdict === 'jump' || verdict === 'goto'
     const isUnreadable = unreadableMatch.test(condition)
     const onward = isUnreadable ? way : { isPartial, isNamed }
-    const found = isJump ? verdictOf(chains, target, connections, hook, onward) : verdict
+    const found = isJump ? nftVerdictOf(chains, target, connections, hook, onward) : verdict
     const exempts = found === 'accept' || verdict === 'return' || verdict === 'goto'
     if (found === 'unknown' || (isUnreadable && exempts)) return 'unknown'
     // An `accept` that may be for another interface or network proves nothing about these connections.
@@ -186,7 +186,7 @@ interface Decision {
   readonly table: string
   readonly text: string
   readonly chain: string
-  readonly verdict: Verdict | undefined
+  readonly verdict: NftVerdict | undefined
 }
 
 /** The tables of Carillon's own rules, in any family: local delivery (one for each speaker), DSR and egress. */
@@ -201,7 +201,7 @@ const decisionsIn = (printed: string, hook: Hook, connections: Connections): rea
       const head = lines.find(line => line.startsWith(`type filter hook ${hook} `))
       if (head === undefined) return []
       const policy = head.includes('policy drop') ? 'drop' : undefined
-      return { table, text, chain, verdict: verdictOf(chains, chain, connections, hook) ?? policy }
+      return { table, text, chain, verdict: nftVerdictOf(chains, chain, connections, hook) ?? policy }
     })
   })
 

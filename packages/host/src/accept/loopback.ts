@@ -31,7 +31,7 @@ export interface LoopbackOptions {
   readonly openInThread?: OpenInThread | undefined
   /** The VIPs that are the source of a route. They are never local routes, because Linux removes such a route only with an address. */
   readonly pinned?: (() => readonly string[]) | undefined
-  /** The VIPs that need a lease. A BGP route never extends their acceptance. */
+  /** The VIPs that need a quorum lease. A BGP route never extends their acceptance. */
   readonly leased?: (() => readonly string[]) | undefined
   /** The stall timeout of the speaker, if it has one. */
   readonly stallTimeoutMs?: number | undefined

@@ -6,7 +6,7 @@ export interface RouteUpdate {
   /** The VIPs that this host begins and ceases to advertise by BGP. */
   readonly added?: readonly string[]
   readonly removed?: readonly string[]
-  /** All VIPs that have a lease. They end with their lease, whatever the routers do. */
+  /** All VIPs that have a quorum lease. They end with their lease, whatever the routers do. */
   readonly leased?: readonly string[]
   readonly retention?: RouteRetention
 }

@@ -4,7 +4,7 @@ import { join } from 'node:path'
 import { MemoryDhcpServer } from '@carillon/dhcp/testing'
 import { FakeClock, MemoryNetwork, RecordingLogger, seededRandom } from '@carillon/runtime/testing'
 import { afterEach, beforeEach, expect, it, vi } from 'vitest'
-import { LeasedAddresses } from './dhcp-addresses.ts'
+import { DhcpAddresses } from './dhcp-addresses.ts'
 
 let folder = ''
 beforeEach(() => {
@@ -39,8 +39,8 @@ async function lab() {
     clock,
     random,
   }
-  const open = async (): Promise<LeasedAddresses> => {
-    const leases = new LeasedAddresses(['dhcp:web', 'dhcp:mail'])
+  const open = async (): Promise<DhcpAddresses> => {
+    const leases = new DhcpAddresses(['dhcp:web', 'dhcp:mail'])
     await leases.open(context)
     return leases
   }

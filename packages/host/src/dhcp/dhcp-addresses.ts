@@ -1,11 +1,11 @@
 import type { LeaseStatus } from '@carillon/core'
-import { leaseStatus } from '@carillon/core/unstable'
+import { dhcpLeaseStatus } from '@carillon/core/unstable'
 import { Lease, type LeasedAddress, type LeaseOptions } from '@carillon/dhcp'
 import type { Clock, Logger, Network } from '@carillon/runtime'
-import { LeaseStore } from './dhcp-lease-store.ts'
+import { DhcpLeaseStore } from './dhcp-lease-store.ts'
 
-/** Options of `LeasedAddresses.open`. */
-export interface LeaseContext {
+/** Options of `DhcpAddresses.open`. */
+export interface DhcpContext {
   readonly node: string
   readonly network: Network
   readonly log: Logger
@@ -18,8 +18,8 @@ export interface LeaseContext {
   readonly random?: () => number
 }
 
-/** Leases VIPs from DHCP servers by name. Hosts that request the same name share its address. */
-export class LeasedAddresses implements AsyncDisposable {
+/** DhcpLeases VIPs from DHCP servers by name. Hosts that request the same name share its address. */
+export class DhcpAddresses implements AsyncDisposable {
   readonly #names: readonly string[]
   readonly #leases = new Map<string, Lease>()
   /** The most recent lease for each name. */
@@ -32,8 +32,8 @@ export class LeasedAddresses implements AsyncDisposable {
   }
 
   /** Starts the DHCP clients. Does not wait for a lease. */
-  async open({ node, ...context }: LeaseContext): Promise<void> {
-    const store = new LeaseStore(node, context.log)
+  async open({ node, ...context }: DhcpContext): Promise<void> {
+    const store = new DhcpLeaseStore(node, context.log)
     this.#last = store.read()
     for (const name of this.#names) {
       const last = this.#last.get(name)
@@ -69,7 +69,7 @@ export class LeasedAddresses implements AsyncDisposable {
   }
 
   status(): readonly LeaseStatus[] {
-    return [...this.#leases].map(([name, lease]) => leaseStatus(name, lease))
+    return [...this.#leases].map(([name, lease]) => dhcpLeaseStatus(name, lease))
   }
 
   async [Symbol.asyncDispose](): Promise<void> {

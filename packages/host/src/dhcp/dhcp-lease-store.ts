@@ -4,7 +4,7 @@ import type { LeasedAddress } from '@carillon/dhcp'
 import { canonicalAddress, type Logger } from '@carillon/runtime'
 import { stateFolder } from '../state-folder.ts'
 
-type Leases = ReadonlyMap<string, LeasedAddress>
+type DhcpLeases = ReadonlyMap<string, LeasedAddress>
 
 const isValid = ({ address, prefixLength, router = '', server, until }: LeasedAddress): boolean =>
   [address, router, server].every(field => typeof field === 'string') &&
@@ -15,7 +15,7 @@ const isValid = ({ address, prefixLength, router = '', server, until }: LeasedAd
   !Number.isNaN(until.getTime())
 
 /** Parses a lease file. Invalid leases are skipped, and a corrupt file has no leases. */
-export function parseLeases(bytes: Uint8Array): Leases {
+export function parseDhcpLeases(bytes: Uint8Array): DhcpLeases {
   try {
     const stored = JSON.parse(Buffer.from(bytes).toString()) as Readonly<Record<string, LeasedAddress>>
     return new Map(
@@ -29,7 +29,7 @@ export function parseLeases(bytes: Uint8Array): Leases {
 }
 
 /** Persists this host's last leases by name, so that it can restart while the DHCP server is down. */
-export class LeaseStore {
+export class DhcpLeaseStore {
   readonly #path: string
   readonly #log: Logger
 
@@ -39,15 +39,15 @@ export class LeaseStore {
   }
 
   /** Returns no leases if the file is missing or corrupt; they are then requested from the server again. */
-  read(): Leases {
+  read(): DhcpLeases {
     try {
-      return parseLeases(readFileSync(this.#path))
+      return parseDhcpLeases(readFileSync(this.#path))
     } catch {
       return new Map()
     }
   }
 
-  write(leases: Leases): void {
+  write(leases: DhcpLeases): void {
     try {
       mkdirSync(stateFolder(), { recursive: true })
       writeFileSync(this.#path, `${JSON.stringify(Object.fromEntries(leases))}\n`)

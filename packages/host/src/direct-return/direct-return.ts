@@ -102,9 +102,9 @@ export class DirectReturn implements Disposable {
   #hasScanned = false
   /** The kernel has rules that take the claims of the peers into account. */
   #isReady = false
-  /** See `NodeClaims.pods`. */
+  /** See `NodeBucketClaims.pods`. */
   #loadedPods: ReadonlyMap<string, string> = new Map()
-  /** `OwnClaims.changes` as of the last update. */
+  /** `OwnBucketClaims.changes` as of the last update. */
   #tableChanges = 0
   #closed = false
 

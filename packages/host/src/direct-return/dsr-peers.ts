@@ -2,8 +2,8 @@ import { decodeNodeMetadata } from '@carillon/model'
 import { protocolVersions } from '@carillon/model/unstable'
 import type { Clock, Membership } from '@carillon/runtime'
 import { sleep } from '@carillon/runtime/unstable'
-import { ClaimExchange, type NodeClaims } from './buckets/bucket-claim-exchange.ts'
-import type { Claims } from './buckets/detours.ts'
+import { BucketClaimExchange, type NodeBucketClaims } from './buckets/bucket-claim-exchange.ts'
+import type { BucketClaims } from './buckets/detours.ts'
 
 /**
  * How a node finds the node that has an unknown connection.
@@ -72,7 +72,7 @@ export class DsrPeers implements Disposable {
   /** Set before the first `update` if this node had the rules of a version without claims. Absent peers may then have them too. */
   isUpgrade = false
   readonly #options: DsrPeersOptions
-  readonly #exchange: ClaimExchange | undefined
+  readonly #exchange: BucketClaimExchange | undefined
   /** The running speakers with DSR, and whether each exchanges claims. */
   #running: ReadonlyMap<string, boolean> = new Map()
   readonly #absent = new Map<string, AbsentPeer>()
@@ -91,7 +91,7 @@ export class DsrPeers implements Disposable {
     this.#options = options
     const { node, clock, membership, changed } = options
     if (!membership) return
-    this.#exchange = new ClaimExchange({ node, clock, membership, changed })
+    this.#exchange = new BucketClaimExchange({ node, clock, membership, changed })
     const resync = (silentMs: number): void => {
       if (!this.#isStarted || this.#closed) return
       this.#exchange?.resync()
@@ -152,7 +152,7 @@ export class DsrPeers implements Disposable {
     return [...this.#running.keys()].some(name => !speakers.has(name))
   }
 
-  publish(own: NodeClaims): void {
+  publish(own: NodeBucketClaims): void {
     this.#exchange?.publish(own)
   }
 
@@ -216,7 +216,7 @@ export class DsrPeers implements Disposable {
     return this.#isReady(name) && this.#isReachable(name) ? 'yes' : 'no'
   }
 
-  /** The Pods that the rules of a peer use for a port, as in `NodeClaims.pods`. Undefined if the peer does not publish them. */
+  /** The Pods that the rules of a peer use for a port, as in `NodeBucketClaims.pods`. Undefined if the peer does not publish them. */
   podsOf(name: string, port: string): string | undefined {
     const pods = this.#exchange?.peers.get(name)?.pods
     return pods && (pods.get(port) ?? '')
@@ -232,7 +232,7 @@ export class DsrPeers implements Disposable {
   }
 
   /** The claims of all peers for a port. The result keeps its identity until a claim changes. */
-  claimsOf(port: string): Claims | undefined {
+  claimsOf(port: string): BucketClaims | undefined {
     return this.#exchange?.claimsOf(port)
   }
 

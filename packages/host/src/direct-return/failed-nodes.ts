@@ -1,5 +1,5 @@
 import type { BucketTable } from './buckets/bucket-table.ts'
-import { type Claims, foreignClaims } from './buckets/detours.ts'
+import { type BucketClaims, unownedBucketClaims } from './buckets/detours.ts'
 import type { PortRouting, VipRouting } from './rules/vip-rules.ts'
 
 type PortTable = Omit<PortRouting, 'detours'>
@@ -50,10 +50,15 @@ export function withoutFailedNodes(
  * Removes the claims of the `failed` nodes from the buckets in which the chosen node is the end of the detour, and copies the packet
  * to them. Other buckets keep these claims: their last node may not send copies, and would reset a connection of a skipped node.
  */
-export function withoutCopiedClaims(table: BucketTable, claims: Claims, failed: readonly string[]): Claims {
+export function withoutCopiedClaims(
+  table: BucketTable,
+  claims: BucketClaims,
+  failed: readonly string[],
+): BucketClaims {
   if (failed.length === 0) return claims
   let contested = 0n
-  for (const [node, buckets] of foreignClaims(table, claims)) if (!failed.includes(node)) contested |= buckets
+  for (const [node, buckets] of unownedBucketClaims(table, claims))
+    if (!failed.includes(node)) contested |= buckets
   return new Map(
     [...claims].map(([node, buckets]) => [node, failed.includes(node) ? buckets & contested : buckets]),
   )

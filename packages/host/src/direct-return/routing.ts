@@ -3,7 +3,7 @@ import { sameList, sameMap } from '@carillon/runtime/unstable'
 import { type TargetEndpoint, withoutFailed } from '../accept/targets.ts'
 import type { Buckets } from './buckets/bucket.ts'
 import { type BucketTable, BucketTables } from './buckets/bucket-table.ts'
-import { OwnClaims } from './buckets/own-bucket-claims.ts'
+import { OwnBucketClaims } from './buckets/own-bucket-claims.ts'
 import type { DsrPeers } from './dsr-peers.ts'
 import { type DsrPort, type DsrService, podIdOf } from './dsr-services.ts'
 import { withoutCopiedClaims, withoutFailedNodes } from './failed-nodes.ts'
@@ -79,7 +79,7 @@ function groupByNode(endpoints: readonly TargetEndpoint[]): ReadonlyMap<string, 
  * so that a change to one Service costs little more than a pass over the list of ports.
  */
 export class Routing {
-  readonly claims: OwnClaims
+  readonly claims: OwnBucketClaims
   readonly #tables = new BucketTables()
   readonly #detours = new DetourSlots()
   #input: RoutingInput | undefined
@@ -91,7 +91,7 @@ export class Routing {
   readonly #sources = new WeakMap<VipRules, Pick<CachedRules, 'routing' | 'mesh'>>()
 
   constructor(clock: Clock) {
-    this.claims = new OwnClaims(clock)
+    this.claims = new OwnBucketClaims(clock)
   }
 
   /** Assigns the buckets of each port to nodes, and updates this node's claims. */
@@ -142,7 +142,7 @@ export class Routing {
     return this.#ports.get(port.key)?.table !== undefined
   }
 
-  /** See `NodeClaims.pods`. Call it once the result of `rules` is in the kernel. */
+  /** See `NodeBucketClaims.pods`. Call it once the result of `rules` is in the kernel. */
   loadedPods(): ReadonlyMap<string, string> {
     const byPort = new Map<string, string>()
     for (const { routing } of this.#rules.values())

@@ -8,7 +8,7 @@ const silenceMs = 5000
  * Adapts a check with the default timing to a leased VIP, whose failover resets every session. An answer decides at once. Silence
  * fails the check only after seconds, or after the usual timeout if the check of another host passes.
  */
-export function leasedCheck(check: Check, clock: Clock, passesElsewhere: () => boolean): Check {
+export function leasedVipCheck(check: Check, clock: Clock, passesElsewhere: () => boolean): Check {
   const ask = (usualMs: number): Promise<string | undefined> =>
     new Promise((resolve, reject) => {
       const poll = (): void => {

@@ -21,7 +21,7 @@ import { EventEmitter } from 'eventemitter3'
 import { expect, it } from 'vitest'
 import { DhcpAddresses } from '../controller/dhcp-addresses.ts'
 import { readLeases } from '../source/dhcp-lease-reports.ts'
-import { ServiceLeases } from './service-dhcp-leases.ts'
+import { ServiceDhcpLeases } from './service-dhcp-leases.ts'
 
 const second = 1000
 const minute = 60 * second
@@ -42,7 +42,7 @@ const pool = {
 
 /** A speaker's connection to the API server. */
 interface Speaker {
-  readonly leases: ServiceLeases
+  readonly leases: ServiceDhcpLeases
   readonly events: EventEmitter<SourceEvents>
   seen: Snapshot
 }
@@ -123,7 +123,7 @@ class Cluster {
     const speaker: Speaker = {
       events,
       seen: this.#snapshot(),
-      leases: new ServiceLeases({
+      leases: new ServiceDhcpLeases({
         node,
         source: { events, current: () => speaker.seen },
         network,

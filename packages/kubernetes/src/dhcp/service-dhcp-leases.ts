@@ -1,5 +1,5 @@
 import type { LeaseStatus, Source } from '@carillon/core'
-import { leaseStatus, mayBeNodeMac } from '@carillon/core/unstable'
+import { dhcpLeaseStatus, mayBeNodeMac } from '@carillon/core/unstable'
 import { Lease } from '@carillon/dhcp'
 import type { IPAddressPool, ReportedLease, Service } from '@carillon/model'
 import { addressesFromAnnotation, poolOf } from '@carillon/model/unstable'
@@ -7,10 +7,10 @@ import type { Clock, Family, Link, Logger, Network } from '@carillon/runtime'
 import { familyOf, tryParseAddress } from '@carillon/runtime'
 import { definedFields, localAddressFor } from '@carillon/runtime/unstable'
 import { currentLeases, leaseNames, leaseText } from '../source/dhcp-lease-reports.ts'
-import { isInPool, type LeaseRequest, wantedAddress } from './wanted-address.ts'
+import { type DhcpLeaseRequest, isInPool, wantedAddress } from './wanted-address.ts'
 
-/** Options of `ServiceLeases`. */
-export interface ServiceLeasesOptions {
+/** Options of `ServiceDhcpLeases`. */
+export interface ServiceDhcpLeasesOptions {
   readonly node: string
   readonly source: Pick<Source, 'current' | 'events'>
   readonly network: Network
@@ -27,7 +27,7 @@ export interface ServiceLeasesOptions {
 }
 
 /** A lease of this node. */
-interface HeldLease {
+interface HeldDhcpLease {
   readonly lease: Lease
   /** When the lease was granted, or when this node found that it has none. */
   from: Date
@@ -75,9 +75,9 @@ function linkOf({ spec }: IPAddressPool, family: Family, links: readonly Link[])
  * each speaker starts a DHCP client after a random delay, and closes it again when another speaker's report
  * wins.
  */
-export class ServiceLeases implements AsyncDisposable {
-  readonly #options: ServiceLeasesOptions
-  readonly #held = new Map<string, HeldLease>()
+export class ServiceDhcpLeases implements AsyncDisposable {
+  readonly #options: ServiceDhcpLeasesOptions
+  readonly #held = new Map<string, HeldDhcpLease>()
   /** Names of the leases that are being opened. */
   readonly #opening = new Set<string>()
   /** For each lease that no other speaker renews, when this speaker starts (or started) requesting it. */
@@ -87,7 +87,7 @@ export class ServiceLeases implements AsyncDisposable {
   #cancel: () => void = () => {}
   #isClosed = false
 
-  constructor(options: ServiceLeasesOptions) {
+  constructor(options: ServiceDhcpLeasesOptions) {
     this.#options = options
   }
 
@@ -98,7 +98,7 @@ export class ServiceLeases implements AsyncDisposable {
   }
 
   status(): readonly LeaseStatus[] {
-    return [...this.#held].map(([name, { lease }]) => leaseStatus(name, lease))
+    return [...this.#held].map(([name, { lease }]) => dhcpLeaseStatus(name, lease))
   }
 
   readonly #reconcile = (): void => {
@@ -135,10 +135,10 @@ export class ServiceLeases implements AsyncDisposable {
   }
 
   /** The leases that Services need, by lease name. */
-  #wanted(): ReadonlyMap<string, LeaseRequest> {
+  #wanted(): ReadonlyMap<string, DhcpLeaseRequest> {
     const { pools, services } = this.#options.source.current()
     const ours = new Map(pools.filter(fromDhcp).map(pool => [pool.metadata.name, pool]))
-    const wanted = new Map<string, LeaseRequest>()
+    const wanted = new Map<string, DhcpLeaseRequest>()
     if (ours.size === 0) return wanted
     for (const service of services) {
       const pool = ours.get(poolOf(service) ?? '')
@@ -210,7 +210,7 @@ export class ServiceLeases implements AsyncDisposable {
     return isInStatus && mayBeNodeMac(mac, others, localAddressFor(address, links())?.link, network)
   }
 
-  async #open(name: string, wanted: LeaseRequest): Promise<void> {
+  async #open(name: string, wanted: DhcpLeaseRequest): Promise<void> {
     if (this.#opening.has(name)) return
     this.#opening.add(name)
     const { source, network, clock, random, log, links } = this.#options
@@ -242,7 +242,7 @@ export class ServiceLeases implements AsyncDisposable {
         }),
       })
       if (this.#isClosed || !this.#startTimes.has(name)) return await lease.close()
-      const held: HeldLease = { lease, from: clock.date(), until: undefined }
+      const held: HeldDhcpLease = { lease, from: clock.date(), until: undefined }
       this.#held.set(name, held)
       lease.events.on('lease:changed', () => this.#changed(name, held))
       lease.events.on('lease:failing', () => this.#failing(name, held))
@@ -259,7 +259,7 @@ export class ServiceLeases implements AsyncDisposable {
     this.#held.delete(name)
   }
 
-  #changed(name: string, held: HeldLease): void {
+  #changed(name: string, held: HeldDhcpLease): void {
     const { clock, node } = this.#options
     const { current } = held.lease
     const now = clock.date()
@@ -270,7 +270,7 @@ export class ServiceLeases implements AsyncDisposable {
     this.#reconcile()
   }
 
-  #failing(name: string, held: HeldLease): void {
+  #failing(name: string, held: HeldDhcpLease): void {
     const { current } = held.lease
     if (!current) {
       this.#changed(name, held)

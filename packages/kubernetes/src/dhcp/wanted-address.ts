@@ -12,7 +12,7 @@ import { canonicalAddress, type Family, familyOf, formatAddress, parseAddress } 
 import { hashOf } from '@carillon/runtime/unstable'
 
 /** A lease that a Service needs. */
-export interface LeaseRequest {
+export interface DhcpLeaseRequest {
   /** One of the Services that share the address. */
   readonly service: Service
   readonly pool: IPAddressPool
@@ -45,7 +45,7 @@ export function isInPool(address: string, pool: IPAddressPool): boolean {
  */
 export function wantedAddress(
   name: string,
-  { service, pool, family, place }: LeaseRequest,
+  { service, pool, family, place }: DhcpLeaseRequest,
   taken: ReadonlySet<string>,
 ): string | undefined {
   const { metadata, spec, status } = service

@@ -1,12 +1,16 @@
 import { randomUUID } from 'node:crypto'
 import type { CarillonError, Logger } from '@carillon/runtime'
 import { Debounce } from '@carillon/runtime/unstable'
-import { ClaimLease, type ClaimLeaseOptions, claimLeaseName } from './failover-claim-lease.ts'
-import { type Claim, nodesOf } from './failover-claims.ts'
+import {
+  FailoverClaimLease,
+  type FailoverClaimLeaseOptions,
+  failoverClaimLeaseName,
+} from './failover-claim-lease.ts'
+import { type FailoverClaim, nodesOf } from './failover-claims.ts'
 import { type HostLiveness, isPrimarySide, responsiveNodes } from './host-liveness.ts'
 
 /** Options of an `Arbiter`. It calls `changed` whenever `reconcile` is due. */
-export interface ArbiterOptions extends ClaimLeaseOptions {
+export interface ArbiterOptions extends FailoverClaimLeaseOptions {
   readonly hosts: HostLiveness
   readonly log: Logger
 }
@@ -45,7 +49,7 @@ const sameNames = (a: readonly string[], b: readonly string[]): boolean => a.joi
  */
 export class Arbiter {
   readonly #options: ArbiterOptions
-  readonly #lease: ClaimLease
+  readonly #lease: FailoverClaimLease
   readonly #wake: Debounce
   readonly #holder: string = randomUUID()
   #serial = 0
@@ -63,11 +67,11 @@ export class Arbiter {
 
   constructor(options: ArbiterOptions) {
     this.#options = options
-    this.#lease = new ClaimLease(options)
+    this.#lease = new FailoverClaimLease(options)
     this.#wake = new Debounce(options.clock, options.changed)
   }
 
-  /** See `ClaimRecord.epoch`. */
+  /** See `FailoverClaimRecord.epoch`. */
   get epoch(): string {
     return this.#lease.record.epoch
   }
@@ -120,7 +124,7 @@ export class Arbiter {
     }
     const mayClaim = demand.hasWork && !this.#isContradicted()
     const own = this.#nextClaim(mayClaim, demand.unsettled)
-    const before = this.#foreignClaims()
+    const before = this.#unownedBucketClaims()
     const foreign = this.#resolveDisputes(before)
     const renewInMs = this.#claimedAt + permitMs / 2 - this.#options.clock.now()
     const isRenewalDue = mayClaim && renewInMs <= 0
@@ -134,33 +138,33 @@ export class Arbiter {
     return this.#lease.isForbidden || this.#isWriteForbidden
   }
 
-  #ownClaim(): Claim | undefined {
+  #ownClaim(): FailoverClaim | undefined {
     return this.#lease.record.claims.find(({ holder }) => holder === this.#holder)
   }
 
-  #foreignClaims(): readonly Claim[] {
+  #unownedBucketClaims(): readonly FailoverClaim[] {
     return this.#lease.record.claims.filter(({ holder }) => holder !== this.#holder)
   }
 
   #isContradicted(): boolean {
     const isResponsive = responsiveNodes(this.#options.hosts)
-    return this.#foreignClaims().some(({ down }) => down.some(isResponsive))
+    return this.#unownedBucketClaims().some(({ down }) => down.some(isResponsive))
   }
 
-  #nextClaim(mayClaim: boolean, unsettled: ReadonlySet<string>): Claim {
+  #nextClaim(mayClaim: boolean, unsettled: ReadonlySet<string>): FailoverClaim {
     const held = this.#ownClaim()?.down ?? []
     const down = [...this.#options.hosts.dead()].filter(node => mayClaim || held.includes(node)).toSorted()
     const recovering = [...unsettled].filter(node => !down.includes(node)).toSorted()
     return { holder: this.#holder, serial: this.#serial + 1, down, recovering, challenged: false }
   }
 
-  #differsFromRecord(next: Claim): boolean {
+  #differsFromRecord(next: FailoverClaim): boolean {
     const { down = [], recovering = [], challenged = false } = this.#ownClaim() ?? {}
     return challenged || !sameNames(down, next.down) || !sameNames(recovering, next.recovering)
   }
 
   /** Returns the claims with due challenges and removals. A claim is disputed if it has a node that is not silent here. */
-  #resolveDisputes(claims: readonly Claim[]): readonly Claim[] {
+  #resolveDisputes(claims: readonly FailoverClaim[]): readonly FailoverClaim[] {
     const { hosts, clock, requests } = this.#options
     const silent = hosts.silent()
     const before = this.#disputedSince
@@ -179,7 +183,7 @@ export class Arbiter {
     })
   }
 
-  async #write(claims: readonly Claim[]): Promise<void> {
+  async #write(claims: readonly FailoverClaim[]): Promise<void> {
     this.#serial++
     try {
       const isWritten = await this.#lease.write(claims, `${this.#holder}/${this.#serial}`)
@@ -207,7 +211,7 @@ export class Arbiter {
   #logWarning(): void {
     const warning = this.#warning()
     if (warning !== undefined && warning !== this.#loggedWarning)
-      this.#options.log.warn({ lease: claimLeaseName }, warning)
+      this.#options.log.warn({ lease: failoverClaimLeaseName }, warning)
     this.#loggedWarning = warning
   }
 

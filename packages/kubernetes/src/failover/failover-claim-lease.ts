@@ -4,14 +4,19 @@ import { Informer } from '../source/informer.ts'
 import { ObjectList } from '../source/object-list.ts'
 import { reflectorDefaults } from '../source/reflector-state.ts'
 import { asNewAs } from '../writers/resource-version.ts'
-import { type Claim, type ClaimRecord, readRecord, withClaims } from './failover-claims.ts'
+import {
+  type FailoverClaim,
+  type FailoverClaimRecord,
+  readRecord,
+  withFailoverClaims,
+} from './failover-claims.ts'
 import type { HedgedRequests } from './hedged-requests.ts'
 
 /** Name of the Lease in which the controllers record their claims. */
-export const claimLeaseName = 'carillon-pod-failover'
+export const failoverClaimLeaseName = 'carillon-pod-failover'
 
-/** Options of a `ClaimLease`. */
-export interface ClaimLeaseOptions {
+/** Options of a `FailoverClaimLease`. */
+export interface FailoverClaimLeaseOptions {
   readonly client: Client
   readonly requests: HedgedRequests
   readonly namespace: string
@@ -25,23 +30,23 @@ const codeOf = (error: unknown): string => (error as CarillonError).code
 const versionOf = (lease: KubeObject | undefined): string => lease?.metadata.resourceVersion ?? ''
 
 /** Watches the Pod failover Lease, so that a conditional write needs no read before it. */
-export class ClaimLease {
-  readonly #options: ClaimLeaseOptions
+export class FailoverClaimLease {
+  readonly #options: FailoverClaimLeaseOptions
   readonly #watched = new ObjectList()
   readonly #informer: Informer
   /** The newest version that the watch or a response has shown. */
   #lease: KubeObject | undefined
-  #record: ClaimRecord = readRecord(undefined)
+  #record: FailoverClaimRecord = readRecord(undefined)
   #isForbidden = false
 
-  constructor(options: ClaimLeaseOptions) {
+  constructor(options: FailoverClaimLeaseOptions) {
     const { client, clock, namespace, random } = options
     this.#options = options
     this.#informer = new Informer({
       kind: { type: resourceTypes.leases },
       client,
       clock,
-      selection: { namespace, fieldSelector: `metadata.name=${claimLeaseName}` },
+      selection: { namespace, fieldSelector: `metadata.name=${failoverClaimLeaseName}` },
       store: this.#watched,
       config: { ...reflectorDefaults, whenMissing: 'wait', whenForbidden: 'wait', random, paged: true },
       listener: {
@@ -58,7 +63,7 @@ export class ClaimLease {
     })
   }
 
-  get record(): ClaimRecord {
+  get record(): FailoverClaimRecord {
     return this.#record
   }
 
@@ -81,11 +86,11 @@ export class ClaimLease {
   }
 
   /** Replaces the claims, provided that `record` is current. Otherwise reads the Lease and resolves to false. */
-  async write(claims: readonly Claim[], nextEpoch: string): Promise<boolean> {
+  async write(claims: readonly FailoverClaim[], nextEpoch: string): Promise<boolean> {
     const { client, requests, namespace } = this.#options
-    const name = { namespace, name: claimLeaseName }
+    const name = { namespace, name: failoverClaimLeaseName }
     const exists = this.#lease !== undefined
-    const next = withClaims(this.#lease ?? { metadata: name }, claims, nextEpoch)
+    const next = withFailoverClaims(this.#lease ?? { metadata: name }, claims, nextEpoch)
     try {
       const written = await requests.call(signal =>
         exists
@@ -108,7 +113,9 @@ export class ClaimLease {
     const { client, requests, namespace } = this.#options
     const before = this.#lease
     const lease = await requests
-      .call(signal => client.get(resourceTypes.leases, { namespace, name: claimLeaseName }, { signal }))
+      .call(signal =>
+        client.get(resourceTypes.leases, { namespace, name: failoverClaimLeaseName }, { signal }),
+      )
       .catch((error: unknown) => {
         if (codeOf(error) !== 'API_NOT_FOUND') throw error
         return undefined

@@ -2,7 +2,7 @@ import type { KubeObject } from '../client/index.ts'
 import { isFields } from '../fields.ts'
 
 /** The nodes on which one controller may have marked Pods. */
-export interface Claim {
+export interface FailoverClaim {
   /** Identifies the controller's process. */
   readonly holder: string
   /** Increases with each write of the holder. */
@@ -16,8 +16,8 @@ export interface Claim {
 }
 
 /** The content of the Pod failover Lease. */
-export interface ClaimRecord {
-  readonly claims: readonly Claim[]
+export interface FailoverClaimRecord {
+  readonly claims: readonly FailoverClaim[]
   /** Changes whenever a node leaves a claim. From then on, only the EndpointSlices show that node's marks. */
   readonly epoch: string
 }
@@ -25,12 +25,12 @@ export interface ClaimRecord {
 const annotation = 'carillon.io/pod-failover'
 
 /** All nodes of a claim. */
-export const nodesOf = ({ down, recovering }: Claim): readonly string[] => [...down, ...recovering]
+export const nodesOf = ({ down, recovering }: FailoverClaim): readonly string[] => [...down, ...recovering]
 
 const isNames = (value: unknown): boolean =>
   Array.isArray(value) && value.every(name => typeof name === 'string')
 
-const isClaim = (value: unknown): value is Claim =>
+const isClaim = (value: unknown): value is FailoverClaim =>
   isFields(value) &&
   typeof value.holder === 'string' &&
   typeof value.serial === 'number' &&
@@ -38,7 +38,7 @@ const isClaim = (value: unknown): value is Claim =>
   isNames(value.recovering)
 
 /** Reads the record of a Lease. A missing or invalid record is empty, so the next write repairs it. */
-export function readRecord(lease: KubeObject | undefined): ClaimRecord {
+export function readRecord(lease: KubeObject | undefined): FailoverClaimRecord {
   try {
     const { claims, epoch } = JSON.parse(lease?.metadata.annotations?.[annotation] ?? '')
     return { claims: claims.filter(isClaim), epoch: String(epoch) }
@@ -48,14 +48,21 @@ export function readRecord(lease: KubeObject | undefined): ClaimRecord {
 }
 
 /** Returns the Lease with these claims, and with `nextEpoch` if they release a node. */
-export function withClaims(lease: KubeObject, claims: readonly Claim[], nextEpoch: string): KubeObject {
+export function withFailoverClaims(
+  lease: KubeObject,
+  claims: readonly FailoverClaim[],
+  nextEpoch: string,
+): KubeObject {
   const before = readRecord(lease)
-  const isKept = (claim: Claim): boolean => {
+  const isKept = (claim: FailoverClaim): boolean => {
     const after = claims.find(({ holder }) => holder === claim.holder)
     const kept = new Set(after ? nodesOf(after) : [])
     return nodesOf(claim).every(node => kept.has(node))
   }
-  const record: ClaimRecord = { claims, epoch: before.claims.every(isKept) ? before.epoch : nextEpoch }
+  const record: FailoverClaimRecord = {
+    claims,
+    epoch: before.claims.every(isKept) ? before.epoch : nextEpoch,
+  }
   const annotations = { ...lease.metadata.annotations, [annotation]: JSON.stringify(record) }
   return { ...lease, metadata: { ...lease.metadata, annotations } }
 }

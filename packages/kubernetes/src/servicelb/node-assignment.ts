@@ -1,7 +1,7 @@
 import type { Assignment, Node } from '@carillon/model'
 import { listed } from '@carillon/runtime/unstable'
 import type { NodeRequest } from './node-request.ts'
-import type { PortClaims, TakenPort } from './port-reservations.ts'
+import type { PortReservations, TakenPort } from './port-reservations.ts'
 import { familiesOf, publishedAddresses } from './published-addresses.ts'
 
 const rangesAnnotation = 'service.beta.kubernetes.io/load-balancer-source-ranges'
@@ -27,13 +27,13 @@ export interface Granted {
 }
 
 /** Grants a Service each candidate node on which its ports are free. */
-export function grant(request: NodeRequest, claims: PortClaims): Granted {
+export function grant(request: NodeRequest, reservations: PortReservations): Granted {
   const { service, isSingle, reason } = request
   const taken = new Map(request.taken)
   const free: Node[] = []
   for (const node of request.nodes) {
     const { name } = node.metadata
-    const port = claims.claim(service, name)
+    const port = reservations.reserve(service, name)
     if (port) taken.set(name, port)
     else free.push(node)
     if (isSingle && free.length > 0) {

@@ -13,8 +13,8 @@ import { HostPorts } from './host-ports.ts'
 import { servedByK3s } from './k3s-daemon-sets.ts'
 import { type Granted, grant } from './node-assignment.ts'
 import { withNodeProxyClass } from './node-proxy.ts'
-import { type Claimant, type NodeRequest, NodeRequests, PublishedNodes } from './node-request.ts'
-import { PortClaims } from './port-reservations.ts'
+import { type NodeRequest, NodeRequests, PublishedNodes, type ServiceCandidates } from './node-request.ts'
+import { PortReservations } from './port-reservations.ts'
 
 /** The addresses of all Services after an update. */
 export interface NodeBalance {
@@ -65,7 +65,7 @@ const refused = (message: string): Granted => ({
 })
 
 /** Oldest Service first: the older Service wins a port conflict. */
-const byAge = ({ service: a }: Claimant, { service: b }: Claimant): number =>
+const byAge = ({ service: a }: ServiceCandidates, { service: b }: ServiceCandidates): number =>
   compareText(a.metadata.creationTimestamp ?? '', b.metadata.creationTimestamp ?? '') ||
   compareText(serviceKey(a), serviceKey(b))
 
@@ -112,7 +112,7 @@ export class NodeBalancer {
     const published = new PublishedNodes(nodes)
     const requests: NodeRequest[] = []
     /** Services whose node IPs are published by another load balancer or another ServiceLB instance. */
-    const others: Claimant[] = []
+    const others: ServiceCandidates[] = []
     const deferredToK3s: Service[] = []
     const ended = new Map<Service, Reason>()
     for (const service of services) {
@@ -129,16 +129,16 @@ export class NodeBalancer {
       if (isOurs && isDeferred) deferredToK3s.push(service)
     }
     requests.sort(byAge)
-    const claims = new PortClaims()
+    const reservations = new PortReservations()
     // A Service keeps the ports that it already publishes, even against an older Service.
     const holders = requests.map(({ service, nodes: own, published: publishedNodes, isSingle }) => ({
       service,
       nodes: (isSingle ? own.slice(0, 1) : own).filter(node => publishedNodes.has(node)),
     }))
     for (const { service, nodes: own } of others.length > 0 ? [...holders, ...others].sort(byAge) : holders)
-      for (const { metadata } of own) claims.claim(service, metadata.name)
+      for (const { metadata } of own) reservations.reserve(service, metadata.name)
     for (const { service, preferred } of requests)
-      for (const { metadata } of preferred) claims.claim(service, metadata.name)
+      for (const { metadata } of preferred) reservations.reserve(service, metadata.name)
     const before = this.#services
     const after = new Map<string, Assignment>()
     const changed: string[] = []
@@ -146,7 +146,7 @@ export class NodeBalancer {
     for (const request of requests)
       granted.set(
         serviceKey(request.service),
-        refusal === undefined ? grant(request, claims) : refused(refusal),
+        refusal === undefined ? grant(request, reservations) : refused(refusal),
       )
     for (const service of deferredToK3s)
       granted.set(serviceKey(service), { nodes: [], assignment: leftToK3s })

@@ -6,13 +6,13 @@ import type { TakenPort } from './port-reservations.ts'
 import { addressesOf } from './published-addresses.ts'
 
 /** A Service and its candidate nodes. */
-export interface Claimant {
+export interface ServiceCandidates {
   readonly service: Service
   readonly nodes: readonly Node[]
 }
 
 /** The candidate nodes of a Service, before port conflicts with other Services are resolved. */
-export interface NodeRequest extends Claimant {
+export interface NodeRequest extends ServiceCandidates {
   /** Candidates on which this Service has priority over other Services for its ports. */
   readonly preferred: readonly Node[]
   /** Nodes whose IPs are in the Service's status. */

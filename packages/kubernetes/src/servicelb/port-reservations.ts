@@ -19,12 +19,12 @@ export interface TakenPort {
 }
 
 /** Tracks which Service holds each port on each node. */
-export class PortClaims {
+export class PortReservations {
   /** By port and node. */
   readonly #holders = new Map<string, Map<string, Service>>()
 
-  /** Claims all ports of a Service on a node, or none. On a conflict, returns the first port that another Service holds. */
-  claim(service: Service, node: string): TakenPort | undefined {
+  /** Reserves all ports of a Service on a node, or none. On a conflict, returns the first port that another Service holds. */
+  reserve(service: Service, node: string): TakenPort | undefined {
     const wanted = portsOf(service)
     for (const port of wanted) {
       const holder = this.#holders.get(port)?.get(node)

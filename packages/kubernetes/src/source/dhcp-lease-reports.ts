@@ -4,7 +4,7 @@ import { canonicalAddress, type Family } from '@carillon/runtime'
 import { digest } from '../writers/labels.ts'
 
 /** The ConfigurationState condition in which a speaker reports its DHCP leases for Services. */
-export const leasesCondition = 'carillon.io/LeasedAddresses'
+export const dhcpLeasesCondition = 'carillon.io/LeasedAddresses'
 
 /** Addresses leased for Services, by the name of the lease. */
 export type Leases = ReadonlyMap<string, ReportedLease>

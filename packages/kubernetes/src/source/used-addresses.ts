@@ -1,7 +1,7 @@
 import type { Node, ReportedLease, UsedAddresses } from '@carillon/model'
 import { familyOf, formatAddress, maskAddress, tryParseAddress } from '@carillon/runtime'
 import type { KubeObject } from '../client/index.ts'
-import { leasesCondition, readLeases } from './dhcp-lease-reports.ts'
+import { dhcpLeasesCondition, readLeases } from './dhcp-lease-reports.ts'
 import { ObjectList } from './object-list.ts'
 import { prefixesCondition, type ReportedPrefixes, reportedPrefixes } from './reported-prefixes.ts'
 
@@ -30,7 +30,7 @@ function reportOf({ metadata, status }: KubeObject): Report | undefined {
   const messageOf = (name: string): string | undefined =>
     conditions.find(({ type }) => type === name)?.message
   const [addresses, prefixes] = [messageOf(usedAddressesCondition), messageOf(prefixesCondition)]
-  const leases = messageOf(leasesCondition)
+  const leases = messageOf(dhcpLeasesCondition)
   const { name = '', namespace = '' } = metadata
   return addresses === undefined || !name.startsWith(prefix)
     ? undefined
@@ -83,7 +83,7 @@ export class AddressReports extends ObjectList {
   #reports: readonly KubeObject[] | undefined
   #used: UsedAddresses = new Map()
   #prefixes: ReportedPrefixes | undefined
-  #leaseReports: readonly KubeObject[] | undefined
+  #dhcpLeaseReports: readonly KubeObject[] | undefined
   #leases: readonly ReportedLease[] = []
 
   constructor() {
@@ -101,11 +101,11 @@ export class AddressReports extends ObjectList {
   /** The DHCP leases for Services; the same array while nothing has changed. */
   leases(): readonly ReportedLease[] {
     const reports = this.items() as readonly Report[]
-    if (reports !== this.#leaseReports) {
+    if (reports !== this.#dhcpLeaseReports) {
       const leases = reports.flatMap(report => readLeases(nodeOf(report), report.leases ?? ''))
       if (leases.length + this.#leases.length > 0) this.#leases = leases
     }
-    this.#leaseReports = reports
+    this.#dhcpLeaseReports = reports
     return this.#leases
   }
 

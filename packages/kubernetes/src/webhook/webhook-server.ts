@@ -284,25 +284,25 @@ export class WebhookServer implements AsyncDisposable {
     const { namespace, source } = this.#options
     const { uid, change, user } = readAdmissionReview(text, kind)
     const snapshot = (await this.#latest?.read()) ?? source.current()
-    const verdict = change
+    const admission = change
       ? validateChange(change, snapshot, namespace)
       : { allowed: true, problems: [], warnings: [] }
-    if (!verdict.allowed) {
+    if (!admission.allowed) {
       this.#log.info(
         {
           user,
           operation: change?.operation,
           kind,
           name: change?.name,
-          problems: verdict.problems.map(problemLine),
+          problems: admission.problems.map(problemLine),
         },
         'the webhook denied a change',
       )
     }
     return {
       status: 200,
-      result: verdict.allowed ? 'allowed' : 'denied',
-      body: admissionResponse(uid, verdict),
+      result: admission.allowed ? 'allowed' : 'denied',
+      body: admissionResponse(uid, admission),
     }
   }
 

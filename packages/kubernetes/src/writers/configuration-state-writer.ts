@@ -2,7 +2,7 @@ import type { ConfigurationStateStatus, Problem } from '@carillon/model'
 import type { Prefixes, PrefixStates } from '@carillon/model/unstable'
 import type { Clock } from '@carillon/runtime'
 import { resourceTypes } from '../client/index.ts'
-import { leasesCondition } from '../source/dhcp-lease-reports.ts'
+import { dhcpLeasesCondition } from '../source/dhcp-lease-reports.ts'
 import { prefixesCondition, writePrefixes } from '../source/reported-prefixes.ts'
 import { usedAddressesCondition } from '../source/used-addresses.ts'
 import { timestamp } from '../timestamp.ts'
@@ -75,7 +75,7 @@ const reports = ({
   [
     [usedAddressesCondition, usedAddresses.slice(0, maxAddresses).join(', ')] as const,
     [prefixesCondition, writePrefixes(prefixes, prefixStates)] as const,
-    [leasesCondition, listed(leases)] as const,
+    [dhcpLeasesCondition, listed(leases)] as const,
   ].filter(([, message]) => message !== '')
 
 /** The status for a list of problems. `lastTransitionTime` stays while the condition is the same. */

@@ -5,7 +5,7 @@ import { allRouters, isRouterAnycast } from './allocate-standalone.ts'
 import { firstPlace } from './decide.ts'
 import type { DecisionInput } from './decision-input.ts'
 import { describeUse } from './explain.ts'
-import { failed, reclaim } from './own-addresses.ts'
+import { failed, regain } from './own-addresses.ts'
 import type { PoolAddress } from './pool-state.ts'
 import type { ServiceState } from './service-state.ts'
 
@@ -25,7 +25,7 @@ export function allocateAdditional(states: readonly ServiceState[], input: Decis
 function fill(state: ServiceState, count: number, input: DecisionInput): void {
   const { table } = input
   const held = (): readonly PoolAddress[] => state.bindings.map(({ allocated }) => allocated)
-  setAddresses(state, reclaim(state, input, held()), table)
+  setAddresses(state, regain(state, input, held()), table)
   for (const { pool, space } of new Map(held().map(place => [place.space, place])).values()) {
     const { name, addressesFrom } = pool.pool
     const source = addressesFrom && addressSources[addressesFrom]

@@ -2,7 +2,7 @@ import type { AllocationTable } from './allocation-table.ts'
 import { decide } from './decide.ts'
 import type { DecisionInput } from './decision-input.ts'
 import { foreignStatusAddress } from './external-uses.ts'
-import { keepable, placesOf, reclaim } from './own-addresses.ts'
+import { keepable, placesOf, regain } from './own-addresses.ts'
 import type { PoolAddress } from './pool-state.ts'
 import type { RecentAddresses } from './recent-addresses.ts'
 import { sameSharing } from './service-request.ts'
@@ -15,7 +15,7 @@ const nothing: readonly never[] = []
  * Allocates in a cluster, in three passes:
  *
  * 1. Each Service keeps its addresses from the previous allocation, if they are still available to it.
- * 2. Services without addresses adopt the addresses in their status, or reclaim former addresses.
+ * 2. Services without addresses adopt the addresses in their status, or regain former addresses.
  * 3. Unsatisfied requests are allocated, repeatedly as long as that releases addresses.
  */
 export function allocateInCluster(
@@ -62,7 +62,7 @@ export function allocateInCluster(
     if (state.bindings.length > 0) continue
     const { ignored, families, status } = state.request
     if (ignored || ('refused' in families && !families.keeps) || foreignStatusAddress(state, table)) continue
-    assign(state, status.length > 0 ? keepable(state, placesOf(status, table), input) : reclaim(state, input))
+    assign(state, status.length > 0 ? keepable(state, placesOf(status, table), input) : regain(state, input))
   }
   let waiting = settling
   do {

@@ -10,7 +10,7 @@ import { explainNoAddress, explainWithheld } from './explain.ts'
 import { explainConflict } from './explain-sharing.ts'
 import { conflictsWith, foreignStatusAddress } from './external-uses.ts'
 import type { AwaitedAddress } from './fetched-addresses.ts'
-import { failed, isAmong, isPair, keepable, reclaim, tiersFor } from './own-addresses.ts'
+import { failed, isAmong, isPair, keepable, regain, tiersFor } from './own-addresses.ts'
 import type { PoolAddress, PoolState } from './pool-state.ts'
 import type { FamilyRequest } from './service-request.ts'
 import type { PoolTiers, ServiceState } from './service-state.ts'
@@ -256,7 +256,7 @@ function completePair(
 ): Decision {
   const [one] = kept as [PoolAddress]
   if (isPair(kept) || wanted.mode === 'one' || wanted.mode === 'any') return holding(kept)
-  const again = reclaim(state, input, kept)
+  const again = regain(state, input, kept)
   if (isPair(again)) return holding(again)
   const place = firstPlace(one.pool, other(one.space.family), state, input)
   if (place) return decided([...kept, place], state, kept, input)
@@ -305,7 +305,7 @@ function choose(state: ServiceState, held: readonly PoolAddress[], input: Decisi
   }
   const current = kept[0]?.pool.pool.name
   if (current === undefined || (request.pool !== undefined && request.pool !== current)) {
-    const own = reclaim(state, input)
+    const own = regain(state, input)
     const decision = own.length > 0 ? completePair(state, wanted, own, input) : undefined
     const suffices = decision && (isPair(decision.places) || wanted.mode !== 'both')
     return suffices ? decision : allocate(state, wanted, kept, input)

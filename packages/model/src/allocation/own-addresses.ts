@@ -89,7 +89,7 @@ export function tiersFor(state: ServiceState, input: DecisionInput): PoolTiers |
 }
 
 /** Extends `kept` with the addresses that are reserved for the Service or that it held earlier, as far as it may have them. */
-export function reclaim(
+export function regain(
   state: ServiceState,
   input: DecisionInput,
   kept: readonly PoolAddress[] = [],

@@ -1,9 +1,9 @@
 import { byName, compareText } from '@carillon/runtime/unstable'
 import type { Assignment, PoolUsage } from '../allocation/index.ts'
 import type { Problem } from '../problem.ts'
+import type { SilenceReason } from './node-verdict.ts'
 import type { Plan, PlannedAnnouncement, ServicePlan } from './plan.ts'
 import type { Protocol } from './protocol.ts'
-import type { SilenceReason } from './node-verdict.ts'
 
 /** A node that does not announce a Service, and why. */
 export interface SilentNode {
@@ -39,7 +39,7 @@ export interface PlanDocument {
   }[]
 }
 
-/** The JSON form of a Service, with verdicts for `nodes` (sorted names). */
+/** The JSON form of a Service, with the node verdicts of `nodes` (sorted names). */
 export const describeService = (service: ServicePlan, nodes: readonly string[]): ServiceDocument =>
   describe(service, nodes, false)
 
@@ -50,8 +50,8 @@ function describe(service: ServicePlan, nodes: readonly string[], brief: boolean
   if (state === 'assigned' && !(brief && announcements.length > 0))
     for (const protocol of service.protocols)
       for (const node of nodes) {
-        const verdict = service.verdict(node, protocol)
-        if (!verdict.speak) silent.push({ protocol, node, because: verdict.because })
+        const nodeVerdict = service.verdict(node, protocol)
+        if (!nodeVerdict.speak) silent.push({ protocol, node, because: nodeVerdict.because })
       }
   return {
     namespace,

@@ -1,19 +1,19 @@
 import type { RankedCandidate } from '@carillon/runtime'
 import type { Assignment } from '../allocation/index.ts'
 import type { AddressPlan } from './layer2/address-plan.ts'
-import type { Plan } from './plan.ts'
-import type { Protocol } from './protocol.ts'
 import type { CheckResult } from './node-verdict.ts'
 import { type ReasonText, reasonText, type Verdict } from './node-verdict.ts'
+import type { Plan } from './plan.ts'
+import type { Protocol } from './protocol.ts'
 
-/** The verdict on one node. */
+/** The node verdict of one node, with its explanation. */
 export interface NodeExplanation {
   readonly protocol: Protocol
   readonly node: string
   readonly verdict: Verdict
   /** The text for a node that does not announce. */
   readonly meaning: ReasonText | undefined
-  /** The eligibility checks in order. The last check determined the verdict. */
+  /** The eligibility checks in order. The last check determined the node verdict. */
   readonly gates: readonly CheckResult[]
 }
 
@@ -39,7 +39,7 @@ export interface Explanation {
   readonly electedBy: string | undefined
   /** The failover order. */
   readonly succession: readonly FailoverCandidate[]
-  /** The verdicts on every known node, by protocol and name; empty unless an address is assigned. */
+  /** The node verdicts of every known node, by protocol and name; empty unless an address is assigned. */
   readonly nodes: readonly NodeExplanation[]
 }
 

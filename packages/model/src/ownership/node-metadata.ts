@@ -11,7 +11,7 @@ export interface NodeMetadata extends NodeConditions {
   readonly informers?: string | undefined
   /**
    * Identifies the speaker's memory of the VIPs that it has claimed, and changes when a restart has lost that memory. Older versions
-   * have none, and do not report their claims.
+   * have none, and do not report their external claims.
    */
   readonly run?: string | undefined
   /** The highest election protocol version that the speaker supports. Encoding always writes `latestProtocolVersion`. */

@@ -147,17 +147,17 @@ export function reasonText(because: SilenceReason, protocol: Protocol): ReasonTe
   return (protocol === 'bgp' ? bgpTexts[because] : undefined) ?? reasons[because]
 }
 
-/** Whether a node announces a Service, and if not, why. */
+/** The node verdict: whether a node announces a Service, and if not, why. */
 export type Verdict = { readonly speak: true } | { readonly speak: false; readonly because: SilenceReason }
 
 const speaks: Verdict = { speak: true }
-const verdicts = new Map(
+const nodeVerdicts = new Map(
   Object.keys(reasons).map(word => [word, { speak: false, because: word as SilenceReason } as const]),
 )
 
-/** The verdict for a reason, or for none. */
-export function verdictOf(because: SilenceReason | undefined): Verdict {
-  return (because && verdicts.get(because)) ?? speaks
+/** The node verdict for a reason, or for none. */
+export function nodeVerdictOf(because: SilenceReason | undefined): Verdict {
+  return (because && nodeVerdicts.get(because)) ?? speaks
 }
 
 /** `namespace/name`, the key of a Service. */

@@ -13,17 +13,17 @@ import { canHold, type ElectionOverrides, electionFor } from './layer2/elect-own
 import { type Interfaces, layer2Checks, layer2IneligibleReason, layer2Interfaces } from './layer2/intent.ts'
 import type { PreferredOwners } from './layer2/preferred-owner.ts'
 import { isInSubnet } from './layer2/subnet-index.ts'
-import { type Placement, placementsOf, rivalOf } from './placement.ts'
-import type { Protocol } from './protocol.ts'
-import { heldBy, isSynced, ownerOf, type ServiceRecord } from './record.ts'
 import {
   type CheckResult,
+  nodeVerdictOf,
   reasons,
   runChecks,
   type SilenceReason,
   type Verdict,
-  verdictOf,
 } from './node-verdict.ts'
+import { type Placement, placementsOf, rivalOf } from './placement.ts'
+import type { Protocol } from './protocol.ts'
+import { heldBy, isSynced, ownerOf, type ServiceRecord } from './record.ts'
 
 /** One address of a Service and its announcement on the local segment. */
 export interface Layer2Announcement {
@@ -255,7 +255,7 @@ export class ServicePlan {
    * @param protocol @default 'layer2'
    */
   verdict(node: string, protocol: Protocol = 'layer2'): Verdict {
-    return verdictOf(this.#ineligibleReason(node, protocol))
+    return nodeVerdictOf(this.#ineligibleReason(node, protocol))
   }
 
   #ineligibleReason(node: string, protocol: Protocol): SilenceReason | undefined {
@@ -318,8 +318,11 @@ export class ServicePlan {
     if (!layer2) return []
     const outcomes = runChecks(layer2Checks, layer2, facts)
     if (outcomes.some(({ passed }) => !passed)) return outcomes
-    const verdict = this.verdict(node)
-    return [...outcomes, { gate: verdict.speak ? 'notOwner' : verdict.because, passed: verdict.speak }]
+    const nodeVerdict = this.verdict(node)
+    return [
+      ...outcomes,
+      { gate: nodeVerdict.speak ? 'notOwner' : nodeVerdict.because, passed: nodeVerdict.speak },
+    ]
   }
 
   /** The interfaces on which `node` would announce the Service; empty without a matching advertisement. */
@@ -473,10 +476,10 @@ export class Plan {
       .flatMap(({ address, services, node: owner }): Layer2Advertisement[] => {
         const eligible = services.flatMap(key => {
           const intent = records.get(key)?.layer2
-          return intent && !layer2IneligibleReason(intent, facts) ? [{ key, claim: intent }] : []
+          return intent && !layer2IneligibleReason(intent, facts) ? [{ key, intent }] : []
         })
         if (eligible.length === 0) return []
-        const intents = eligible.map(({ claim: intent }) => intent)
+        const intents = eligible.map(({ intent }) => intent)
         const keys = eligible.map(({ key }) => key)
         const interfaces = layer2Interfaces(intents, facts)
         const options = { interfaces, elected: owner === node }

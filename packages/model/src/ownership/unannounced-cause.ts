@@ -3,9 +3,9 @@ import { isGeneratedPool } from '../config/pools/generated-pool.ts'
 import { HealthCheckFailures } from './bgp/health-check-failures.ts'
 import type { Cluster } from './cluster.ts'
 import { dutyOf } from './node-conditions.ts'
+import type { SilenceReason } from './node-verdict.ts'
 import type { Plan, ServicePlan } from './plan.ts'
 import type { Protocol } from './protocol.ts'
-import type { SilenceReason } from './node-verdict.ts'
 
 /** Why no node announces an address, as a code with fields. */
 export type UnannouncedCause =
@@ -57,20 +57,20 @@ function closestFailure(
   let found: ReturnType<typeof closestFailure>
   for (const protocol of protocols.toReversed())
     for (const node of nodes) {
-      const verdict = service.verdict(node, protocol)
-      if (verdict.speak) continue
+      const nodeVerdict = service.verdict(node, protocol)
+      if (nodeVerdict.speak) continue
       const passed = service.gates(node, protocol).length
       if (passed <= furthest) continue
       furthest = passed
-      found = { node, protocol, because: verdict.because }
+      found = { node, protocol, because: nodeVerdict.because }
     }
   return found
 }
 
 /** Whether a node passes every eligibility check before the last, which covers its own conditions. */
 function isOnlyUnable(service: ServicePlan, node: string, protocol: Protocol): boolean {
-  const verdict = service.verdict(node, protocol)
-  return !verdict.speak && verdict.because === 'cannotAnnounce'
+  const nodeVerdict = service.verdict(node, protocol)
+  return !nodeVerdict.speak && nodeVerdict.because === 'cannotAnnounce'
 }
 
 /** The cause for an address in `service.unannounced`. Undefined if a node that this plan does not know may be announcing it. */
@@ -82,8 +82,8 @@ export function unannouncedCause(
 ): UnannouncedCause | undefined {
   const { pool = '' } = service
   const nodes = sampleOf(plan.nodes)
-  const verdict = service.verdict(nodes[0] ?? '')
-  if (!verdict.speak && verdict.because === 'ipNotAllowed')
+  const nodeVerdict = service.verdict(nodes[0] ?? '')
+  if (!nodeVerdict.speak && nodeVerdict.because === 'ipNotAllowed')
     return { code: 'noEligibleNode', because: 'ipNotAllowed', protocol: 'layer2' }
   if (protocols.length === 0) return { code: 'notAdvertised', pool }
   const strict = HealthCheckFailures.in(plan.nodes)

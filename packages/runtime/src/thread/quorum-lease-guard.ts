@@ -17,7 +17,7 @@ export function serve(port: ThreadPort, { clock, stalls }: NetworkThreadHost): v
       const publish = (): void => {
         cancel()
         if (remainingMs() > 0) cancel = clock.after(remainingMs(), publish)
-        stalls.setLease(port, { addresses, remainingMs })
+        stalls.setQuorumLease(port, { addresses, remainingMs })
       }
       publish()
     },
@@ -35,7 +35,10 @@ export function shareDeadlines(
   context: ThreadDependencies,
   addresses: readonly string[],
 ): { set(deadline: Deadline): Promise<void>; close(): void } {
-  const connect = threadConnector(context, { url: threadModule('quorum-lease-guard', import.meta.url), serve })
+  const connect = threadConnector(context, {
+    url: threadModule('quorum-lease-guard', import.meta.url),
+    serve,
+  })
   let channel: Channel<GuardProcedures> | undefined
   return {
     async set(deadline) {

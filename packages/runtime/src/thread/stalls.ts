@@ -1,18 +1,18 @@
 import { EventEmitter } from 'eventemitter3'
 
-interface Lease {
+interface QuorumLease {
   readonly addresses: readonly string[]
   readonly remainingMs: () => number
 }
 
 /**
  * The VIPs that the network thread must stop serving without word from the main thread: those of a node whose main thread has
- * been blocked for its stall timeout, and those whose lease has ended.
+ * been blocked for its stall timeout, and those whose quorum lease has ended.
  */
 export class Stalls extends EventEmitter<{ changed: () => void }> {
   /** By the watchdog that detected the stall. */
   readonly #nodes = new Map<object, string>()
-  readonly #leases = new Map<object, Lease>()
+  readonly #leases = new Map<object, QuorumLease>()
 
   /** Reads the clock, because other overdue timers may run before the lease's timer when a paused process resumes. */
   has(node: string, address = ''): boolean {
@@ -26,7 +26,7 @@ export class Stalls extends EventEmitter<{ changed: () => void }> {
     this.emit('changed')
   }
 
-  setLease(watchdog: object, lease: Lease): void {
+  setQuorumLease(watchdog: object, lease: QuorumLease): void {
     this.#leases.set(watchdog, lease)
     this.emit('changed')
   }

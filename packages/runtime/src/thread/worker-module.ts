@@ -25,7 +25,7 @@ export interface NetworkWorkerHost {
 export interface NetworkThreadHost extends NetworkWorkerHost {
   readonly stalls: Stalls
   readonly acceptanceOf: (id: number) => Acceptance
-  /** By node: gossip is about to declare the only peer of that node dead. Repeats until the verdict. */
+  /** By node: gossip is about to declare the only peer of that node dead. Repeats until the failure report. */
   readonly silentPeers: EventEmitter<Record<string, (peer: string) => void>>
   /** Only in a simulated process. */
   readonly loopback?: Loopback

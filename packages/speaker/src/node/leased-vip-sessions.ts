@@ -5,7 +5,7 @@ import { sleep } from '@carillon/runtime/unstable'
 const pollMs = 10
 
 /** Lets the TCP connections of a leased VIP continue in a later term of this host, if no other host has had a term in between. */
-export class LeasedSessions {
+export class LeasedVipSessions {
   readonly #terms: TermStore
   readonly #clock: Clock
   readonly #resetConnections: (address: string) => Promise<void> | undefined

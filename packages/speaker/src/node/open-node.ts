@@ -108,7 +108,7 @@ async function openParts(
   const prepareChecks = async (plan: Plan): Promise<void> =>
     delivery && options.health && keepSelfChecked(plan, context.node, health, delivery)
   const speaker = new Speaker({
-    claims: claimSettings(options),
+    claims: externalClaimSettings(options),
     ...rest,
     ...context,
     health,
@@ -161,7 +161,7 @@ async function openParts(
 }
 
 /** Only the hooks of a node claim its VIPs, so a node that has none, and cannot get any by a reload, has nothing to forget. */
-function claimSettings({ hooks, roles }: NodeOptions): NonNullable<NodeOptions['claims']> {
+function externalClaimSettings({ hooks, roles }: NodeOptions): NonNullable<NodeOptions['claims']> {
   if (!roles) return { areExplicit: true, earlier: hooks?.onMove.length ? undefined : new Map() }
   const claimed = roles.earlier.flatMap(({ address, claimedAt }) =>
     claimedAt === undefined ? [] : [[address, new Date(claimedAt)] as const],

@@ -1,16 +1,16 @@
 import { isDeepStrictEqual } from 'node:util'
 import { type LeasedVips, missingVotersAdvice } from '@carillon/core/unstable'
 import type { Check, HostHealth } from '@carillon/host'
-import { defaultTiming, kernelLoopback, leasedCheck, type TermStore } from '@carillon/host/unstable'
+import { defaultTiming, kernelLoopback, leasedVipCheck, type TermStore } from '@carillon/host/unstable'
 import type { AnnouncerContext } from '@carillon/model'
 import type { Gauge, TermLease } from '@carillon/runtime'
 import { platformOf, sleep } from '@carillon/runtime/unstable'
 import { fenceTerm } from '../term-fence.ts'
-import { LeasedSessions } from './leased-vip-sessions.ts'
+import { LeasedVipSessions } from './leased-vip-sessions.ts'
 import type { SpeakerNode } from './open-node.ts'
 
 /** The part of a `Group` with a quorum that grants the leases. */
-export interface LeaseGroup {
+export interface QuorumGroup {
   readonly quorum:
     | { readonly needed: number; readonly missingVoters: readonly string[]; readonly ready: boolean }
     | undefined
@@ -31,10 +31,10 @@ interface Term {
 }
 
 /** The parts of a started node that its leases need. */
-export interface LeaseParts {
+export interface QuorumLeaseParts {
   readonly node: SpeakerNode
   readonly health: Pick<HostHealth, 'refresh' | 'isFailing'>
-  readonly group: LeaseGroup
+  readonly group: QuorumGroup
   readonly voters: readonly string[]
   readonly leaseMs: number
 }
@@ -63,18 +63,18 @@ const taskOf = (address: string): string => `vip ${address}`
  * The leased VIPs of a node. The speakers elect an owner as for any VIP, and only that node bids for the lease. It holds the VIP
  * while it has the lease, and the kernel enforces the lease. So a wrong election can delay a failover, but cannot cause two holders.
  */
-export class VipLeases {
+export class QuorumLeases {
   /** The leased VIPs whose lease this node does not have; see `SpeakerOptions.barred`. */
   readonly barred: Set<string> = new Set()
   readonly #context: AnnouncerContext
   readonly #mark: number
   readonly #vips = new Map<string, LeasedVip>()
-  readonly #sessions: LeasedSessions
+  readonly #sessions: LeasedVipSessions
   readonly #voterGauge: Gauge
   /** Includes the VIPs that this node may not hold. */
   #allAddresses: readonly string[] = []
   #state: LeasedVips | undefined
-  #running: LeaseParts | undefined
+  #running: QuorumLeaseParts | undefined
   #fenceTest: { readonly at: number; readonly failure: Promise<string | undefined> } | undefined
   #cancel: (() => void) | undefined
 
@@ -82,7 +82,7 @@ export class VipLeases {
   constructor(context: AnnouncerContext, mark: number, terms: TermStore) {
     this.#context = context
     this.#mark = mark
-    this.#sessions = new LeasedSessions(terms, context.clock, address =>
+    this.#sessions = new LeasedVipSessions(terms, context.clock, address =>
       this.#loopback.resetConnections?.([address]),
     )
     this.#voterGauge = context.metrics.gauge(
@@ -110,7 +110,7 @@ export class VipLeases {
   adapt(check: Check, address: string): Check {
     const own = { ...check, address, ...(check.id !== undefined && { id: `leased ${address} ${check.id}` }) }
     if (check.hasOwnTiming) return own
-    return leasedCheck(own, this.#context.clock, () => this.#otherCandidate(address) !== undefined)
+    return leasedVipCheck(own, this.#context.clock, () => this.#otherCandidate(address) !== undefined)
   }
 
   /** Another node that is elected for a VIP, or could be. */
@@ -175,7 +175,7 @@ export class VipLeases {
   }
 
   /** Call once the node has started. */
-  follow(parts: LeaseParts): void {
+  follow(parts: QuorumLeaseParts): void {
     this.#running = parts
     parts.node.speaker.events.on('plan:changed', () => this.#bid())
     parts.group.onLeaderChanged(() => this.#updateState())
@@ -220,7 +220,7 @@ export class VipLeases {
   }
 
   /** The result clears `vip.withdraw` once the task has stopped, because a group takes no second bid for a task before that. */
-  #campaign(address: string, vip: LeasedVip, parts: LeaseParts): () => Promise<void> {
+  #campaign(address: string, vip: LeasedVip, parts: QuorumLeaseParts): () => Promise<void> {
     const hold = (term: Term): Promise<void> => this.#hold(address, vip, parts, term)
     const withdraw = parts.group.lead(taskOf(address), hold, { sticky: true, isElected: true })
     let stopped: Promise<void> | undefined
@@ -237,7 +237,7 @@ export class VipLeases {
   }
 
   /** Whether the sessions wait for another term of this host. Otherwise a reset tells their clients to reconnect. */
-  #keepsSessions(address: string, { node: { speaker }, health }: LeaseParts): boolean {
+  #keepsSessions(address: string, { node: { speaker }, health }: QuorumLeaseParts): boolean {
     const owner = speaker.plan?.addresses.get(address)?.node ?? speaker.node
     // A node that shuts down is still the owner in its own plan.
     const isHandover = this.#running
@@ -251,7 +251,7 @@ export class VipLeases {
   async #hold(
     address: string,
     vip: LeasedVip,
-    parts: LeaseParts,
+    parts: QuorumLeaseParts,
     { signal, token, lease }: Term,
   ): Promise<void> {
     const { node, health, leaseMs } = parts

@@ -7,8 +7,8 @@ function wouldRoute(plan: Plan, node: string, address: string): boolean {
   if (plan.nodes.get(node)?.inability?.drained) return false
   const services = plan.addresses.get(address)?.services ?? []
   return services.some(id => {
-    const verdict = plan.services.get(id)?.verdict(node, 'bgp')
-    return verdict?.speak || verdict?.because === 'cannotAnnounce'
+    const nodeVerdict = plan.services.get(id)?.verdict(node, 'bgp')
+    return nodeVerdict?.speak || nodeVerdict?.because === 'cannotAnnounce'
   })
 }
 

@@ -8,7 +8,7 @@ import {
 } from '@carillon/gossip/wire'
 import { parseJoinTarget } from '../../../../packages/gossip/src/join/join-target.ts'
 import { parseSecrets } from '../../../../packages/gossip/src/keys/key-text.ts'
-import { decodeClaim } from '../../../../packages/gossip/src/names/name-claim.ts'
+import { decodeNameClaim } from '../../../../packages/gossip/src/names/name-claim.ts'
 import { lzwExpand } from '../../../../packages/gossip/src/wire/lzw.ts'
 import { coded, kindsOf, type Parser, textOf } from '../parser.ts'
 
@@ -102,7 +102,7 @@ export const gossipParsers: readonly Parser[] = [
   },
   {
     name: 'name-claim',
-    read: bytes => decodeClaim(bytes)?.verdict ?? 'no claim',
+    read: bytes => decodeNameClaim(bytes)?.decision ?? 'no claim',
     words: ['stay', 'go', 'wait', ' '],
   },
   {

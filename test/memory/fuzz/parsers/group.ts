@@ -1,5 +1,5 @@
-import { decodeClaims } from '../../../../packages/group/src/task-claims.ts'
 import { decodeDocument } from '../../../../packages/group/src/document.ts'
+import { decodeTaskClaims } from '../../../../packages/group/src/task-claims.ts'
 import { MemoryGroups } from '../../../../packages/group/src/test-support/memory-groups.ts'
 import { versionInfoOf } from '../../../../packages/group/src/version-info.ts'
 import { assertUnpolluted, kindsOf, type Parser, textOf } from '../parser.ts'
@@ -29,7 +29,7 @@ export const groupParsers: readonly Parser[] = [
   {
     name: 'group-metadata',
     read: bytes => {
-      const claims = decodeClaims(bytes)
+      const claims = decodeTaskClaims(bytes)
       return `${Math.min(claims.size, 3)} claims, rules ${Math.min(versionInfoOf(claims)?.protocolVersion ?? 0, 3)}`
     },
   },
@@ -38,7 +38,7 @@ export const groupParsers: readonly Parser[] = [
     read: bytes => {
       const { data, claims } = decodeDocument(textOf(bytes))
       assertUnpolluted()
-      return `${typeof data}, ${decodeClaims(claims).size > 0}`
+      return `${typeof data}, ${decodeTaskClaims(claims).size > 0}`
     },
     words,
   },

@@ -5,8 +5,8 @@ import { parseEndpoint } from '../../../../packages/cli/src/endpoint.ts'
 import { readEvents } from '../../../../packages/cli/src/follow-events.ts'
 import { commandLine } from '../../../../packages/cli/src/program.ts'
 import { Printer } from '../../../../packages/cli/src/terminal.ts'
+import { parseDhcpLeases } from '../../../../packages/host/src/dhcp/dhcp-lease-store.ts'
 import { healthFailure } from '../../../../packages/host/src/health/grpc-probe.ts'
-import { parseLeases } from '../../../../packages/host/src/dhcp/dhcp-lease-store.ts'
 import { coded, kindsOf, type Parser, textOf } from '../parser.ts'
 
 const nowhere = new Printer({ print() {}, warn() {}, colour: false })
@@ -30,7 +30,7 @@ function words(bytes: Uint8Array): Promise<string> {
 
 /** Parses a lease file, and checks that each lease has the declared field types. */
 function leaseFile(bytes: Uint8Array): string {
-  const leases = parseLeases(bytes)
+  const leases = parseDhcpLeases(bytes)
   for (const { address, prefixLength, router = '', server } of leases.values()) {
     assert(
       [address, router, server].every(field => typeof field === 'string'),

@@ -6,7 +6,7 @@ import { readElectionConfigMessage } from '../../../../packages/core/src/speaker
 import { readDetails } from '../../../../packages/core/src/speaker/election/metadata/details.ts'
 import { fitMetadata } from '../../../../packages/core/src/speaker/election/metadata/fit-metadata.ts'
 import { unpackRanges } from '../../../../packages/core/src/speaker/election/metadata/packed-ranges.ts'
-import { decodeClaims } from '../../../../packages/core/src/speaker/election/ownership-claims.ts'
+import { decodeOwnershipClaims } from '../../../../packages/core/src/speaker/election/ownership-claims.ts'
 import { readFaults } from '../../../../packages/core/src/speaker/fault-message.ts'
 import { readElectionConfig } from '../../../../packages/core/src/speaker/inputs/election-config/election-config.ts'
 import { readMonitorMessage } from '../../../../packages/core/src/speaker/inputs/owner-checks/monitor-message.ts'
@@ -148,7 +148,7 @@ export const resourceParsers: readonly Parser[] = [
   {
     name: 'claims',
     read: bytes => {
-      const claims = decodeClaims(bytes)
+      const claims = decodeOwnershipClaims(bytes)
       assertUnpolluted()
       return claims.length > 0 ? 'claims' : 'none'
     },

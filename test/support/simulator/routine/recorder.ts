@@ -1,5 +1,5 @@
 import type { VipSpeaker } from '@carillon/library'
-import { type Claim, Client } from '../site/client.ts'
+import { Client, type WireClaim } from '../site/client.ts'
 import type { Router } from '../site/router.ts'
 import type { Site } from '../site/site.ts'
 import type { Controller } from './controller.ts'
@@ -55,7 +55,7 @@ export class Recorder {
     throw new Error('a frame has the MAC address of no node')
   }
 
-  #recordFrame({ address, host, isAnnouncement }: Claim): void {
+  #recordFrame({ address, host, isAnnouncement }: WireClaim): void {
     this.#record(address, { at: this.#now(), node: host, kind: isAnnouncement ? 'announces' : 'replies' })
     this.#recordDelivery(address, host)
   }

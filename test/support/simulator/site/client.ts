@@ -3,7 +3,7 @@ import type { MemoryLink, MemoryMachine } from '@carillon/core/testing'
 import { sumWords } from '@carillon/runtime/unstable'
 
 /** An ARP or NDP frame in which a host claims an address. */
-export interface Claim {
+export interface WireClaim {
   readonly at: number
   readonly host: string
   readonly address: string
@@ -43,8 +43,8 @@ export class Client {
   readonly machine: MemoryMachine
   /** The host that each address is cached with. */
   readonly cache = new Map<string, string>()
-  readonly claims: Claim[] = []
-  onClaim: (claim: Claim) => void = () => {}
+  readonly claims: WireClaim[] = []
+  onClaim: (claim: WireClaim) => void = () => {}
   readonly #clock: Clock
   readonly #hostOf: (mac: Uint8Array) => string
   readonly #targets = new Map<string, Target>()

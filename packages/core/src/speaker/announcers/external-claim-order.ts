@@ -8,15 +8,15 @@ import { handoverMs } from '../timeouts.ts'
 import { type Connectivity, MissingPeers } from './missing-peers.ts'
 import { PeerRestarts } from './peer-restarts.ts'
 
-/** What counts as a claim: the moment at which this node tells an external system that it owns a VIP. */
-export interface ClaimSettings {
-  /** Only `ClaimOrder.begin` is a claim. @default acquiring a VIP is one too */
+/** What counts as an external claim: the moment at which this node tells an external system that it owns a VIP. */
+export interface ExternalClaimSettings {
+  /** Only `ExternalClaimOrder.begin` is a claim. @default acquiring a VIP is one too */
   readonly areExplicit?: boolean
   /** The last claim of each VIP by earlier processes on this host. Absent if that is unknown. */
   readonly earlier?: ReadonlyMap<string, Date> | undefined
 }
 
-interface ClaimOrderContext extends ClaimSettings {
+interface ExternalClaimOrderContext extends ExternalClaimSettings {
   readonly node: string
   readonly clock: Clock
   readonly membership: Membership | undefined
@@ -27,7 +27,7 @@ interface ClaimOrderContext extends ClaimSettings {
   readonly overtaken: (addresses: ReadonlySet<string> | undefined) => void
 }
 
-interface Claim {
+interface ExternalClaim {
   startedAt: number
   endedAt: number
   /** The number of claims in progress. */
@@ -37,32 +37,32 @@ interface Claim {
 }
 
 /** The claims that one owner is told about, by VIP. */
-type Report = ReadonlyMap<string, Claim>
+type Report = ReadonlyMap<string, ExternalClaim>
 
 /** By then all nodes agree on the owner, so no further node needs to learn of a claim. */
 const retentionMs = 60_000
 
 /** The value of `NodeMetadata.run`. */
-export const runIdOf = ({ earlier }: ClaimSettings, startedAt: Date): string =>
+export const runIdOf = ({ earlier }: ExternalClaimSettings, startedAt: Date): string =>
   earlier ? '0' : startedAt.getTime().toString(36)
 
 /**
- * Makes the owner's claim of a VIP the last one, with no needless repeat: hooks often restart a service.
+ * Makes the owner's external claim of a VIP the last one, with no needless repeat: hooks often restart a service.
  *
  * A node that no longer holds a VIP reports the age of its last claim to the owner, which claims again if its own claim is older.
  * Ages need no common clock, and a report can be sent any number of times. Without a report, the owner repeats only if the peer cannot
  * send one: see `PeerRestarts` and `MissingPeers`. Older versions send no reports either.
  */
-export class ClaimOrder implements Disposable {
-  readonly #context: ClaimOrderContext
-  readonly #claims = new Map<string, Claim>()
+export class ExternalClaimOrder implements Disposable {
+  readonly #context: ExternalClaimOrderContext
+  readonly #claims = new Map<string, ExternalClaim>()
   readonly #held = new Set<string>()
   /** The VIPs in `#claims` whose owner may not have the report. */
   readonly #unreported = new Set<string>()
   /** Since when each VIP in `#claims` has been missing from the plan, oldest first. */
   readonly #unplanned = new Map<string, number>()
   /** The reports that wait for a free connection or for a retry, by owner. */
-  readonly #unsent = new Map<string, Map<string, Claim>>()
+  readonly #unsent = new Map<string, Map<string, ExternalClaim>>()
   readonly #delivery: PeerDelivery<Report>
   readonly #missingPeers: MissingPeers
   readonly #restarts: PeerRestarts
@@ -70,7 +70,7 @@ export class ClaimOrder implements Disposable {
   #plan: Plan | undefined
   #isClosed = false
 
-  constructor(context: ClaimOrderContext) {
+  constructor(context: ExternalClaimOrderContext) {
     const { node, clock, membership, peers, earlier = [] } = context
     this.#context = context
     this.#delivery = new PeerDelivery({
@@ -120,7 +120,7 @@ export class ClaimOrder implements Disposable {
   }
 
   /** Records that a claim starts now. */
-  #note(address: string): Claim {
+  #note(address: string): ExternalClaim {
     const now = this.#context.clock.now()
     const claim = this.#claims.get(address) ?? { startedAt: now, endedAt: now, running: 0 }
     this.#claims.set(address, Object.assign(claim, { startedAt: now, endedAt: now, reported: undefined }))
@@ -217,8 +217,8 @@ export class ClaimOrder implements Disposable {
     this.#delivery.flush(owners)
   }
 
-  #queue(owner: string, address: string, claim: Claim): void {
-    const report = this.#unsent.get(owner) ?? new Map<string, Claim>()
+  #queue(owner: string, address: string, claim: ExternalClaim): void {
+    const report = this.#unsent.get(owner) ?? new Map<string, ExternalClaim>()
     report.set(address, claim)
     this.#unsent.set(owner, report)
     this.#delivery.addPeer(owner)
@@ -295,7 +295,8 @@ export class ClaimOrder implements Disposable {
 
   #encode(report: Report): Uint8Array {
     const now = this.#context.clock.now()
-    const ageOf = ({ running, endedAt }: Claim): number => (running > 0 ? 0 : Math.floor(now - endedAt))
+    const ageOf = ({ running, endedAt }: ExternalClaim): number =>
+      running > 0 ? 0 : Math.floor(now - endedAt)
     const ages = [...report].map(([address, claim]) => [address, ageOf(claim)])
     return encodeMessage({ says: 'claimed', ages })
   }

@@ -2,7 +2,7 @@ import type { Advertisement, Plan } from '@carillon/model'
 import { FakeClock, MemoryMembership } from '@carillon/runtime/testing'
 import { expect, it } from 'vitest'
 import { Peers } from '../inputs/peers.ts'
-import { ClaimOrder } from './external-claim-order.ts'
+import { ExternalClaimOrder } from './external-claim-order.ts'
 import { Overlaps } from './overlaps.ts'
 
 const names = Array.from({ length: 40 }, (_, i) => `peer-${i}`)
@@ -69,7 +69,7 @@ it('an outdated node notifies each peer once, and only two peers relay', async (
 
 it('reports claims over eight connections, with their age at the time of sending', async () => {
   const { clock, state, sent, context, startedAt } = cluster()
-  using claims = new ClaimOrder(context)
+  using claims = new ExternalClaimOrder(context)
   claims.update(ownPlan, held, connected)
   claims.update(planOf(names), [], connected)
   await clock.run(500)
@@ -80,7 +80,7 @@ it('reports claims over eight connections, with their age at the time of sending
 
 it('requests the uptime of a restarted rack over eight connections', async () => {
   const { clock, state, sent, context } = cluster()
-  using claims = new ClaimOrder(context)
+  using claims = new ExternalClaimOrder(context)
   claims.update(ownPlan, held, connected)
   state.run = 'b'
   claims.update(ownPlan, held, connected)
@@ -91,7 +91,7 @@ it('requests the uptime of a restarted rack over eight connections', async () =>
 
 it('responds to 40 owners over eight connections, with the uptime at the time of sending', async () => {
   const { clock, state, sent, context, startedAt } = cluster()
-  using _claims = new ClaimOrder(context)
+  using _claims = new ExternalClaimOrder(context)
   for (const from of names) state.receive(encode({ says: 'uptimeRequest', from }))
   await clock.run(500)
   expect(sent.map(({ at, ms = 0 }) => at - ms)).toEqual(names.map(() => startedAt))

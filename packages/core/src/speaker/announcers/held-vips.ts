@@ -9,7 +9,7 @@ type Policy = Pick<AnnouncePolicy, 'isPaused' | 'probesFirst'> & { readonly barr
 
 /**
  * Decides for which of its elected VIPs this node does the owner's work. While the node probes first, that follows the VIP state
- * machines of ARP and NDP, so that `lo`, hooks, events, claims and custom announcers agree with the wire.
+ * machines of ARP and NDP, so that `lo`, hooks, events, ownership claims and custom announcers agree with the wire.
  */
 export class HeldVips {
   /** The announcers that probe. They get all elected VIPs, and the other layer 2 announcers follow their results. */

@@ -20,7 +20,7 @@ export interface Connectivity {
  * Finds the peers that may have taken over during an outage of this node, and then failed.
  *
  * An outage lasts while an uplink is silent, or while this node is isolated and has no uplink to test. Peers that return afterwards
- * report their own claims. If the uplinks reply throughout, there is no outage, so the failure of a standby repeats no hook.
+ * report their own external claims. If the uplinks reply throughout, there is no outage, so the failure of a standby repeats no hook.
  */
 export class MissingPeers implements Disposable {
   readonly #context: MissingPeersContext

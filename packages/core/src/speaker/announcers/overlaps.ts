@@ -38,7 +38,7 @@ interface OverlapsContext {
  * second peer gets the message too, and relays it to the owner in its own plan.
  */
 export class Overlaps implements Disposable {
-  /** When this node last repeated its claims, which can coincide with a handover. */
+  /** When this node last repeated its external claims, which can coincide with a handover. */
   reclaimedAt: number = Number.NEGATIVE_INFINITY
   readonly #context: OverlapsContext
   readonly #delivery: PeerDelivery

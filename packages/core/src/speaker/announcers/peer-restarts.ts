@@ -16,7 +16,7 @@ interface PeerRestartsContext {
 }
 
 /**
- * Finds the peers that have forgotten their claims in a restart.
+ * Finds the peers that have forgotten their external claims in a restart.
  *
  * A partition can hide a restart for hours, so this node requests the peer's uptime, which needs no common clock. Without a
  * response, the restart counts from the moment at which this node has noticed it.

@@ -15,7 +15,7 @@ function excludes(plan: Plan | undefined, address: string, node: string): boolea
 }
 
 /**
- * Honours the sticky claim of a peer that has received an edit before this node. The old list may exclude that peer, and the election
+ * Honours the ownership claim of a peer that has received an edit before this node. The old list may exclude that peer, and the election
  * would then find no sticky owner, and move the VIP to a third node until the edit arrives.
  */
 export class EarlyOwners {

@@ -1,7 +1,12 @@
 import { FakeClock } from '@carillon/runtime/testing'
 import fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
-import { decodeClaims, encodeClaims, type OwnershipClaim, OwnershipClaims } from './ownership-claims.ts'
+import {
+  decodeOwnershipClaims,
+  encodeOwnershipClaims,
+  type OwnershipClaim,
+  OwnershipClaims,
+} from './ownership-claims.ts'
 
 const address = '192.168.1.240'
 const alive = new Set(['a', 'b', 'c'])
@@ -148,18 +153,18 @@ describe('OwnershipClaims', () => {
   it('round-trips claims, and decodes other bytes as no claims', () => {
     fc.assert(
       fc.property(fc.array(claim), claims => {
-        expect(decodeClaims(encodeClaims(claims))).toEqual(claims)
+        expect(decodeOwnershipClaims(encodeOwnershipClaims(claims))).toEqual(claims)
       }),
     )
     fc.assert(
       fc.property(fc.uint8Array(), bytes => {
-        for (const { address: text, term } of decodeClaims(bytes)) {
+        for (const { address: text, term } of decodeOwnershipClaims(bytes)) {
           expect(typeof text).toBe('string')
           expect(term).toBeGreaterThan(0)
         }
       }),
     )
-    expect(decodeClaims(new TextEncoder().encode('[["10.0.0.1","a",0,1]]'))).toEqual([])
-    expect(decodeClaims(new TextEncoder().encode('[["010.0.0.1","a",1,1]]'))).toEqual([])
+    expect(decodeOwnershipClaims(new TextEncoder().encode('[["10.0.0.1","a",0,1]]'))).toEqual([])
+    expect(decodeOwnershipClaims(new TextEncoder().encode('[["010.0.0.1","a",1,1]]'))).toEqual([])
   })
 })

@@ -39,13 +39,13 @@ const isClaim = (value: unknown): value is readonly [string, string, number, num
 }
 
 /** Encodes claims as a JSON array of `[address, node, term, since]`. */
-export function encodeClaims(claims: Iterable<OwnershipClaim>): Uint8Array {
+export function encodeOwnershipClaims(claims: Iterable<OwnershipClaim>): Uint8Array {
   const rows = Array.from(claims, ({ address, node, term, since }) => [address, node, term, since])
   return new TextEncoder().encode(JSON.stringify(rows))
 }
 
 /** Decodes claims. Returns an empty list for any other message, and never throws. */
-export function decodeClaims(bytes: Uint8Array): readonly OwnershipClaim[] {
+export function decodeOwnershipClaims(bytes: Uint8Array): readonly OwnershipClaim[] {
   try {
     const rows: unknown = JSON.parse(new TextDecoder('utf-8', { fatal: true }).decode(bytes))
     if (!Array.isArray(rows) || !rows.every(isClaim)) return []

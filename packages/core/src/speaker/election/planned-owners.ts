@@ -3,7 +3,7 @@ import { changedKeys, differingElements, VersionedMap } from '@carillon/runtime/
 import type { PlannedOwner } from './ownership-claims.ts'
 
 /**
- * The planned owners by address, for sticky claims. An address with a dynamic prefix is also listed under its host part, which is the
+ * The planned owners by address, for ownership claims. An address with a dynamic prefix is also listed under its host part, which is the
  * election key and survives a prefix change.
  */
 export class PlannedOwners {

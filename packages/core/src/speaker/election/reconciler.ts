@@ -365,7 +365,7 @@ export class Reconciler implements Disposable {
     this.#heldVips = vips
   }
 
-  /** A node that leaves must not defend its sticky claims against its successors, because the defence would take effect on its return. */
+  /** A node that leaves must not defend its ownership claims against its successors, because the defence would take effect on its return. */
   prepareShutdown(): void {
     this.#stickyOwners?.setEnabled(false)
   }

@@ -9,9 +9,9 @@ import type { UplinkMonitor } from '../inputs/links/uplink-monitor.ts'
 import type { Rejoin } from '../inputs/rejoin/rejoin.ts'
 import { challengeMs, defenceMs, settleMs } from '../timeouts.ts'
 import {
-  decodeClaims,
+  decodeOwnershipClaims,
   type Evidence,
-  encodeClaims,
+  encodeOwnershipClaims,
   type OwnershipClaim,
   OwnershipClaims,
   type PlannedOwner,
@@ -55,7 +55,7 @@ export class StickyOwners {
   /** The alive members at the last membership change. */
   #alive: ReadonlySet<string> = new Set()
   /** Every node from which a claim has been seen. */
-  readonly #claimants = new Set<string>()
+  readonly #claimingNodes = new Set<string>()
   /** Whether peers that do not publish the sticky flag are assumed to have it. */
   #areLegacyPeersSticky: boolean
   #isEnabled = true
@@ -77,7 +77,7 @@ export class StickyOwners {
     this.#claims = new OwnershipClaims(context.clock)
     this.#areLegacyPeersSticky = context.membership?.publish === undefined
     this.#channel = clusterChannel(context.channel)
-    this.#channel.provideState(() => encodeClaims(this.#claims.all()))
+    this.#channel.provideState(() => encodeOwnershipClaims(this.#claims.all()))
     this.#delivery = new PeerDelivery({
       clock: context.clock,
       membership: context.membership,
@@ -88,13 +88,13 @@ export class StickyOwners {
       next: (name, { hasFailed }) => this.#messageFor(name, hasFailed),
     })
     this.#settling = new Debounce(context.clock, () => this.#settle())
-    this.#channel.onMessage(message => this.#receive(decodeClaims(message)))
+    this.#channel.onMessage(message => this.#receive(decodeOwnershipClaims(message)))
     context.membership?.events.on('membership:changed', this.#membersChanged)
   }
 
   #receive(claims: readonly OwnershipClaim[]): void {
     const { node: self } = this.#context
-    for (const { node } of claims) this.#claimants.add(node)
+    for (const { node } of claims) this.#claimingNodes.add(node)
     if (!this.#isEnabled || claims.length === 0) return
     const before = this.byAddress
     const isContested = claims.some(({ address, node }) => (before.get(address) ?? node) !== node)
@@ -105,8 +105,8 @@ export class StickyOwners {
     const replies = this.#claims.merge(timely, self, this.#alive, unconfirmed)
     // A longer list is a peer's push/pull state. That peer receives this node's claims in the same exchange.
     const news = replies.filter(({ node }) => claims.length <= maxClaims || node !== self)
-    const claimants = news.map(({ node }) => node)
-    this.#publish(news, claimants)
+    const claimingNodes = news.map(({ node }) => node)
+    this.#publish(news, claimingNodes)
     if (this.#claims.challengers.size > 0) this.#settling.within(this.#challengeDelayMs)
     this.#reportMoves(before)
   }
@@ -204,7 +204,7 @@ export class StickyOwners {
    * any of them has claimed an address, and always true if the membership carries no metadata.
    */
   areSticky(legacyPeers: readonly string[]): boolean {
-    this.#areLegacyPeersSticky ||= legacyPeers.some(node => this.#claimants.has(node))
+    this.#areLegacyPeersSticky ||= legacyPeers.some(node => this.#claimingNodes.has(node))
     return this.#areLegacyPeersSticky
   }
 
@@ -283,14 +283,14 @@ export class StickyOwners {
     const unsent = this.#unsent.get(name) ?? []
     this.#unsent.delete(name)
     const claims = hasFailed ? [...new Set([...unsent, ...this.#claims.all()])] : unsent
-    return claims.length === 0 ? undefined : { message: encodeClaims(claims), state: 'sent' }
+    return claims.length === 0 ? undefined : { message: encodeOwnershipClaims(claims), state: 'sent' }
   }
 
   /** Broadcasts claims, and also sends them to the nodes that must not miss them. */
   #publish(claims: readonly OwnershipClaim[], concerned: Iterable<string>): void {
     this.#send(this.#alive.size <= maxSmallCluster ? this.#alive : new Set(concerned), claims)
     for (let at = 0; at < claims.length; at += maxClaims)
-      this.#channel.broadcast(encodeClaims(claims.slice(at, at + maxClaims)))
+      this.#channel.broadcast(encodeOwnershipClaims(claims.slice(at, at + maxClaims)))
   }
 
   [Symbol.dispose](): void {

@@ -18,8 +18,8 @@ interface Move {
 /** Returns why the previous owner of a Service no longer announces it. */
 function because(service: ServicePlan | undefined, before: string | undefined): SilenceReason | undefined {
   if (!service || before === undefined) return undefined
-  const verdict = service.verdict(before)
-  return verdict.speak ? undefined : verdict.because
+  const nodeVerdict = service.verdict(before)
+  return nodeVerdict.speak ? undefined : nodeVerdict.because
 }
 
 /** The first placement is keyed by the plain Service key, because most Services have only one placement. */

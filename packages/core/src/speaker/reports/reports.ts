@@ -23,7 +23,7 @@ import { PreferredHosts } from './preferred-hosts.ts'
 import { SpeakerMetrics } from './speaker-metrics.ts'
 import type { StatusParts } from './status.ts'
 import { findServiceMistakes, type ServiceMistake } from './verdicts/service-mistakes.ts'
-import { Verdicts } from './verdicts/verdicts.ts'
+import { VipVerdicts } from './verdicts/verdicts.ts'
 
 interface ReportsContext {
   readonly startedAt: Date
@@ -47,7 +47,7 @@ export class Reports implements Disposable {
   readonly metrics: SpeakerMetrics
   readonly owners: OwnerTracker
   readonly outcomes: ClusterOutcomes
-  readonly verdicts: Verdicts
+  readonly verdicts: VipVerdicts
   readonly #options: SpeakerOptions
   readonly #context: ReportsContext
   /** `startedAt` on the monotonic clock. */
@@ -109,7 +109,7 @@ export class Reports implements Disposable {
     })
     for (const { announcer } of announcers.runners)
       announcer.events.on('peer:changed', () => this.outcomes.sessionsChanged())
-    this.verdicts = new Verdicts({
+    this.verdicts = new VipVerdicts({
       node,
       clock,
       metrics,

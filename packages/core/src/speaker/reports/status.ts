@@ -229,7 +229,7 @@ export interface StatusParts {
  * Maximum number of verdicts (Services times nodes) in a full status. Computing more would block the process
  * for seconds. The status of a single Service is always complete.
  */
-const maxVerdicts = 20_000
+const maxNodeVerdicts = 20_000
 
 /** The selected Services, by namespace and name. */
 function select(plan: Plan, of: string | undefined): readonly ServicePlan[] {
@@ -299,7 +299,7 @@ function servicesOf(parts: StatusParts): readonly ServiceStatus[] {
     return [{ address, service, ...mistake, nodes: mistake.state === 'down' ? [] : verdict.nodes }]
   }
   const all = [...plan.nodes.keys()].sort(compareText)
-  const complete = of !== undefined || selected.length * all.length <= maxVerdicts
+  const complete = of !== undefined || selected.length * all.length <= maxNodeVerdicts
   const nodes = complete ? all : [node]
   return selected.map(service => {
     const placements = service.placements.map((placement, place) => {

@@ -3,10 +3,10 @@ import { type Outgoing, PeerDelivery } from '@carillon/core/unstable'
 import type { Clock, Membership } from '@carillon/runtime'
 import { isRecord, sameMap, type UnknownRecord } from '@carillon/runtime/unstable'
 import { type Buckets, bucketCount } from './bucket.ts'
-import type { Claims } from './detours.ts'
+import type { BucketClaims } from './detours.ts'
 
 /** What a node tells its peers. */
-export interface NodeClaims {
+export interface NodeBucketClaims {
   /** The node's rules are loaded, so that peers may send it new connections. */
   readonly isReady: boolean
   /** The VIPs to whose network the node has no route. */
@@ -21,12 +21,12 @@ export interface NodeClaims {
 }
 
 /** The last claims of a peer. */
-export interface PeerClaims extends NodeClaims {
+export interface PeerBucketClaims extends NodeBucketClaims {
   /** False once the peer has been absent, until it has sent its complete claims again. */
   readonly isCurrent: boolean
 }
 
-export interface ClaimExchangeOptions {
+export interface BucketClaimExchangeOptions {
   readonly node: string
   readonly clock: Clock
   readonly membership: Pick<Membership, 'send' | 'receive'>
@@ -35,7 +35,7 @@ export interface ClaimExchangeOptions {
 }
 
 const hexBuckets = new RegExp(`^[0-9a-f]{1,${bucketCount / 4}}$`)
-const noClaims: Claims = new Map()
+const noClaims: BucketClaims = new Map()
 
 /** The entries of `now` that differ from `before`. A removed port has the value `none`. */
 function changesOf<Value>(
@@ -52,7 +52,7 @@ function changesOf<Value>(
 }
 
 /** Applies the `pods` of a message. */
-function changedPods(changes: UnknownRecord, before: NodeClaims['pods']): NodeClaims['pods'] {
+function changedPods(changes: UnknownRecord, before: NodeBucketClaims['pods']): NodeBucketClaims['pods'] {
   const pods = new Map(before)
   for (const [port, text] of Object.entries(changes))
     if (typeof text === 'string' && text !== '') pods.set(port, text)
@@ -64,17 +64,17 @@ function changedPods(changes: UnknownRecord, before: NodeClaims['pods']): NodeCl
  * Replicates the claims of each node to all its peers. Messages to a peer are sent one at a time over TCP, so they arrive in
  * order: first the complete claims, then the changed ports. After a failure, the complete claims are sent again.
  */
-export class ClaimExchange implements Disposable {
-  readonly #options: ClaimExchangeOptions
-  readonly #delivery: PeerDelivery<NodeClaims>
+export class BucketClaimExchange implements Disposable {
+  readonly #options: BucketClaimExchangeOptions
+  readonly #delivery: PeerDelivery<NodeBucketClaims>
   #connected: ReadonlySet<string> = new Set()
-  readonly #peers = new Map<string, PeerClaims>()
+  readonly #peers = new Map<string, PeerBucketClaims>()
   /** An entry is replaced when it changes, so that callers can compare by identity. */
-  readonly #byPort = new Map<string, Claims>()
-  #own: NodeClaims | undefined
+  readonly #byPort = new Map<string, BucketClaims>()
+  #own: NodeBucketClaims | undefined
   #closed = false
 
-  constructor(options: ClaimExchangeOptions) {
+  constructor(options: BucketClaimExchangeOptions) {
     this.#options = options
     this.#delivery = new PeerDelivery({
       clock: options.clock,
@@ -85,7 +85,7 @@ export class ClaimExchange implements Disposable {
     SpeakerMessages.of(options.membership).on('claims', message => this.#receive(message))
   }
 
-  get peers(): ReadonlyMap<string, PeerClaims> {
+  get peers(): ReadonlyMap<string, PeerBucketClaims> {
     return this.#peers
   }
 
@@ -95,7 +95,7 @@ export class ClaimExchange implements Disposable {
   }
 
   /** The peers' claims for a port. */
-  claimsOf(port: string): Claims {
+  claimsOf(port: string): BucketClaims {
     return this.#byPort.get(port) ?? noClaims
   }
 
@@ -120,7 +120,7 @@ export class ClaimExchange implements Disposable {
   }
 
   /** Sends this node's claims to all peers. Nothing is sent before the first call. */
-  publish(own: NodeClaims): void {
+  publish(own: NodeBucketClaims): void {
     const before = this.#own
     const isSame =
       before?.isReady === own.isReady &&
@@ -142,7 +142,7 @@ export class ClaimExchange implements Disposable {
     this.#delivery.flush(names)
   }
 
-  #messageFor(name: string, delivered: NodeClaims | undefined): Outgoing<NodeClaims> | undefined {
+  #messageFor(name: string, delivered: NodeBucketClaims | undefined): Outgoing<NodeBucketClaims> | undefined {
     const own = this.#own
     if (!own || own === delivered) return undefined
     const isComplete = delivered === undefined

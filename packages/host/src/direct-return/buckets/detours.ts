@@ -3,12 +3,12 @@ import type { Buckets } from './bucket.ts'
 import type { BucketTable } from './bucket-table.ts'
 
 /** The buckets of one port in which each node may have connections. */
-export type Claims = ReadonlyMap<string, Buckets>
+export type BucketClaims = ReadonlyMap<string, Buckets>
 
 /** For each node that has any, the buckets that it claims but does not own. */
-export const foreignClaims = (
+export const unownedBucketClaims = (
   table: BucketTable | undefined,
-  claims: Claims,
+  claims: BucketClaims,
 ): readonly (readonly [node: string, buckets: Buckets])[] =>
   [...claims]
     .map(([node, claimed]) => [node, claimed & ~(table?.owned.get(node) ?? 0n)] as const)
@@ -22,8 +22,11 @@ export const foreignClaims = (
  * every node, so the packet cannot loop, even while nodes disagree about tables and claims. A detour includes the chosen node,
  * because the sender may have had a newer table.
  */
-export function detoursOf(table: BucketTable | undefined, claims: Claims): ReadonlyMap<string, Buckets> {
-  const nodes = new Map(foreignClaims(table, claims))
+export function detoursOf(
+  table: BucketTable | undefined,
+  claims: BucketClaims,
+): ReadonlyMap<string, Buckets> {
+  const nodes = new Map(unownedBucketClaims(table, claims))
   if (nodes.size === 0) return nodes
   const contested = [...nodes.values()].reduce((all, buckets) => all | buckets)
   for (const [node, owned] of table?.owned ?? [])

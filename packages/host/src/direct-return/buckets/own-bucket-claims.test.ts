@@ -2,7 +2,7 @@ import { FakeClock } from '@carillon/runtime/testing'
 import type { ConnectionDetails } from '@carillon/sockets/unstable'
 import { beforeEach, describe, expect, it } from 'vitest'
 import { bucketOf, bucketsOf, listBuckets } from './bucket.ts'
-import { connectionLabel, OwnClaims, portKeyOf } from './own-bucket-claims.ts'
+import { connectionLabel, OwnBucketClaims, portKeyOf } from './own-bucket-claims.ts'
 
 const to = { address: '192.0.2.100', port: 80 }
 const key = portKeyOf(to.address, 'tcp', to.port)
@@ -21,13 +21,13 @@ const connection = (port: number, more: Partial<ConnectionDetails> = {}): Connec
 })
 const bucket = ({ from }: ConnectionDetails): number => bucketOf(from, seed)
 
-describe('OwnClaims', () => {
+describe('OwnBucketClaims', () => {
   let clock: FakeClock
-  let claims: OwnClaims
+  let claims: OwnBucketClaims
 
   beforeEach(() => {
     clock = new FakeClock()
-    claims = new OwnClaims(clock)
+    claims = new OwnBucketClaims(clock)
   })
 
   const own = (...buckets: readonly number[]): void =>

@@ -49,7 +49,7 @@ interface PortState {
  * The buckets in which this node may have connections: the buckets that it owns, and other buckets until a conntrack scan finds
  * no open connection in them.
  */
-export class OwnClaims {
+export class OwnBucketClaims {
   /** Counts the changes of this node's part of any table. */
   changes = 0
   readonly #clock: Clock

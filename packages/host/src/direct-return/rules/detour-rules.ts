@@ -1,7 +1,7 @@
 import { compareText } from '@carillon/runtime/unstable'
 import { type Buckets, listBuckets } from '../buckets/bucket.ts'
 import type { BucketTable } from '../buckets/bucket-table.ts'
-import { type Claims, detoursOf } from '../buckets/detours.ts'
+import { type BucketClaims, detoursOf } from '../buckets/detours.ts'
 import type { Mesh } from '../tunnels.ts'
 import { type Action, actionOf } from './syntax.ts'
 import { idOf, type Transaction } from './transaction.ts'
@@ -10,10 +10,10 @@ import { idOf, type Transaction } from './transaction.ts'
 export interface DetourInput {
   readonly table: BucketTable | undefined
   /** The claims of all reachable nodes, including this node. */
-  readonly claims: Claims
-  /** See `OwnClaims.keptOf`. */
+  readonly claims: BucketClaims
+  /** See `OwnBucketClaims.keptOf`. */
   readonly kept: Buckets | 'all'
-  /** See `OwnClaims.withdrawnOf`. */
+  /** See `OwnBucketClaims.withdrawnOf`. */
   readonly withdrawn: Buckets
   readonly isUdp: boolean
   /** The peer that announces the VIP. */
@@ -39,7 +39,7 @@ export interface DetourRules {
 type Hop = readonly [Action, peer: string | undefined, Buckets]
 
 /** Where the chosen node sends a packet of an unknown connection: to the first other node of the detour. */
-function firstHops(detours: Claims, node: string): readonly Hop[] {
+function firstHops(detours: BucketClaims, node: string): readonly Hop[] {
   const hops: Hop[] = []
   let routed = 0n
   for (const [other, buckets] of detours) {
@@ -52,7 +52,7 @@ function firstHops(detours: Claims, node: string): readonly Hop[] {
 
 /** Where a node sends a packet that has reached it on a detour, and whose connection is unknown there too. */
 function nextHops(
-  detours: Claims,
+  detours: BucketClaims,
   node: string,
   { table, withdrawn, isUdp, relay }: DetourInput,
 ): readonly Hop[] {

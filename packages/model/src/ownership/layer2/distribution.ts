@@ -146,14 +146,14 @@ export class Distribution implements PreferredOwners {
   }
 
   without(node: string): PreferredOwners {
-    let claimants = this.#without.get(node)
-    if (!claimants) {
+    let preferredOwners = this.#without.get(node)
+    if (!preferredOwners) {
       const affected = this.#services.filter(([, owners]) => [...owners.values()].includes(node))
       const others = preferredOwnersFrom(affected.map(([service]) => this.#ownersOf(service, node)))
-      claimants = { get: address => others.get(address) ?? this.#preferred.get(address) }
-      this.#without.set(node, claimants)
+      preferredOwners = { get: address => others.get(address) ?? this.#preferred.get(address) }
+      this.#without.set(node, preferredOwners)
     }
-    return claimants
+    return preferredOwners
   }
 }
 

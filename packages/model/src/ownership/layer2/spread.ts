@@ -44,14 +44,14 @@ export class Spread implements PreferredOwners {
 
   without(node: string): PreferredOwners | undefined {
     if (!this.#canPrecomputeFailover) return undefined
-    let claimants = this.#without.get(node)
-    if (!claimants) {
-      claimants = preferredOwnersOf(this, this.placed?.without?.(node), candidates =>
+    let preferredOwners = this.#without.get(node)
+    if (!preferredOwners) {
+      preferredOwners = preferredOwnersOf(this, this.placed?.without?.(node), candidates =>
         candidates.bestWithout(node),
       )
-      this.#without.set(node, claimants)
+      this.#without.set(node, preferredOwners)
     }
-    return claimants
+    return preferredOwners
   }
 }
 

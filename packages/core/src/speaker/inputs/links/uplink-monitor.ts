@@ -32,7 +32,7 @@ interface Result {
   readonly replies: boolean | undefined
   /** The number of consecutive checks without a reply. */
   readonly misses: number
-  /** Infinite while the default gateway is silent. The peers that return with it need `defenceMs` to settle their claims. */
+  /** Infinite while the default gateway is silent. The peers that return with it need `defenceMs` to settle their ownership claims. */
   readonly gatewayLostUntil: number
 }
 

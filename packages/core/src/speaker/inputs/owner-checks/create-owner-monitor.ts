@@ -44,8 +44,8 @@ export function createOwnerMonitor(
     isReader: name => readers().some(member => member.name === name),
     resolve: async query => layer2Runner(runners, query.address)?.resolve(query),
     probeInterfaces: ({ address, services: [service = ''] }, interfaces) => {
-      const verdict = plan()?.services.get(service)?.verdict(node)
-      if (verdict?.speak === false && verdict.because === 'otherSubnet') return []
+      const nodeVerdict = plan()?.services.get(service)?.verdict(node)
+      if (nodeVerdict?.speak === false && nodeVerdict.because === 'otherSubnet') return []
       const isIn = ({ addresses }: Link): boolean =>
         rangesHave(segmentsOf(addresses.map(own => `${own.address}/${own.prefixLength}`)), address)
       const near = links().flatMap(link => (!link.loopback && isIn(link) ? link.name : []))
@@ -56,10 +56,10 @@ export function createOwnerMonitor(
       const planned = plan()?.services.get(service)
       // A node that is ineligible for any other reason is probably on another segment.
       const isNear = ({ name }: Member): boolean => {
-        const verdict = planned?.verdict(name)
+        const nodeVerdict = planned?.verdict(name)
         return (
-          verdict?.speak === false &&
-          ['notOwner', 'noLocalEndpoints', 'terminatingEndpoints'].includes(verdict.because)
+          nodeVerdict?.speak === false &&
+          ['notOwner', 'noLocalEndpoints', 'terminatingEndpoints'].includes(nodeVerdict.because)
         )
       }
       return readers()

@@ -34,7 +34,7 @@ export interface OwnerMonitorOptions {
 
 type Interfaces = AddressQuery['interfaces']
 
-/** The final verdict on one target. */
+/** The final conclusion about one target. */
 interface TargetResult {
   readonly target: ProbeTarget
   readonly state: ProbeResult['state']
@@ -74,7 +74,7 @@ const minBroadcastMs = 6000
  * 4. The owner decides: once two nodes agree, it gives itself the lowest priority for the addresses
  * (`OwnerResponder`), and the normal election moves them.
  *
- * A monitor never takes an address itself, so a wrong verdict cannot cause a split brain. It judges an owner
+ * A monitor never takes an address itself, so a wrong conclusion cannot cause a split brain. It judges an owner
  * only on a path that has worked before, and only while gossip considers both nodes healthy.
  */
 export class OwnerMonitor implements Disposable {

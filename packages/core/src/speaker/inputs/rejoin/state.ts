@@ -18,7 +18,7 @@ import type { MembershipState } from '@carillon/runtime'
  *
  * Invariants:
  *
- * - Gossip's verdict overrides every state except `starting`: the node is `isolated` or `paused` for as long as gossip says so.
+ * - The status from gossip overrides every state except `starting`: the node is `isolated` or `paused` for as long as gossip says so.
  * - `holdDown` has a `reason`. `connected` has one only without peers, and the first peer decides whether it still applies.
  * - An isolated node that serves its VIPs has not been replaced, and has no `reason`.
  */

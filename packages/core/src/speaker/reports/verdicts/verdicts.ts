@@ -4,11 +4,11 @@ import { Debounce, sameList, VersionedMap } from '@carillon/runtime/unstable'
 import type { AddressFault } from '../../fault-message.ts'
 import type { LeasedVips } from '../../leased-vips.ts'
 import { replannedAddresses } from '../replanned-addresses.ts'
-import { type VipFindings, type VipVerdict, verdictOf, withQuorum } from './vip-verdict.ts'
 import { VerdictMetrics } from './verdict-metrics.ts'
 import { findingsFor, type Observations } from './vip-findings.ts'
+import { type VipFindings, type VipVerdict, verdictOf, withQuorum } from './vip-verdict.ts'
 
-export interface VerdictsOptions extends Pick<Observations, 'node' | 'messages' | 'outcomes'> {
+export interface VipVerdictsOptions extends Pick<Observations, 'node' | 'messages' | 'outcomes'> {
   readonly clock: Clock
   readonly metrics: Metrics
   readonly faults: () => readonly AddressFault[]
@@ -50,8 +50,8 @@ const keyOf = (verdict: VipVerdict): string =>
     : JSON.stringify(verdict)
 
 /** Keeps the verdict of each VIP. A verdict is decided again when it is read, if one of its inputs has changed. */
-export class Verdicts implements Disposable {
-  readonly #options: VerdictsOptions
+export class VipVerdicts implements Disposable {
+  readonly #options: VipVerdictsOptions
   readonly #metrics: VerdictMetrics
   readonly #updates: Debounce
   #verdicts = VersionedMap.empty<VipVerdict>()
@@ -69,7 +69,7 @@ export class Verdicts implements Disposable {
     | undefined
   #isClosed = false
 
-  constructor(options: VerdictsOptions) {
+  constructor(options: VipVerdictsOptions) {
     this.#options = options
     this.#metrics = new VerdictMetrics(options.metrics)
     this.#updates = new Debounce(options.clock, () => this.#update())
