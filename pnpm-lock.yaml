@@ -210,9 +210,6 @@ importers:
       esbuild:
         specifier: 0.28.2
         version: 0.28.2
-      rolldown:
-        specifier: 1.2.19
-        version: 1.2.19
 
   packages/core:
     dependencies:

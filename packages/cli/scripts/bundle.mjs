@@ -1,12 +1,11 @@
 // Bundles the compiled program into dist/bundle/program.cjs, which bin/carillon.js runs, and the code of the
-// network thread into thread.cjs. V8 keeps the source text of a script in memory, so the program is split into
-// chunks at its dynamic imports: a command loads only its own code. src/bundle.ts loads the scripts.
+// network thread into thread.cjs. src/bundle.ts loads the scripts. Each is one file, so a running process has all
+// its code even after an upgrade has replaced the files. A dynamic import still delays the evaluation of its modules.
 import { spawnSync } from 'node:child_process'
 import { existsSync, mkdirSync, readFileSync, rmSync, utimesSync, writeFileSync } from 'node:fs'
 import { join, relative, sep } from 'node:path'
 import { fileURLToPath } from 'node:url'
-import { transform } from 'esbuild'
-import { build } from 'rolldown'
+import { build } from 'esbuild'
 
 /** @param {...string} parts */
 const at = (...parts) => join(fileURLToPath(new URL('..', import.meta.url)), ...parts)
@@ -14,6 +13,9 @@ const folder = at('dist/bundle')
 
 /** Entry point of the program bundle; typed as `ProgramBundle` in src/bundle.ts. */
 const program = `
+import { setNetworkWorkerProgram } from '../../runtime/dist/thread/network-worker.js'
+setNetworkWorkerProgram($thread)
+
 export { program } from './program.js'
 export { runProgram } from './run-program.js'
 export const loadParts = async () => ({
@@ -25,6 +27,7 @@ export const loadParts = async () => ({
   ...(await import('./log/log.js')),
 })
 `
+
 /** Modules that the network thread loads by URL. */
 const threadModules = [
   'arp/dist/thread/serve.js',
@@ -34,157 +37,90 @@ const threadModules = [
   'runtime/dist/thread/quorum-lease-guard.js',
   'sockets/dist/index.js',
 ]
-/** The only modules that are imported for their side effects. */
-const threadEntries = ['cli/dist/thread.js', 'runtime/dist/thread/worker.js']
+
+/** Entry point of the network thread's bundle. A module that is not in the bundle is imported from its file. */
 const thread = `
+import { setThreadModuleLoader } from '../../runtime/dist/thread/module-loader.js'
 import '../../runtime/dist/thread/worker.js'
-${threadModules.map(path => `$modules.set($placeOf('${path}'), () => import('../../${path}'))`).join('\n')}
+
+const bundled = new Map()
+${threadModules.map(path => `bundled.set($placeOf('${path}'), () => import('../../${path}'))`).join('\n')}
+setThreadModuleLoader(url => bundled.get(url)?.() ?? $importFile(url))
 `
 
 /** The function around each script, which src/bundle.ts calls. */
-const wrapper = {
-  before: '(function(exports,require,module,$placeOf,$thread,$modules,$importModule){',
-  after: '})',
-}
+const wrapper = { before: '(function(exports,require,module,$placeOf,$thread,$importFile){', after: '})' }
 /** `$placeOf` for a file that Node loads without src/bundle.ts. */
 const places = `const $placeOf=path=>new URL('../../../'+path,require('node:url').pathToFileURL(__filename)).href;`
 
-/**
- * Patches to Carillon's modules, selected by path suffix.
- *
- * @type {[path: string, pattern: RegExp, replacement: string][]}
- */
-const changes = [
-  [
-    'core/dist/source/text/parse-yaml.js',
-    // `require` would add the CommonJS build of js-yaml to the ES module that other packages import.
-    /^(.*)createRequire\(moduleFile\(import\.meta\.url\)\)\('js-yaml'\)/s,
-    "import * as jsYaml from 'js-yaml';$1jsYaml",
-  ],
-  ['runtime/dist/thread/network-worker.js', /threadModule\('worker', import\.meta\.url\)/, '$thread'],
-  ['runtime/dist/thread/(worker|import-network).js', /\bimport\((\w+\()?module\)+/, '$importModule(module)'],
-  [
-    'cli/dist/announcers/bgp.js',
-    /import\.meta\.resolve\('@carillon\/sockets'\)/,
-    "$placeOf('sockets/dist/index.js')",
-  ],
-]
-
-/** Path suffixes in `changes` that matched a module. The build fails unless all of them match. */
-const changed = new Set()
-
 const ownModule = /[\\/]packages[\\/][a-z-]+[\\/]dist[\\/].*\.js$/
+/** The only modules that are imported for their side effects. */
+const threadEntries = ['cli/dist/thread.js', 'runtime/dist/thread/worker.js']
 
-/** @type {import('rolldown').Plugin} */
+/** @param {string} path */
+const placeOf = path => relative(at('..'), path).split(sep).join('/')
+
+/** @type {import('esbuild').Plugin} */
 const ownModules = {
   name: 'own modules',
-  load(path) {
-    if (!ownModule.test(path)) return undefined
-    const place = relative(at('..'), path).split(sep).join('/')
-    let contents = readFileSync(path, 'utf8')
-    // src/bundle.ts copies the exports of a chunk once.
-    if (/^export (let|var) /m.test(contents)) throw new Error(`${place} exports a variable`)
-    for (const [end, pattern, replacement] of changes) {
-      if (!new RegExp(`^${end}$`).test(place)) continue
-      if (!pattern.test(contents)) throw new Error(`${place} has no ${pattern}`)
-      contents = contents.replace(pattern, replacement)
-      changed.add(end)
-    }
-    return {
-      code: contents.replaceAll('import.meta.url', `$placeOf('${place}')`),
-      // Otherwise each command would load all modules of a package, through its index.
-      moduleSideEffects: threadEntries.includes(place),
-    }
+  setup({ onLoad, onResolve, resolve }) {
+    // Modules locate the addon, the dashboard and the threads relative to their own URL, so each keeps the URL of its file.
+    onLoad({ filter: ownModule }, ({ path }) => ({
+      contents: readFileSync(path, 'utf8').replaceAll('import.meta.url', `$placeOf('${placeOf(path)}')`),
+    }))
+
+    // Modules are declared free of side effects, or the bundles would keep all modules behind the index of a package.
+    onResolve({ filter: /^(\.|@carillon\/)/ }, async ({ path, kind, importer, resolveDir, pluginData }) => {
+      // `resolve` calls this plugin again, and that call must fall through to esbuild.
+      if (pluginData === 'nested') return undefined
+
+      const found = await resolve(path, { kind, importer, resolveDir, pluginData: 'nested' })
+      if (!ownModule.test(found.path)) return undefined
+      return { path: found.path, sideEffects: threadEntries.includes(placeOf(found.path)) }
+    })
   },
-}
-
-/**
- * Supplies the code of a module.
- *
- * @param {string} path at which the module appears to be
- * @param {string} code
- * @param {(specifier: string, importer?: string) => boolean} [replaces]
- * @returns {import('rolldown').Plugin}
- */
-const virtualModule = (path, code, replaces = specifier => specifier === path) => ({
-  name: path,
-  resolveId: (specifier, importer) => (replaces(specifier, importer) ? path : undefined),
-  load: id => (id === path ? code : undefined),
-})
-
-/** Makes Fastify load HTTP/2 (1 MB) lazily. */
-const http2OnDemand = virtualModule(
-  at('dist/http2-on-demand.cjs'),
-  `module.exports = {
-    get createServer() { return require('node:http2').createServer },
-    get createSecureServer() { return require('node:http2').createSecureServer },
-  }`,
-  (specifier, importer = '') =>
-    specifier === 'node:http2' && importer.endsWith(join('fastify', 'lib', 'server.js')),
-)
-
-/** @param {string} text */
-async function minify(text) {
-  const { code } = await transform(text, {
-    target: 'node20.19',
-    // Identifiers are not minified, so stack traces stay readable.
-    minifySyntax: true,
-    minifyWhitespace: true,
-    // V8 stores non-Latin-1 source text with two bytes per character.
-    charset: 'ascii',
-    legalComments: 'none',
-  })
-  return code
 }
 
 /**
  * @param {string} name
  * @param {string} contents of the entry point
- * @param {{ before: string, after: string, isSplit?: boolean }} options
+ * @param {{ before: string, after: string }} wrapper
  */
-async function bundle(name, contents, { before, after, isSplit = false }) {
-  const entry = at(`dist/${name}-entry.mjs`)
-  const { output } = await build({
-    cwd: at(),
-    input: entry,
+async function bundle(name, contents, { before, after }) {
+  const { outputFiles } = await build({
+    absWorkingDir: at(),
+    stdin: { contents, resolveDir: at('dist') },
+    bundle: true,
     write: false,
     platform: 'node',
+    target: 'node20.19',
+    // Node 20 has no code cache for ES modules.
+    format: 'cjs',
+    // Only a file that Node itself loads can call `import()`.
+    supported: { 'dynamic-import': name === 'start-thread' },
     // The modules are compiled already, and the build of the image lacks some of the projects.
-    tsconfig: false,
+    tsconfigRaw: {},
     // Fastify only needs these for schema compilation and request injection.
     external: ['@fastify/ajv-compiler', '@fastify/fast-json-stringify-compiler', 'light-my-request'],
-    plugins: [virtualModule(entry, contents), ownModules, http2OnDemand],
-    checks: { pluginTimings: false },
-    output: {
-      // Node 20 has no code cache for ES modules.
-      format: 'cjs',
-      strict: true,
-      exports: 'named',
-      codeSplitting: isSplit,
-      // Only a file that Node itself loads can call `import()`.
-      dynamicImportInCjs: name === 'start-thread',
-      entryFileNames: `${name}.cjs`,
-      // The hash keeps a running process from loading a chunk of another version.
-      chunkFileNames: 'chunk-[hash].cjs',
-      hashCharacters: 'base36',
-    },
+    plugins: [ownModules],
+    // V8 keeps the source text in memory. Identifiers are not minified, so stack traces stay readable.
+    minifySyntax: true,
+    minifyWhitespace: true,
+    // V8 stores non-Latin-1 source text with two bytes per character.
+    charset: 'ascii',
+    legalComments: 'none',
+    logLevel: 'warning',
   })
-  const chunks = output.filter(file => file.type === 'chunk')
-  return Promise.all(
-    chunks.map(async ({ fileName, code }) => ({
-      file: join(folder, fileName),
-      text: `${before}${await minify(code)}${after}`,
-    })),
-  )
+  // The modules were written for strict mode, which a script does not have by default.
+  return { file: join(folder, `${name}.cjs`), text: `${before}"use strict";${outputFiles[0].text}${after}` }
 }
 
 const bundles = [
-  ...(await bundle('program', program, { ...wrapper, isSplit: true })),
-  ...(await bundle('thread', thread, wrapper)),
+  await bundle('program', program, wrapper),
+  await bundle('thread', thread, wrapper),
   // Node starts this file directly. As CommonJS, the thread needs 1 MB less than with ES modules.
-  ...(await bundle('start-thread', "import './thread.js'", { before: places, after: '' })),
+  await bundle('start-thread', "import './thread.js'", { before: places, after: '' }),
 ]
-for (const [end] of changes) if (!changed.has(end)) throw new Error(`no bundle has ${end}`)
 if (bundles.every(({ file, text }) => existsSync(file) && readFileSync(file, 'latin1') === text)) {
   const now = new Date()
   for (const { file } of bundles) utimesSync(file, now, now)

@@ -1,10 +1,10 @@
 // Writes V8 code caches next to the bundles, for the running version of Node, and prints their paths. It
 // warms the caches up by starting two speakers on an in-memory network.
-import { existsSync, mkdtempSync, readdirSync, rmSync, writeFileSync } from 'node:fs'
+import { existsSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
-import { basename, join } from 'node:path'
+import { join } from 'node:path'
 import { ManifestSource, manifestsOnDisk, systemClock } from '../../core/dist/index.js'
-import { codeCacheOf, compile, loadBundle, writeCodeCaches } from '../dist/bundle.js'
+import { codeCacheOf, loadBundle, writeCodeCaches } from '../dist/bundle.js'
 
 /**
  * The exports of the program's bundle; bundle.mjs lists them.
@@ -38,17 +38,13 @@ metadata:
 spec: { type: LoadBalancer, ports: [{ port: 80 }] }
 `
 
-const programScripts = readdirSync(new URL('../dist/bundle', import.meta.url))
-  .filter(file => file.endsWith('.cjs') && !file.endsWith('thread.cjs'))
-  .map(file => basename(file, '.cjs'))
-const caches = [...programScripts, 'thread'].map(codeCacheOf)
+const caches = ['program', 'thread'].map(codeCacheOf)
 // bundle.mjs deletes outdated caches.
 if (!caches.every(existsSync)) {
   const folder = mkdtempSync(join(tmpdir(), 'carillon-build-'))
   try {
     writeFileSync(join(folder, 'cluster.yaml'), manifests)
-    // A chunk that the warm-up does not load gets a cache of its top-level code.
-    const scripts = new Map(programScripts.map(name => [name, compile(name)]))
+    const scripts = new Map()
     const thread = new URL('./rehearsal/thread.mjs', import.meta.url)
     await rehearse(/** @type {Bundle} */ (loadBundle('program', { thread, scripts })), folder)
     writeCodeCaches(scripts)

@@ -1,6 +1,6 @@
 import { readdirSync, readFileSync, statSync, writeFileSync } from 'node:fs'
 import { createRequire } from 'node:module'
-import { basename, dirname, join } from 'node:path'
+import { dirname, join } from 'node:path'
 import { arch, versions } from 'node:process'
 import { fileURLToPath } from 'node:url'
 import { Script } from 'node:vm'
@@ -70,32 +70,16 @@ interface LoaderOptions {
   readonly scripts?: Map<string, Script>
 }
 
-/** Runs `program` (all commands) or `thread` (the network thread), and returns its exports. Chunks load on first use. */
-export function loadBundle(entry: 'program' | 'thread', { thread, scripts }: LoaderOptions = {}): unknown {
-  const loaded = new Map<string, object>()
-  const requireExternal = createRequire(fileOf(entry))
-  const requireAny = (id: string): unknown =>
-    id.startsWith('./') ? load(basename(id, '.cjs')) : requireExternal(id)
-  /** The bundled modules that the network thread imports by URL. */
-  const modules = new Map<string, () => Promise<unknown>>()
-  const importModule = (url: string): Promise<unknown> => modules.get(url)?.() ?? import(url)
+/** Runs `program` (all commands) or `thread` (the network thread), and returns its exports. */
+export function loadBundle(name: 'program' | 'thread', { thread, scripts }: LoaderOptions = {}): unknown {
+  const script = compile(name)
+  scripts?.set(name, script)
 
-  function evaluate(name: string): object {
-    const script = compile(name)
-    scripts?.set(name, script)
-    const module = { exports: {} }
-    script.runInThisContext()(module.exports, requireAny, module, placeOf, thread, modules, importModule)
-    // The copy replaces the bundler's getters, which would slow down every call between chunks. No module reassigns an export.
-    return { ...module.exports }
-  }
-
-  function load(name: string): object {
-    const exported = loaded.get(name) ?? evaluate(name)
-    loaded.set(name, exported)
-    return exported
-  }
-
-  return load(entry)
+  // A script cannot call `import()` itself, so it gets that function from this module.
+  const importFile = (url: string): Promise<unknown> => import(url)
+  const module = { exports: {} }
+  script.runInThisContext()(module.exports, createRequire(fileOf(name)), module, placeOf, thread, importFile)
+  return module.exports
 }
 
 /** Loads the bundled program, which starts twice as fast as the modules. Undefined if the bundles are missing or outdated. */

@@ -38,7 +38,7 @@ describe.each(packages)('the tarball of $name', published => {
         !/^src\/.*\.ts$/.test(file) &&
         !(
           published.short === 'cli' &&
-          /^(bin\/(kubectl-)?carillon\.js|dist\/commit|dist\/bundle\/(program|chunk-[a-z\d]{8}|(start-)?thread)\.cjs)$/.test(
+          /^(bin\/(kubectl-)?carillon\.js|dist\/commit|dist\/bundle\/(program|(start-)?thread)\.cjs)$/.test(
             file,
           )
         ) &&

@@ -1,5 +1,5 @@
 import { execFileSync } from 'node:child_process'
-import { cpSync, mkdtempSync, readdirSync, readFileSync, rmSync, symlinkSync, writeFileSync } from 'node:fs'
+import { cpSync, mkdtempSync, readdirSync, rmSync, symlinkSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { execPath } from 'node:process'
@@ -32,40 +32,6 @@ it('V8 accepts the code cache that the build produced', () => {
     console.log(compile('program').cachedDataRejected, compile('thread').cachedDataRejected)
   `
   expect(run('--input-type=module', '-e', script)).toBe('false false\n')
-})
-
-/** The source text of the scripts that a command loads. */
-function codeOf(...argv: readonly string[]): string {
-  const script = `
-    import { loadBundle } from ${JSON.stringify(pathToFileURL(join(copy, 'cli/dist/bundle.js')))}
-    const scripts = new Map()
-    await loadBundle('program', { scripts }).program(${JSON.stringify(argv)}, { print() {}, warn() {} })
-    console.log(JSON.stringify([...scripts.keys()]))
-  `
-  const names: string[] = JSON.parse(run('--input-type=module', '-e', script))
-  return names.map(name => readFileSync(join(copy, `cli/dist/bundle/${name}.cjs`), 'latin1')).join('')
-}
-
-it('a command loads only its own code', () => {
-  const loads = (code: string) => ['YAMLException', 'BfdSession=class'].filter(name => code.includes(name))
-  const folder = join(copy, 'cli/dist/bundle')
-  const all = readdirSync(folder).map(file => readFileSync(join(folder, file), 'latin1'))
-  expect(loads(all.join(''))).toHaveLength(2)
-  expect(loads(codeOf('--help'))).toEqual([])
-  expect(loads(codeOf('validate', '--manifests', join(copy, 'missing.yaml')))).toEqual(['YAMLException'])
-})
-
-it('each chunk loads on its own, with all its exports initialised', () => {
-  const names = readdirSync(join(copy, 'cli/dist/bundle')).flatMap(
-    file => /^chunk-\w+(?=\.cjs)/.exec(file) ?? [],
-  )
-  const script = `
-    import { loadBundle } from ${JSON.stringify(pathToFileURL(join(copy, 'cli/dist/bundle.js')))}
-    for (const name of ${JSON.stringify(names)})
-      for (const [key, value] of Object.entries(loadBundle(name))) if (value === undefined) console.log(name, key)
-  `
-  expect(names.length).toBeGreaterThan(10)
-  expect(run('--input-type=module', '-e', script)).toBe('')
 })
 
 it('the program starts from its bundle unless a package was recompiled later', () => {

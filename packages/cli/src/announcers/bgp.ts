@@ -1,6 +1,9 @@
-import type { ImportOptions } from '@carillon/bgp'
+import { existsSync } from 'node:fs'
+import type { BgpOptions, ImportOptions } from '@carillon/bgp'
 import { type AnnouncerFactory, type AnnouncerSettings, matchesAny } from '@carillon/model'
-import type { Endpoint } from '@carillon/runtime'
+import type { Endpoint, Logger } from '@carillon/runtime'
+import { definedFields } from '@carillon/runtime/unstable'
+import { systemNetwork } from '@carillon/sockets'
 import { lazy } from './lazy-announcer.ts'
 
 /** BGP options of a speaker. */
@@ -15,6 +18,20 @@ export interface BgpRunOptions {
 export const hasPeer = ({ config, labels }: AnnouncerSettings): boolean =>
   config.peers.some(({ nodeSelectors }) => matchesAny(nodeSelectors, labels))
 
+/** The network of BFD's own thread. Undefined if that thread cannot start, which makes BFD run in the main thread. */
+function bfdThreadNetwork(log: Logger): BgpOptions['bfdNetwork'] {
+  const module = systemNetwork().threadModule
+  if (module === undefined) return undefined
+  if (existsSync(new URL(module))) return { module }
+
+  // The thread would load its code from the files, whereas the main thread has all of it in memory.
+  log.warn(
+    { advice: 'restart this speaker' },
+    'the files of this program were removed, so any BFD session runs in the main thread',
+  )
+  return undefined
+}
+
 /** BGP, loaded once this node has a peer. */
 export function lazyBgp({ listen, importRoutes }: BgpRunOptions = {}): AnnouncerFactory {
   return lazy({
@@ -25,9 +42,10 @@ export function lazyBgp({ listen, importRoutes }: BgpRunOptions = {}): Announcer
     needed: hasPeer,
     async load() {
       const { bgp } = await import('@carillon/bgp')
-      // BFD runs in a thread with a network of its own.
-      const bfdNetwork = { module: import.meta.resolve('@carillon/sockets') }
-      return bgp({ bfdNetwork, ...(listen && { listen }), ...(importRoutes && { importRoutes }) })
+      return context => {
+        const bfdNetwork = bfdThreadNetwork(context.log)
+        return bgp(definedFields({ bfdNetwork, listen, importRoutes }))(context)
+      }
     },
   })
 }

@@ -1,4 +1,5 @@
 import type { Network } from '../network.ts'
+import { importThreadModule } from './module-loader.ts'
 import { raisePriority } from './realtime-priority.ts'
 
 /** The exports of a module that has the network of this host, such as `carillon/sockets`. */
@@ -16,7 +17,7 @@ const startupMs = 1000
 const networks = new Map<string, Promise<Network>>()
 
 async function open(module: string): Promise<Network> {
-  const { systemNetwork, setUrgency }: NetworkExports = await import(module)
+  const { systemNetwork, setUrgency } = await importThreadModule<NetworkExports>(module)
   if (setUrgency && networks.size === 1) setTimeout(() => raisePriority(setUrgency), startupMs).unref()
   return systemNetwork()
 }

@@ -23,7 +23,12 @@ export function threadModule(name: string, from: string | undefined): URL | unde
 }
 
 /** The worker's entry module. Undefined if no worker can be started. */
-const program = threadModule('worker', import.meta.url)
+let program = threadModule('worker', import.meta.url)
+
+/** Replaces the worker's entry module, for a bundle that has its own. Call it before the worker starts. */
+export function setNetworkWorkerProgram(url: URL | undefined): void {
+  program = url
+}
 
 interface NetworkWorker {
   readonly worker: Worker

@@ -4,6 +4,7 @@ import { type MessagePort, parentPort } from 'node:worker_threads'
 import { systemClock } from '../clock.ts'
 import { refuseChannel } from './channel.ts'
 import { importNetwork } from './import-network.ts'
+import { importThreadModule } from './module-loader.ts'
 import { RunQueueDelay } from './run-queue-delay.ts'
 import { createThreadHost, type NetworkWorkerModule } from './worker-module.ts'
 
@@ -22,8 +23,8 @@ const host = createThreadHost({
 })
 
 parentPort?.on('message', ({ module, port }: OpenRequest) => {
-  import(module).then(
-    ({ serve }: NetworkWorkerModule) => serve(port, host),
+  importThreadModule<NetworkWorkerModule>(module).then(
+    ({ serve }) => serve(port, host),
     (error: unknown) => refuseChannel(port, error),
   )
 })
