@@ -14,7 +14,10 @@ const folder = at('dist/bundle')
 /** Entry point of the program bundle; typed as `ProgramBundle` in src/bundle.ts. */
 const program = `
 import { setNetworkWorkerProgram } from '../../runtime/dist/thread/network-worker.js'
+import { setYaml } from '../../core/dist/source/text/parse-yaml.js'
+import * as jsYaml from 'js-yaml'
 setNetworkWorkerProgram($thread)
+setYaml(jsYaml)
 
 export { program } from './program.js'
 export { runProgram } from './run-program.js'

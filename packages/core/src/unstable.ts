@@ -4,7 +4,6 @@
  * @packageDocumentation
  */
 
-export { load as loadYaml, YAMLException } from 'js-yaml'
 export { dhcpLeaseStatus } from './dhcp/dhcp-lease-status.ts'
 export { isMemberMac, mayBeNodeMac } from './dhcp/peer-macs.ts'
 export { type Outgoing, PeerDelivery } from './peer-delivery.ts'
@@ -13,6 +12,7 @@ export { ManifestReader } from './source/manifest.ts'
 export type { CompiledList, ListContext, SourceList } from './source/source.ts'
 export { documentsIn } from './source/text/documents.ts'
 export { placeOfField } from './source/text/field-place.ts'
+export { yaml } from './source/text/parse-yaml.ts'
 export { maxDrainTimeMs } from './speaker/announcers/route-drain.ts'
 export type { PlanRecord } from './speaker/election/reconciler.ts'
 export { itemTexts } from './speaker/inputs/election-config/election-config.ts'

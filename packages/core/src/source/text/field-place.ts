@@ -1,7 +1,7 @@
 import type { ManifestPlace } from '@carillon/model'
-import * as Yaml from 'js-yaml'
+import type * as Yaml from 'js-yaml'
 import type { DocumentText } from './documents.ts'
-import { parseYaml, startOf } from './parse-yaml.ts'
+import { parseYaml, startOf, yaml } from './parse-yaml.ts'
 import { scalar } from './scalar.ts'
 
 /** Maximum number of characters to parse for exact field locations. More would take too long. */
@@ -12,7 +12,7 @@ const steps = /\[(\d+)\]|\[("(?:[^"\\]|\\.)*")\]|([\w-]+)/g
 
 /** Returns the index of the first event after the value that starts at index `at`. */
 function skipValue(events: readonly Yaml.Event[], at: number): number {
-  const { MAPPING, POP, SEQUENCE } = Yaml.EVENT_ID
+  const { MAPPING, POP, SEQUENCE } = yaml().EVENT_ID
   let depth = 0
   do {
     const type = events[at++]?.type
@@ -36,7 +36,7 @@ export function placeOfField(
   path: string,
   isKey = false,
 ): ManifestPlace {
-  const { getScalarValue, COLLECTION_STYLE, EVENT_ID } = Yaml
+  const { getScalarValue, COLLECTION_STYLE, EVENT_ID } = yaml()
   const { text, events, placeOf } = parseYaml(document)
   const { ALIAS, DOCUMENT, MAPPING, POP, SCALAR, SEQUENCE } = EVENT_ID
   const documents = events.flatMap(({ type }, i) => (type === DOCUMENT ? [i + 1] : []))

@@ -1,10 +1,25 @@
+import { createRequire } from 'node:module'
 import type { ManifestPlace } from '@carillon/model'
-import * as Yaml from 'js-yaml'
+import { moduleFile } from '@carillon/runtime/unstable'
+import type * as Yaml from 'js-yaml'
 import type { DocumentText } from './documents.ts'
 import { enclosingFlowStart, indentFlow } from './flow-text.ts'
 import { maxDepth } from './json.ts'
 import { placesIn } from './text-place.ts'
 import { type YamlError, yamlErrorOf } from './yaml-error.ts'
+
+let loaded: typeof Yaml | undefined
+
+/** For a bundle that contains js-yaml, and cannot load it from a file. */
+export function setYaml(library: typeof Yaml): void {
+  loaded = library
+}
+
+/** Loaded on first use: many programs read no YAML. */
+export function yaml(): typeof Yaml {
+  loaded ??= createRequire(moduleFile(import.meta.url))('js-yaml') as typeof Yaml
+  return loaded
+}
 
 /** A YAML text as parser events: the start and end of each collection, and each scalar. */
 export interface ParsedYaml {
@@ -21,7 +36,7 @@ interface Attempt {
 }
 
 function attempt(text: string): Attempt {
-  const { parseEvents, YAMLException } = Yaml
+  const { parseEvents, YAMLException } = yaml()
   try {
     return { events: parseEvents(text, { maxDepth }) }
   } catch (error) {
@@ -46,7 +61,7 @@ function rewriteForParser(text: string, { mark }: Yaml.YAMLException): string | 
 function quoteTrailingColons(text: string): string {
   const masked = text.replaceAll(/::(?=[,\]}])/g, ':0')
   if (masked === text) return text
-  const { PLAIN } = Yaml.SCALAR_STYLE
+  const { PLAIN } = yaml().SCALAR_STYLE
   let [quoted, from] = ['', 0]
   for (const event of attempt(masked).events) {
     if (!('valueStart' in event) || event.style !== PLAIN) continue
@@ -107,7 +122,7 @@ export function startOf(text: string, event: Yaml.Event | undefined): number | u
   if (!('valueStart' in event)) return 'anchorStart' in event ? event.anchorStart - 1 : undefined
   const { valueStart, style } = event
   if (valueStart < 0) return undefined
-  const { DOUBLE_QUOTED, FOLDED_BLOCK, LITERAL_BLOCK, SINGLE_QUOTED } = Yaml.SCALAR_STYLE
+  const { DOUBLE_QUOTED, FOLDED_BLOCK, LITERAL_BLOCK, SINGLE_QUOTED } = yaml().SCALAR_STYLE
   if (style === SINGLE_QUOTED || style === DOUBLE_QUOTED) return valueStart - 1
   if (style !== LITERAL_BLOCK && style !== FOLDED_BLOCK) return valueStart
   return text.slice(0, valueStart).search(/[|>][-+\d]*[ \t]*(?:#.*)?\n$/)

@@ -1,7 +1,7 @@
 import { fieldPath } from '@carillon/model/unstable'
 import { isRecord } from '@carillon/runtime/unstable'
-import * as Yaml from 'js-yaml'
-import { type ParsedYaml, startOf } from './parse-yaml.ts'
+import type * as Yaml from 'js-yaml'
+import { type ParsedYaml, startOf, yaml } from './parse-yaml.ts'
 import { scalar } from './scalar.ts'
 import { noSlashComments, type YamlError } from './yaml-error.ts'
 
@@ -55,6 +55,7 @@ class Reader {
   readonly repeated: { path: string; offset: number }[] = []
   readonly #text: string
   readonly #events: readonly Yaml.Event[]
+  readonly #library = yaml()
   readonly #anchors = new Map<string, Anchored>()
   readonly #path: (string | number)[] = []
   #at = 0
@@ -67,7 +68,7 @@ class Reader {
   }
 
   *documents(): Generator<unknown> {
-    const { DOCUMENT, POP } = Yaml.EVENT_ID
+    const { DOCUMENT, POP } = this.#library.EVENT_ID
     while (this.#events[this.#at]?.type === DOCUMENT) {
       this.#at++
       this.#anchors.clear()
@@ -78,7 +79,7 @@ class Reader {
 
   #value(): unknown {
     const event = this.#events[this.#at++] as Yaml.Event
-    const { ALIAS, MAPPING, SEQUENCE } = Yaml.EVENT_ID
+    const { ALIAS, MAPPING, SEQUENCE } = this.#library.EVENT_ID
     const before = this.#size++
     if (event.type === ALIAS) return this.#alias(event)
     const value =
@@ -110,8 +111,8 @@ class Reader {
   }
 
   #scalar(event: Yaml.ScalarEvent): unknown {
-    const text = Yaml.getScalarValue(this.#text, event)
-    const isPlain = event.style === Yaml.SCALAR_STYLE.PLAIN
+    const text = this.#library.getScalarValue(this.#text, event)
+    const isPlain = event.style === this.#library.SCALAR_STYLE.PLAIN
     if (event.tagStart < 0) return isPlain ? this.#plain(text) : text
     const tag = this.#text.slice(event.tagStart, event.tagEnd)
     if (tag === '!!binary') return decodeBinary(text, event.tagStart)
@@ -126,7 +127,7 @@ class Reader {
   }
 
   get #hasMore(): boolean {
-    return this.#events[this.#at]?.type !== Yaml.EVENT_ID.POP
+    return this.#events[this.#at]?.type !== this.#library.EVENT_ID.POP
   }
 
   #sequence(): unknown[] {
@@ -149,7 +150,7 @@ class Reader {
       if ('start' in event) throw new ConversionError(offset, 'text that begins with a bracket needs quotes')
       const name = this.#value()
       const key = name === null ? '' : String(name)
-      const isPlain = 'style' in event && event.style === Yaml.SCALAR_STYLE.PLAIN
+      const isPlain = 'style' in event && event.style === this.#library.SCALAR_STYLE.PLAIN
       // js-yaml joins such a comment with the key in the next line.
       if (isPlain && /^\/[/*].*"$/.test(key)) throw new ConversionError(offset, noSlashComments)
       this.#path.push(key)
