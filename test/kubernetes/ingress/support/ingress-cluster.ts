@@ -27,6 +27,8 @@ export interface Outcome {
   readonly failed: number
   /** Milliseconds from the start of the event until the last failed request was opened. */
   readonly lastFailureMs: number
+  /** The number of failed requests for each error. */
+  readonly errors: Readonly<Record<string, number>>
 }
 
 const rank = (node: string, address: string): string =>
@@ -54,7 +56,9 @@ const serviceNames = ['ingress', 'ingress-local', 'ingress-plain', 'ingress-plai
 function outcomeOf(connections: readonly Connection[], since: number): Outcome {
   const failed = connections.filter(({ failure }) => failure !== undefined)
   const lastFailureMs = Math.max(0, ...failed.map(({ at }) => at - since))
-  return { requests: connections.length, failed: failed.length, lastFailureMs }
+  const errors: Record<string, number> = {}
+  for (const { failure = '' } of failed) errors[failure] = (errors[failure] ?? 0) + 1
+  return { requests: connections.length, failed: failed.length, lastFailureMs, errors }
 }
 
 /** Three nodes that are set up as docs/kubernetes/ingress.md describes. Traefik starts on n2 and n3, and n3 is tainted. */
