@@ -54,7 +54,7 @@ connection is lost if it ends or stalls for 3.5 s. Direct server return (DSR) is
     title: 'Patroni',
     topic: 'patroni',
     method:
-      "The [guide's](hosts/leased-vip.md#patroni) three hosts, and vip-manager with its defaults, each before a cluster of their own. Patroni has `ttl` 10,\n`loop_wait` 1, `retry_timeout` 4 and `master_start_timeout` 0. Two clients commit every 10 ms, one through DNAT. The rounds take turns with\nthe five faults below and a partition. The manager of the VIP is killed or stopped on the primary, and a switchover follows. Each fault lasts\nuntil 3 s after the promotion. A host counts as a holder while its own programs reach it at the VIP.\nCarillon polls `/primary`, while vip-manager reads the leader's key in etcd. Both clusters run at the same time.",
+      "The [guide's](hosts/leased-vip.md#patroni) three hosts, and vip-manager with its defaults, each before a cluster of their own. Patroni has `ttl` 10,\n`loop_wait` 1, `retry_timeout` 4 and `master_start_timeout` 0. Two clients commit every 10 ms, one through DNAT. The rounds take turns with\nthe five faults below and a partition. The manager of the VIP is killed or stopped on the primary, and a switchover follows. Each fault lasts\nuntil 3 s after the promotion. A host counts as a holder while its own programs reach it at the VIP.\nCarillon polls `/primary`, while vip-manager reads the leader's key in etcd. Both clusters run at the same time.\nA stopped Carillon cannot return its lease, so the new primary waits until that has expired.",
     products: ['Carillon', 'vip-manager'],
     rows: [
       { name: 'time with two holders' },

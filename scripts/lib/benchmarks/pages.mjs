@@ -44,7 +44,7 @@ export const comparisonsPage = {
 
 ${generated}
 
-This page compares Carillon with other products, each pair in one run on an idle machine. [More measurements](../bench/README.md) cover Pod
+This page compares Carillon with other products, each pair in one run. Each table names the version that it measured. [More measurements](../bench/README.md) cover Pod
 failover, DSR, the library, memory and large clusters.
 
 A cell is the median, with the maximum in parentheses where it was recorded. Hosts are network namespaces of one machine, kube-proxy uses
