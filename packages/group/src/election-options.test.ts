@@ -1,8 +1,8 @@
 import { describe, expect, it } from 'vitest'
-import { taskKey } from './task-claims.ts'
 import { checkElectionOptions, checkHandOverOptions, checkLeadOptions } from './election-options.ts'
 import type { Group } from './group.ts'
 import { Placement } from './placement.ts'
+import { taskKey } from './task-claims.ts'
 import { MemoryGroups } from './test-support/memory-groups.ts'
 import { ranked, TermLog } from './test-support/term-log.ts'
 

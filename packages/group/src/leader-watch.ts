@@ -1,5 +1,5 @@
-import { taskKey } from './task-claims.ts'
 import type { Elections } from './elections.ts'
+import { taskKey } from './task-claims.ts'
 
 /** Reports leader changes of the watched tasks. */
 export class LeaderWatch {

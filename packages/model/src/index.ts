@@ -67,6 +67,15 @@ export type { PreferredOwner } from './ownership/layer2/preferred-owner.ts'
 export { decodeNodeMetadata, encodeNodeMetadata } from './ownership/metadata-format.ts'
 export type { NodeConditions, SpeakerRole } from './ownership/node-conditions.ts'
 export type { NodeMetadata } from './ownership/node-metadata.ts'
+export {
+  type CheckResult,
+  type ReasonText,
+  reasons,
+  reasonText,
+  type SilenceReason,
+  serviceKey,
+  type Verdict,
+} from './ownership/node-verdict.ts'
 export { Placement } from './ownership/placement.ts'
 export {
   type BgpAnnouncement,
@@ -79,15 +88,6 @@ export type { PlanInputs } from './ownership/plan-inputs.ts'
 export { Planner, plan } from './ownership/planner.ts'
 export type { Protocol } from './ownership/protocol.ts'
 export { type Unannounced, whyUnannounced } from './ownership/unannounced.ts'
-export {
-  type CheckResult,
-  type ReasonText,
-  reasons,
-  reasonText,
-  type SilenceReason,
-  serviceKey,
-  type Verdict,
-} from './ownership/node-verdict.ts'
 export type { ManifestPlace, Problem, ProblemCode } from './problem.ts'
 export type { ReportedLease } from './reported-lease.ts'
 export { annotationOf, annotationPrefix, deprecatedPrefix } from './resources/annotation.ts'

@@ -41,7 +41,6 @@ export {
   serializeError,
   type ThreadPort,
 } from './thread/channel.ts'
-export { shareDeadlines } from './thread/quorum-lease-guard.ts'
 export {
   openWorkerChannel,
   preloadVipModules,
@@ -49,6 +48,7 @@ export {
   threadModule,
   vipThreadModule,
 } from './thread/network-worker.ts'
+export { shareDeadlines } from './thread/quorum-lease-guard.ts'
 export { managePriority, raisePriority } from './thread/realtime-priority.ts'
 export { RunQueueDelay } from './thread/run-queue-delay.ts'
 export { guardAgainstStalls } from './thread/stall-guard.ts'

@@ -21,7 +21,9 @@ function pagesIn(folder: string): readonly string[] {
 const pages = pagesIn('')
 
 test('the pages include the manual and the READMEs of the packages', () => {
-  expect(pages).toEqual(expect.arrayContaining(['README.md', 'docs/library/tutorial.md', 'packages/arp/README.md']))
+  expect(pages).toEqual(
+    expect.arrayContaining(['README.md', 'docs/library/tutorial.md', 'packages/arp/README.md']),
+  )
 })
 
 /** Returns the heading anchors of a page, as GitHub generates them. */

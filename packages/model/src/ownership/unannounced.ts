@@ -1,7 +1,7 @@
+import { type ReasonText, reasonText, type SilenceReason } from './node-verdict.ts'
 import type { Plan, ServicePlan } from './plan.ts'
 import type { Protocol } from './protocol.ts'
 import { type UnannouncedCause, unannouncedCause } from './unannounced-cause.ts'
-import { type ReasonText, reasonText, type SilenceReason } from './node-verdict.ts'
 
 /** Why no node announces an address. */
 export interface Unannounced {

@@ -17,9 +17,9 @@ import {
   slice,
 } from '../../test-support/plan-fixtures.ts'
 import { explain } from '../explain.ts'
+import { reasonText } from '../node-verdict.ts'
 import type { BgpAnnouncement, Plan } from '../plan.ts'
 import { Planner, plan } from '../planner.ts'
-import { reasonText } from '../node-verdict.ts'
 
 /** Inputs whose only pool is announced by BGP. */
 function bgp(
