@@ -31,7 +31,7 @@ const lab: Settings = {
   globalSetup: 'test/support/peers/build-peers.ts',
 }
 /** These assert outcomes and no time bounds, so more of them can share the machine. */
-const shortLab: Settings = { ...lab, maxWorkers: 4 }
+const shortLab: Settings = { ...lab, maxWorkers: 3 }
 /** For labs that load the machine, or count lost packets. */
 const serialLab: Settings = { ...lab, maxWorkers: 1 }
 /** The files share one real API server, and each file empties it for the next. */

@@ -4,12 +4,12 @@ import { generate } from '../../support/simulator/generate.ts'
 import { play } from '../../support/simulator/play.ts'
 
 // The part `load` runs 300 seeds, and pins their exceptions.
-it('100 seeds violate no invariant, replay identically, and need only the pinned exception', {
+it('25 seeds violate no invariant, replay identically, and need only the pinned exception', {
   timeout: 600_000,
 }, () => {
-  const { stdout, stderr } = simulate('1-100', '--json', '--jobs=1')
+  const { stdout, stderr } = simulate('1-25', '--json', '--jobs=1')
   expect(stdout).toBe('')
-  expect(stderr).toMatch(/^0 of 100 seeds failed/m)
+  expect(stderr).toMatch(/^0 of 25 seeds failed/m)
   expect(stderr.match(/(?<=^Exception +)\S.*/gm)).toEqual(['blockedThread: 21'])
 })
 

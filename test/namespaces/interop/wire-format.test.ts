@@ -9,9 +9,9 @@ import {
   type WireOptions,
 } from '@carillon/gossip/wire'
 import { expect, it } from 'vitest'
-import { GossipLab } from '../../../support/peers/gossip-lab.ts'
-import { describeInterop } from '../../../support/peers/needs.ts'
-import { type Recorded, record } from '../../../support/peers/recording.ts'
+import { GossipLab } from '../../support/peers/gossip-lab.ts'
+import { describeInterop } from '../../support/peers/needs.ts'
+import { type Recorded, record } from '../../support/peers/recording.ts'
 
 const hex = (bytes: Uint8Array): string => Buffer.from(bytes).toString('hex')
 
