@@ -134,7 +134,8 @@ ${many.map(address => `  - ${address}`).join('\n')}`,
     await expect.poll(verdict, poll).toMatchObject({ state: 'serving', nodes: ['node-a'] })
     await expect.poll(() => calls('node-a'), poll).toContain(`master ${vip}`)
     await lab.stop('node-a')
-    await expect.poll(verdict, poll).toMatchObject({ state: 'noStandby', nodes: ['node-b'] })
+    // The stopped host is a voter too.
+    await expect.poll(verdict, poll).toMatchObject({ state: 'degraded', nodes: ['node-b'] })
     expect([
       await holds('node-b'),
       (await calls('node-a')).at(-1),
