@@ -22,7 +22,9 @@ beforeAll(() => {
 })
 afterAll(() => rmSync(folder, { recursive: true, force: true }))
 
+/** Without duplicate address detection, which leaves NDP unusable for the first seconds. A speaker warns about that. */
 const network = `
+sysctl -qw net.ipv6.conf.default.accept_dad=0
 ip link set lo up
 ip link add eth0 type veth peer name veth0
 ip link set veth0 up
