@@ -57,13 +57,13 @@ function checkSyncGroups(vips: readonly HostVip[], mistakes: Mistake[]): void {
   }
   for (const [name, members] of groups) {
     const first = members.find(member => member.preferredNodes)
-    const others = [...groups.keys()].filter(other => other !== name)
-    const similar = nearest(name, others)
     for (const { field, preferredNodes } of members) {
-      // Without a similar name, a group of one is only a warning: the last member keeps its owner by keeping the name.
-      if (members.length === 1 && similar !== undefined) {
+      if (members.length === 1) {
+        const others = [...groups.keys()].filter(other => other !== name)
+        const similar = nearest(name, others)
         const message = `no other VIP is in this group${suggestion(similar)}`
-        mistakes.push({ field: `${field}.syncGroup`, message })
+        // Without a similar name, a group of one is only a warning: the last member keeps its owner by keeping the name.
+        if (similar !== undefined) mistakes.push({ field: `${field}.syncGroup`, message })
       }
       if (preferredNodes && String(first?.preferredNodes) !== String(preferredNodes)) {
         const message = `differs from that of ${first?.address} in the same sync group; set it for one of them`
