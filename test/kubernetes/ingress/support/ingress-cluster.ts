@@ -11,7 +11,7 @@ import { ConnectingClient, type Connection } from '../../../support/cluster/conn
 import { eventually } from '../../../support/eventually.ts'
 import { setUp } from '../../../support/lab/lab.ts'
 import { backend } from './backend.ts'
-import { traefikDeployment, traefikImage, traefikPermissions } from './traefik.ts'
+import { traefikCertificate, traefikDeployment, traefikImage, traefikPermissions } from './traefik.ts'
 
 /** The YAML of a section of the guide, with the addresses of the lab. */
 const guide = (heading: string): string =>
@@ -85,6 +85,7 @@ export class IngressCluster implements AsyncDisposable {
     const { cluster } = this
     await cluster.kubectl('taint', 'node', 'n3', 'dedicated=ingress:NoSchedule')
     await cluster.kubectl('cordon', 'n1')
+    await cluster.apply(traefikCertificate(guide('Default certificate')))
     await cluster.apply(...traefikPermissions, this.#traefik(true), ...backend)
     await cluster.kubectl('wait', '--for=jsonpath={.status.replicas}=2', 'deployment/ingress')
     await cluster.kubectl('wait', '--for=condition=PodScheduled', 'pod', '--selector=app=ingress')
@@ -200,11 +201,11 @@ export class IngressCluster implements AsyncDisposable {
 
   async #untilReplaced(): Promise<void> {
     await this.cluster.kubectl('rollout', 'status', 'deployment/ingress', '--timeout=55s')
-    await eventually(
-      'the old replicas to exit',
-      () => this.cluster.kubectl('get', 'pods', '--selector=app=ingress', '-o', 'name'),
-      names => names.trim().split('\n').length === 2,
-    )
+    // Polling with kubectl would take a sixth of the machine from the cluster.
+    const terminating = 'jsonpath={range .items[?(@.metadata.deletionTimestamp)]}pod/{.metadata.name} {end}'
+    const pods = await this.cluster.kubectl('get', 'pods', '--selector=app=ingress', '-o', terminating)
+    const old = pods.split(' ').filter(Boolean)
+    if (old.length > 0) await this.cluster.kubectl('wait', '--for=delete', '--timeout=55s', ...old)
     // The VIP may move to a new replica after kube-proxy's sync period.
     await pause(3000)
   }

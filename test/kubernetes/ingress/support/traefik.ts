@@ -3,6 +3,7 @@ import { copyFileSync, existsSync, mkdirSync, renameSync, rmSync } from 'node:fs
 import { join } from 'node:path'
 import { fileURLToPath } from 'node:url'
 import { promisify } from 'node:util'
+import { issueLeaf, makeAuthority } from '@carillon/runtime/x509'
 import { writeImages } from '../../../support/cluster/image.ts'
 
 export const traefikVersion = '3.7.1'
@@ -63,6 +64,18 @@ export const traefikPermissions: readonly object[] = [
   },
 ]
 
+const tlsFolder = '/etc/traefik/tls'
+
+/** The Secret with Traefik's default certificate, and with the configuration file that names it. */
+export function traefikCertificate(configuration: string): object {
+  const dayMs = 86_400_000
+  const validity = { from: new Date(Date.now() - dayMs), to: new Date(Date.now() + dayMs) }
+  const issuer = { commonName: 'lab', key: makeAuthority({ commonName: 'lab', ...validity }).key }
+  const { certificate, key } = issueLeaf(issuer, { commonName: 'ingress', hosts: ['ingress'], ...validity })
+  const stringData = { 'tls.crt': certificate, 'tls.key': key, 'tls.yaml': configuration }
+  return { apiVersion: 'v1', kind: 'Secret', metadata: { name: 'ingress-tls' }, stringData }
+}
+
 /** Two replicas on different nodes, with the rollout strategy and the readiness probe of Traefik's own chart. */
 export const traefikDeployment = (args: readonly string[], tolerations: readonly object[]): object => ({
   apiVersion: 'apps/v1',
@@ -84,6 +97,7 @@ export const traefikDeployment = (args: readonly string[], tolerations: readonly
             ],
           },
         },
+        volumes: [{ name: 'tls', secret: { secretName: 'ingress-tls' } }],
         containers: [
           {
             name: 'traefik',
@@ -95,8 +109,10 @@ export const traefikDeployment = (args: readonly string[], tolerations: readonly
               '--entrypoints.web.address=:8000',
               '--entrypoints.websecure.address=:8443',
               '--providers.kubernetesingress.ingressendpoint.publishedservice=default/ingress',
+              `--providers.file.filename=${tlsFolder}/tls.yaml`,
               ...args,
             ],
+            volumeMounts: [{ name: 'tls', mountPath: tlsFolder }],
             readinessProbe: {
               httpGet: { path: '/ping', port: 8080 },
               initialDelaySeconds: 2,
