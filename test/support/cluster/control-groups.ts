@@ -32,6 +32,13 @@ export function systemGroup(name: string): string {
   return join(folder, `${name}-system`, 'cgroup.procs')
 }
 
+/** Stops or resumes all Pods of a node. */
+export function freezePods(name: string, isFrozen: boolean): void {
+  if (existsSync(join(root, 'cgroup.controllers')))
+    writeFileSync(join(root, name, 'cgroup.freeze'), isFrozen ? '1' : '0')
+  else writeFileSync(join(root, 'freezer', name, 'freezer.state'), isFrozen ? 'FROZEN' : 'THAWED')
+}
+
 /** Removes a node's Pod and system cgroups recursively, once their processes have exited. */
 export async function removeControlGroups(name: string): Promise<void> {
   const folders = [root, ...controllers.map(one => join(root, one))].flatMap(one => [

@@ -8,6 +8,7 @@ import { snippets } from '../../../repository/docs/support/snippets.ts'
 import { chartFolder } from '../../../support/api-server/chart.ts'
 import { builtImages, KubernetesCluster } from '../../../support/cluster/cluster.ts'
 import { ConnectingClient, type Connection } from '../../../support/cluster/connections.ts'
+import { freezePods } from '../../../support/cluster/control-groups.ts'
 import { eventually } from '../../../support/eventually.ts'
 import { setUp } from '../../../support/lab/lab.ts'
 import { backend } from './backend.ts'
@@ -210,10 +211,18 @@ export class IngressCluster implements AsyncDisposable {
     await pause(3000)
   }
 
-  /** Cuts a node off for five seconds. The caller reconnects it. */
+  /**
+   * Cuts a node off for five seconds. The caller reconnects it. Its Pods are frozen during the failover: all nodes share the cores
+   * here, and a failed machine takes no CPU time from the survivors.
+   */
   async fail(node: string): Promise<void> {
+    const group = this.cluster.net.namespace(node)
     await this.cluster.cut(node, true)
-    await pause(5000)
+    freezePods(group, true)
+    await pause(3000)
+
+    freezePods(group, false)
+    await pause(2000)
   }
 
   async [Symbol.asyncDispose](): Promise<void> {
