@@ -43,7 +43,7 @@ export async function buildRelease(release: string): Promise<string> {
 }
 
 /** Builds a release with its image. Returns the image archive and the folder of its chart. */
-export async function buildReleaseImage(
+async function buildReleaseImage(
   release: string,
 ): Promise<{ readonly archive: string; readonly chart: string }> {
   await buildRelease(release)

@@ -11,6 +11,8 @@ const vip = '192.168.1.240'
 /** DNAT redirects the second port, as for a container. */
 const ports = [5432, 6432]
 
+const postgresPrograms = (): string => `/usr/lib/postgresql/${readdirSync('/usr/lib/postgresql').at(-1)}/bin`
+
 /** The faults of the VIP's manager last for a switchover, which is when they matter. */
 export const patroniFaults = [
   'switchover',
@@ -88,7 +90,7 @@ export class PatroniLab extends Lab {
         listen: '0.0.0.0:5432',
         connect_address: `${own}:5432`,
         data_dir: join(this.folder, host),
-        bin_dir: `/usr/lib/postgresql/${readdirSync('/usr/lib/postgresql').at(-1)}/bin`,
+        bin_dir: postgresPrograms(),
         pgpass: join(this.folder, `pgpass-${host}`),
         authentication: { superuser: { username: 'postgres' }, replication: { username: 'replicator' } },
         pg_hba: ['host all all all trust', 'host replication all all trust'],
@@ -262,7 +264,7 @@ export class PatroniLab extends Lab {
 
   /** Runs pgbench at the VIP, with sessions that never reconnect. */
   async pgbench(clients: number, seconds: number): Promise<{ transactions: number; aborted: number }> {
-    const program = `/usr/lib/postgresql/${readdirSync('/usr/lib/postgresql').at(-1)}/bin/pgbench`
+    const program = join(postgresPrograms(), 'pgbench')
     const server = ['--host', vip, '--username', 'postgres', 'postgres']
     await this.run('client', program, '--initialize', '--quiet', '--scale=5', ...server)
 
