@@ -1,5 +1,5 @@
 import { stderr } from 'node:process'
-import { PatroniLab, patroniFaults } from '../test/support/lab/patroni-lab.ts'
+import { type PatroniFault, PatroniLab, patroniFaults } from '../test/support/lab/patroni-lab.ts'
 import type { BenchResult } from './support/result.ts'
 import { count } from './support/settings.ts'
 import { summary } from './support/statistics.ts'
@@ -7,7 +7,12 @@ import { summary } from './support/statistics.ts'
 /** Debian packages that Carillon is compared with, or runs beside. */
 export const peers = ['patroni', 'vip-manager']
 
-/** Runs `CARILLON_BENCH_RUNS` rounds (20) of faults on two Patroni clusters at the same time, one for each manager of the VIP. */
+/**
+ * Injects faults into two Patroni clusters at the same time, one for each manager of the VIP.
+ *
+ * Settings: `CARILLON_BENCH_RUNS` (20) rounds take the faults in turn. `CARILLON_BENCH_SWITCHOVERS` (20) further switchovers follow:
+ * they are quick, and the two medians are too close to compare after a few rounds.
+ */
 export async function run(): Promise<BenchResult[]> {
   const measurements = [measure('carillon', 'Carillon'), measure('vip-manager', 'vip-manager')]
   // If one fails, the other must still remove its hosts.
@@ -17,10 +22,15 @@ export async function run(): Promise<BenchResult[]> {
 
 async function measure(manager: 'carillon' | 'vip-manager', product: string): Promise<BenchResult[]> {
   await using lab = await PatroniLab.build(manager)
-  const runs = count('CARILLON_BENCH_RUNS', 20)
+  const faults: readonly PatroniFault[] = [
+    ...Array.from(
+      { length: count('CARILLON_BENCH_RUNS', 20) },
+      (_, round) => patroniFaults[round % patroniFaults.length] ?? 'switchover',
+    ),
+    ...Array<PatroniFault>(count('CARILLON_BENCH_SWITCHOVERS', 20)).fill('switchover'),
+  ]
   const times = new Map<string, number[]>()
-  for (let round = 0; round < runs; round++) {
-    const fault = patroniFaults[round % patroniFaults.length] ?? 'switchover'
+  for (const fault of faults) {
     const ms = await lab.round(fault)
     if (ms !== undefined) times.set(fault, [...(times.get(fault) ?? []), ms])
     stderr.write(
@@ -28,7 +38,7 @@ async function measure(manager: 'carillon' | 'vip-manager', product: string): Pr
     )
   }
   return [
-    { name: 'time with two holders', product, value: lab.twoHoldersMs / 1000, unit: 's', runs },
+    { name: 'time with two holders', product, value: lab.twoHoldersMs / 1000, unit: 's', runs: faults.length },
     ...Array.from(times, ([fault, values]) => ({
       name: `${fault}: promotion to first commit`,
       product,
