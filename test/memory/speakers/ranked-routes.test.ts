@@ -60,6 +60,14 @@ describe('an anycast VIP', () => {
     await site.run(30_000, () => expect([site.nextHops(), site.meds()]).toEqual([names, [1e9]]), 100)
   })
 
+  it('keeps its rank if the host of a paused speaker later answers after 60 ms', async () => {
+    const site = await rack()
+    site.node('a').process?.pause()
+    await site.run(3000)
+    site.network.impair({ delayMs: 60 }, ({ from }) => from === 'a')
+    await site.run(10_000, () => expect(site.meds()).toEqual([1e9]), 100)
+  })
+
   it('settles at one rank in a partition between the hosts', async () => {
     const site = await rack()
     const isBetweenSides = ({ from, to }: { from: string; to: string }) =>

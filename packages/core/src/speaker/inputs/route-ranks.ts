@@ -28,7 +28,8 @@ const staleRoutesMs = 300_000
 
 /** A host can also die after its speaker has stopped. */
 const reprobeMs = 1000
-const minProbeMs = 80
+/** The first probe delays the failover. A later one repeats every second, so it must tolerate the longer pauses of a healthy host. */
+const minProbeMs = { first: 40, later: 80 } as const
 const maxNodes = 8
 
 function endpointOf({ address }: Member): Endpoint {
@@ -112,17 +113,17 @@ export class RouteRanks implements Disposable {
     const hasLeft = membership
       ?.members()
       .some(({ name, liveness }) => name === member.name && liveness === 'left')
-    if (gone.rank && !hasLeft) void this.#confirm(member, gone)
+    if (gone.rank && !hasLeft) void this.#confirm(member, gone, minProbeMs.first)
   }
 
-  async #confirm(member: Member, gone: Gone): Promise<void> {
+  async #confirm(member: Member, gone: Gone, minWaitMs: number): Promise<void> {
     const { clock, log, membership } = this.#options
-    const waitMs = Math.max(minProbeMs, (membership?.takeoverMs ?? 0) / 4)
+    const waitMs = Math.max(minWaitMs, (membership?.takeoverMs ?? 0) / 4)
     const isCurrent = (): boolean => this.#gone.get(member.name) === gone
     const isSilent = await isHostSilent(this.#options, endpointOf(member), waitMs)
     if (!isCurrent()) return
     if (!isSilent) {
-      gone.cancelProbe = clock.after(reprobeMs, () => void this.#confirm(member, gone))
+      gone.cancelProbe = clock.after(reprobeMs, () => void this.#confirm(member, gone, minProbeMs.later))
       return
     }
 
