@@ -87,6 +87,8 @@ async function measureCut(lab: AnycastLab, host: Host): Promise<number> {
   const ms = Math.round((await changed) - cutAt)
 
   await lab.stop('monitor')
+  // Gossip takes an outage of a fraction of a second for a lossy path, and waits longer for that host in the next minute.
+  await pause(1000)
   await lab.reconnect(host)
   await lab.waitForNextHops(hosts, { withinMs: 180_000 })
   return ms

@@ -67,7 +67,8 @@ connection is lost if it ends or stalls for 3.5 s. Direct server return (DSR) is
     title: 'BGP failover without BFD',
     topic: 'silent-cut',
     method: `Three hosts announce a VIP to FRR or BIRD. One host's switch port then drops all frames. The time ends when the router's kernel
-no longer forwards to that host. Carillon has [\`rankRoutes\`](network/bgp.md#fast-failover-without-bfd) and a hold time of 90 s. BFD has three intervals of 300 ms.`,
+no longer forwards to that host. Carillon has [\`rankRoutes\`](network/bgp.md#fast-failover-without-bfd) and a hold time of 90 s. BFD has three intervals of 300 ms.
+Each outage lasts more than a second. After a shorter one, gossip allows that host about 400 ms more for a minute, so that it does not flap.`,
     products: ['Carillon', 'BIRD with BFD', 'BIRD with a hold time of 3 s'],
     rows: ['FRR, eBGP', 'FRR, iBGP', 'BIRD, eBGP', 'BIRD, iBGP'].map(router => ({
       name: `behind ${router}`,
