@@ -121,7 +121,10 @@ describeLab('a cluster with a real kube-proxy', ['kubernetes', 'nft', 'iptables'
     const requests: Promise<unknown>[] = []
     const request = async (name: string, to: string) => {
       const [reply] = await client.sample(1, { to, port: 80 }, { timeoutMs: 4000 })
-      if (!reply || !isPod(reply)) failures[name] = (failures[name] ?? 0) + 1
+      if (reply && isPod(reply)) return
+
+      failures[name] = (failures[name] ?? 0) + 1
+      if (name.endsWith('dsr')) stdout.write(`${new Date().toISOString()} ${name}: ${JSON.stringify(reply)}\n`)
     }
     const timer = setInterval(
       () => requests.push(...Object.entries(vips).map(([name, to]) => request(name, to))),

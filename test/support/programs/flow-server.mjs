@@ -17,7 +17,8 @@ for (const address of addresses) {
       })
   })
   await once(server.listen({ host: address, port: Number(port), backlog: 2048 }), 'listening')
-  const datagrams = createSocket(address.includes(':') ? 'udp6' : 'udp4')
+  // The default buffer drops part of a burst of large datagrams while this process waits for a CPU.
+  const datagrams = createSocket({ type: address.includes(':') ? 'udp6' : 'udp4', recvBufferSize: 1 << 20 })
   datagrams.on('message', (_, from) => datagrams.send(`${address} ${from.address}`, from.port, from.address))
   await once(datagrams.bind(Number(port), address), 'listening')
 }
