@@ -46,6 +46,8 @@ describeLab(
       for (const name of nodes) lab.speaker(name, '--direct-return', 'annotated')
       await lab.answeredBy(vip4)
       await waitForAllPods(lab)
+      // A speaker that has just started assumes that its peers are ready, and then leaves out a peer that is still loading its rules.
+      await waitForAllPods(lab)
     })
     afterAll(() => lab?.[Symbol.asyncDispose]())
 
