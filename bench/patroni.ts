@@ -38,7 +38,13 @@ async function measure(manager: 'carillon' | 'vip-manager', product: string): Pr
     )
   }
   return [
-    { name: 'time with two holders', product, value: lab.twoHoldersMs / 1000, unit: 's', runs: faults.length },
+    {
+      name: 'time with two holders',
+      product,
+      value: lab.twoHoldersMs / 1000,
+      unit: 's',
+      runs: faults.length,
+    },
     ...Array.from(times, ([fault, values]) => ({
       name: `${fault}: promotion to first commit`,
       product,

@@ -124,7 +124,8 @@ describeLab('a cluster with a real kube-proxy', ['kubernetes', 'nft', 'iptables'
       if (reply && isPod(reply)) return
 
       failures[name] = (failures[name] ?? 0) + 1
-      if (name.endsWith('dsr')) stdout.write(`${new Date().toISOString()} ${name}: ${JSON.stringify(reply)}\n`)
+      if (name.endsWith('dsr'))
+        stdout.write(`${new Date().toISOString()} ${name}: ${JSON.stringify(reply)}\n`)
     }
     const timer = setInterval(
       () => requests.push(...Object.entries(vips).map(([name, to]) => request(name, to))),

@@ -87,16 +87,21 @@ describeLab('health checks of a web server behind a VIP', ['nginx', 'curl', 'nft
     const third = await movesFrom(second)
     expect([first, second, third].toSorted()).toEqual(nodes)
 
-    const { members } = (await lab.status(third)) ?? { members: [] }
-    const reasons = members.flatMap(({ name, obstacles = [] }) =>
-      obstacles.map(obstacle => `${name} ${obstacle.message}`),
-    )
-    expect(reasons.toSorted()).toEqual(
-      [
-        `${first} has the lowest priority for ${vip}: http://127.0.0.1:80/healthz refuses connections`,
-        `${second} has the lowest priority for ${vip}: http://127.0.0.1:80/healthz answers 404`,
-      ].toSorted(),
-    )
+    const reasons = async () => {
+      const { members } = (await lab.status(third)) ?? { members: [] }
+      return members
+        .flatMap(({ name, obstacles = [] }) => obstacles.map(obstacle => `${name} ${obstacle.message}`))
+        .toSorted()
+    }
+    // For a moment after the failover, the second host still calls itself the last healthy owner.
+    await expect
+      .poll(reasons)
+      .toEqual(
+        [
+          `${first} has the lowest priority for ${vip}: http://127.0.0.1:80/healthz refuses connections`,
+          `${second} has the lowest priority for ${vip}: http://127.0.0.1:80/healthz answers 404`,
+        ].toSorted(),
+      )
     expect((await lab.carillon(third, 'events')).stdout).toContain(
       `health check failed on ${second} for ${vip}: http://127.0.0.1:80/healthz answers 404`,
     )
