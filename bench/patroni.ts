@@ -11,7 +11,7 @@ export const peers = ['patroni', 'vip-manager']
  * Injects faults into two Patroni clusters at the same time, one for each manager of the VIP.
  *
  * Settings: `CARILLON_BENCH_RUNS` (20) rounds take the faults in turn. `CARILLON_BENCH_SWITCHOVERS` (20) further switchovers follow:
- * they are quick, and the two medians are too close to compare after a few rounds.
+ * they are quick, and vary too widely for a median of a few rounds.
  */
 export async function run(): Promise<BenchResult[]> {
   const measurements = [measure('carillon', 'Carillon'), measure('vip-manager', 'vip-manager')]

@@ -26,7 +26,8 @@ return of the previous node by seconds.`,
     topic: 'ingress',
     method: `Three nodes with the settings of the [Ingress guide](../docs/kubernetes/ingress.md): two replicas of Traefik, and a backend on each node. A
 client of each Service connects every 20 ms, with a timeout of one second. Without the guide's grace period, Traefik closes its ports at
-once. The drained node owns the VIPs of \`Local\`. The failed node has a replica and a backend. The first rows count the failed requests.
+once. The drained node owns the VIPs of \`Local\`. The failed node has a replica and a backend, and its Pods are frozen for
+the first three seconds of the cut. The first rows count the failed requests.
 
 With 50 Services of Traefik, one client takes turns, and the figure is the time until the last failed request was opened. "Idle" cuts a node
 after 15 quiet seconds. "After a return" cuts it as soon as the previous node is back.`,
