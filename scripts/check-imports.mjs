@@ -68,6 +68,7 @@ const testsOfSources = [
   'test/memory/simulation/spread.test.ts',
   'test/support/memory/freezer.ts',
   'test/support/simulator/checkers/plan-checker.ts',
+  'test/support/simulator/routine/versions.ts',
   'test/memory/fuzz/parsers',
   'test/memory/controller/ipam-ownership.test.ts',
   'test/memory/controller/kubeconfig.test.ts',
