@@ -3,7 +3,7 @@ import { copyFileSync, existsSync, mkdirSync, renameSync, rmSync } from 'node:fs
 import { join } from 'node:path'
 import { fileURLToPath } from 'node:url'
 import { promisify } from 'node:util'
-import { issueLeaf, makeAuthority } from '@carillon/runtime/x509'
+import { CertificateAuthority } from '@carillon/test-apiserver'
 import { writeImages } from '../../../support/cluster/image.ts'
 
 export const traefikVersion = '3.7.1'
@@ -68,10 +68,7 @@ const tlsFolder = '/etc/traefik/tls'
 
 /** The Secret with Traefik's default certificate, and with the configuration file that names it. */
 export function traefikCertificate(configuration: string): object {
-  const dayMs = 86_400_000
-  const validity = { from: new Date(Date.now() - dayMs), to: new Date(Date.now() + dayMs) }
-  const issuer = { commonName: 'lab', key: makeAuthority({ commonName: 'lab', ...validity }).key }
-  const { certificate, key } = issueLeaf(issuer, { commonName: 'ingress', hosts: ['ingress'], ...validity })
+  const { certificate, key } = new CertificateAuthority().issue({ commonName: 'ingress', hosts: ['ingress'] })
   const stringData = { 'tls.crt': certificate, 'tls.key': key, 'tls.yaml': configuration }
   return { apiVersion: 'v1', kind: 'Secret', metadata: { name: 'ingress-tls' }, stringData }
 }
