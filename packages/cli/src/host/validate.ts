@@ -56,20 +56,35 @@ function checkSyncGroups(vips: readonly HostVip[], mistakes: Mistake[]): void {
     groups.get(vip.syncGroup)?.push(vip)
   }
   for (const [name, members] of groups) {
-    const first = members.find(member => member.preferredNodes)
-    for (const { field, preferredNodes } of members) {
-      if (members.length === 1) {
-        const others = [...groups.keys()].filter(other => other !== name)
-        const similar = nearest(name, others)
-        const message = `no other VIP is in this group${suggestion(similar)}`
-        // Without a similar name, a group of one is only a warning: the last member keeps its owner by keeping the name.
-        if (similar !== undefined) mistakes.push({ field: `${field}.syncGroup`, message })
-      }
-      if (preferredNodes && String(first?.preferredNodes) !== String(preferredNodes)) {
-        const message = `differs from that of ${first?.address} in the same sync group; set it for one of them`
-        mistakes.push({ field: `${field}.preferredNodes`, message })
-      }
-    }
+    checkGroupName(name, members, groups.keys(), mistakes)
+    checkGroupPreference(members, mistakes)
+  }
+}
+
+/**
+ * A group with one VIP is a typo if another group has a similar name. Otherwise it is only a warning, because the last VIP of a group
+ * keeps its owner by keeping the name.
+ */
+function checkGroupName(
+  name: string,
+  [only, second]: readonly HostVip[],
+  names: Iterable<string>,
+  mistakes: Mistake[],
+): void {
+  if (only === undefined || second !== undefined) return
+  const others = [...names].filter(other => other !== name)
+  const similar = nearest(name, others)
+  if (similar === undefined) return
+  const message = `no other VIP is in this group${suggestion(similar)}`
+  mistakes.push({ field: `${only.field}.syncGroup`, message })
+}
+
+function checkGroupPreference(members: readonly HostVip[], mistakes: Mistake[]): void {
+  const first = members.find(member => member.preferredNodes)
+  for (const { field, preferredNodes } of members) {
+    if (!preferredNodes || String(first?.preferredNodes) === String(preferredNodes)) continue
+    const message = `differs from that of ${first?.address} in the same sync group; set it for one of them`
+    mistakes.push({ field: `${field}.preferredNodes`, message })
   }
 }
 
