@@ -35,6 +35,13 @@ describeLab('control-plane VIP with kubeadm', ['kubernetes', 'containerd', '/usr
     await eventually(`${what}: the VIP to fail over`, owner, now => now !== at, { withinMs: failoverMs })
     await isReady('client', address)
     await recover?.(at)
+    // An isolated host keeps the VIP until it has rejoined. Its own connections to the VIP hang after that.
+    await eventually(
+      `${what}: ${at} to release the VIP`,
+      () => hosts.net.ipIn(at, 'address', 'show', 'lo'),
+      addresses => !addresses.includes(`${address}/`),
+      { withinMs: watchMs },
+    )
     await isReady(at)
   }
 
