@@ -137,8 +137,8 @@ describeLab('Debian package', ['dpkg-deb', 'curl', 'nft', 'systemd-analyze', 'ns
     )
     expect(await net.ipIn(owner, '-br', 'address', 'show', 'lo')).not.toContain('192.168.1.240')
     await host(owner).must('apt-get purge -y carillon')
-    const left =
-      'ls -d /etc/carillon /var/lib/carillon /etc/systemd/system/*/carillon.service; getent passwd carillon'
+    const units = '/etc/systemd/system/carillon.service /etc/systemd/system/*/carillon.service'
+    const left = `ls -d /etc/carillon /var/lib/carillon ${units}; getent passwd carillon`
     expect((await host(owner).run(left)).stdout).toBe('')
   })
 
