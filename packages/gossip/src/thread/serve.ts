@@ -61,6 +61,8 @@ export function serve(port: ThreadPort, host: NetworkThreadHost): void {
   let name = ''
   let state: Uint8Array = new Uint8Array(0)
   let isStateStale = false
+  /** The main thread's copy lists join targets that do not respond. */
+  let hasReportedUnanswered = false
 
   function useKeys({ keys, fallbacks }: SerializedKeys): void {
     keyring.keys = keys
@@ -103,6 +105,8 @@ export function serve(port: ThreadPort, host: NetworkThreadHost): void {
     for (const event of eventNames)
       emitter.on(event, (...values: readonly unknown[]) => {
         if (event === 'membership:changed') host.livingMembers.tell(name, member?.alive())
+        // The new member may be a join target, and the main thread would list it as both alive and unanswered.
+        if (event === 'member:join' && hasReportedUnanswered) measuring.within(0)
         if (event === 'stalled') host.stalls.begin(port, name)
         batcher.event([event, ...values.map(value => (value instanceof Uint8Array ? value.slice() : value))])
       })
@@ -118,7 +122,9 @@ export function serve(port: ThreadPort, host: NetworkThreadHost): void {
 
   function measure(): void {
     if (!member) return
-    mainThread.tell('measured', member.stats(), member.unanswered())
+    const unanswered = member.unanswered()
+    hasReportedUnanswered = unanswered.length > 0
+    mainThread.tell('measured', member.stats(), unanswered)
     measuring.within(msUntilAligned(measureMs, clock.now()))
   }
 
