@@ -1,7 +1,7 @@
 import { setTimeout as pause } from 'node:timers/promises'
 import { seededRandom } from '@carillon/runtime/testing'
 import { expect, it } from 'vitest'
-import { DsrLab, nodeName, type Pod, podAddress, port, vips } from '../../support/lab/dsr-lab.ts'
+import { clientAddresses, DsrLab, nodeName, type Pod, podAddress, port, vips } from '../../support/lab/dsr-lab.ts'
 import { type Flow, isPod, outcomesOf } from '../../support/lab/flows.ts'
 import { describeLab } from '../../support/lab/needs.ts'
 
@@ -25,7 +25,9 @@ describeLab('direct server return (DSR) on 20 nodes', ['nft'], () => {
     const podsOn = (node: number): Pod[] => [`${node}.1`, `${node}.2`]
     let nodes = Array.from({ length: nodeCount }, (_, i) => i + 1)
     let ready: readonly Pod[] = ['1.1', ...pick(nodes.slice(1).flatMap(podsOn), 5)]
+    let terminating: readonly Pod[] = []
     let flows: readonly Flow[] = []
+    const writePods = (): Promise<void> => lab.writePods(ready, [], terminating)
 
     /** Replaces a tenth of the connections, so that they stem from many different tables. */
     const refill = async (): Promise<void> => {
@@ -33,7 +35,10 @@ describeLab('direct server return (DSR) on 20 nodes', ['nft'], () => {
       for (const flow of closed) flow.close()
       const kept = flows.filter(flow => !closed.includes(flow))
       const opened = await lab.client.openMany(connectionCount - kept.length, target, stalled)
-      expect(opened.map(({ first }) => first).filter(reply => !isPod(reply))).toEqual([])
+      const replies = opened.map(({ first }) => first)
+      expect(replies.filter(reply => !isPod(reply))).toEqual([])
+      const masqueraded = replies.filter(({ client }) => client !== clientAddresses[4])
+      expect(masqueraded, 'connections without DSR').toEqual([])
       flows = [...kept, ...opened]
     }
     const expectAllKept = async (when: string): Promise<void> =>
@@ -43,7 +48,8 @@ describeLab('direct server return (DSR) on 20 nodes', ['nft'], () => {
       const removed = pick(ready.slice(1), remove)
       const spare = nodes.flatMap(podsOn).filter(pod => !ready.includes(pod))
       ready = [...ready.filter(pod => !removed.includes(pod)), ...pick(spare, add)]
-      return lab.writePods(ready)
+      terminating = [...terminating, ...removed].filter(pod => !ready.includes(pod))
+      return writePods()
     }
     const restart = async (signal: NodeJS.Signals): Promise<void> => {
       const [host = ''] = pick(ready.slice(1), 1).map(pod => nodeName(Number.parseInt(pod, 10)))
@@ -57,6 +63,7 @@ describeLab('direct server return (DSR) on 20 nodes', ['nft'], () => {
       flows = flows.filter(flow => !isLost(flow))
       nodes = nodes.filter(other => other !== node)
       ready = ready.filter(pod => !podsOn(node).includes(pod))
+      terminating = terminating.filter(pod => !podsOn(node).includes(pod))
       await lab.speakers.disconnect(nodeName(node))
       await expectAllKept(`after the failure of node ${node}`)
       await pause(1000)
@@ -65,7 +72,7 @@ describeLab('direct server return (DSR) on 20 nodes', ['nft'], () => {
       })
     }
 
-    await lab.writePods(ready)
+    await writePods()
     await lab.served('direct', ready, true)
     await refill()
     await scale(3, 0)
@@ -93,7 +100,7 @@ describeLab('direct server return (DSR) on 20 nodes', ['nft'], () => {
         await pause(300)
       }
       // Twenty speakers on a few cores can lag by seconds. No node may fall behind by two changes.
-      await lab.writePods(ready)
+      await writePods()
       await lab.allKnow(ready, nodes.map(nodeName))
     }
   })
