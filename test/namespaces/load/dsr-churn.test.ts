@@ -103,5 +103,5 @@ describeLab('direct server return (DSR) on 20 nodes', ['nft'], () => {
       await writePods()
       await lab.allKnow(ready, nodes.map(nodeName))
     }
-  })
+  }, 400_000)
 })
