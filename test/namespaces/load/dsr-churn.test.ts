@@ -1,7 +1,15 @@
 import { setTimeout as pause } from 'node:timers/promises'
 import { seededRandom } from '@carillon/runtime/testing'
 import { expect, it } from 'vitest'
-import { clientAddresses, DsrLab, nodeName, type Pod, podAddress, port, vips } from '../../support/lab/dsr-lab.ts'
+import {
+  clientAddresses,
+  DsrLab,
+  nodeName,
+  type Pod,
+  podAddress,
+  port,
+  vips,
+} from '../../support/lab/dsr-lab.ts'
 import { type Flow, isPod, outcomesOf } from '../../support/lab/flows.ts'
 import { describeLab } from '../../support/lab/needs.ts'
 
