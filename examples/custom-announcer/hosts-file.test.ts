@@ -4,7 +4,7 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { after, test } from 'node:test'
 import { setImmediate } from 'node:timers/promises'
-import { createSpeaker } from 'carillon'
+import { createSpeaker, defineAnnouncer } from 'carillon'
 import { type AnnouncementStatus, announcerContext } from 'carillon/core'
 import {
   type AnnouncerUnderTest,
@@ -29,10 +29,31 @@ const clock = new FakeClock()
 const network = new MemoryNetwork({ clock, random: Math.random }).host('node-a', '10.0.0.1')
 const context = announcerContext({ node: 'node-a', network, clock })
 
-/** Waits until no file operation is in progress. */
+let callsInProgress = 0
+
+async function counted(call: unknown): Promise<void> {
+  callsInProgress++
+  try {
+    await call
+  } finally {
+    callsInProgress--
+  }
+}
+
+/** The announcer, with calls that `settle` can wait for. */
+function announcerIn(directory: string) {
+  const definition = hostsFile(directory)
+  return defineAnnouncer<Names>({
+    ...definition,
+    claim: (address, call) => counted(definition.claim(address, call)),
+    release: (address, call) => counted(definition.release?.(address, call)),
+  })
+}
+
+/** Waits until no claim or release is in progress. */
 async function settle(): Promise<void> {
   do await setImmediate()
-  while (process.getActiveResourcesInfo().some(name => /^(FSReq|CloseReq)/.test(name)))
+  while (callsInProgress > 0)
 }
 
 const advertisement = (n: number) => ({
@@ -47,7 +68,7 @@ function make(): AnnouncerUnderTest {
   const directory = folder()
   const file = (address: string): string => join(directory, `${address}.hosts`)
   return {
-    announcer: hostsFile(directory)(context),
+    announcer: announcerIn(directory)(context),
     advertisement,
     settle,
     external: {
@@ -65,7 +86,7 @@ for (const check of announcerContract(make)) test(check.name, () => check.run())
 test('reports a failed write and recovers once the file is writable', async () => {
   const directory = join(folder(), 'hosts')
   writeFileSync(directory, 'in the way')
-  const announcer = hostsFile(directory)(context)
+  const announcer = announcerIn(directory)(context)
   const states: AnnouncementStatus['state'][] = []
   announcer.events.on('announcement:changed', ({ state }) => states.push(state))
   await announcer.start()
@@ -81,7 +102,7 @@ test('reports a failed write and recovers once the file is writable', async () =
 
 test('a speaker writes the names of the addresses that its node holds', async () => {
   const directory = folder()
-  const announcers = [hostsFile(directory)]
+  const announcers = [announcerIn(directory)]
   const speaker = await createSpeaker<Names>({
     name: 'node-a',
     network,

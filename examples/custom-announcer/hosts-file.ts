@@ -1,6 +1,6 @@
 import { mkdir, readFile, rename, rm, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
-import { defineAnnouncer } from 'carillon'
+import type { AnnouncerDefinition } from 'carillon'
 
 /** The `data` of each entry. */
 export interface Names {
@@ -12,9 +12,9 @@ export interface Names {
  *
  * @param folder the DNS server must read it, as dnsmasq does with `--hostsdir`
  */
-export function hostsFile(folder: string) {
+export function hostsFile(folder: string): AnnouncerDefinition<Names> {
   const fileOf = (address: string): string => join(folder, `${address}.hosts`)
-  return defineAnnouncer<Names>({
+  return {
     name: 'hosts',
     async claim(address, { node, key, data, signal }) {
       // A line break in a name would add a record.
@@ -33,5 +33,5 @@ export function hostsFile(folder: string) {
       // The next owner may have claimed the address already.
       if (text?.startsWith(`# ${node}\n`)) await rm(fileOf(address), { force: true })
     },
-  })
+  }
 }
