@@ -6,7 +6,7 @@ mount --make-rprivate /
 mount -t tmpfs tmpfs /mnt
 mkdir /mnt/upper /mnt/work /mnt/root
 mount -t overlay overlay -o lowerdir=/,upperdir=/mnt/upper,workdir=/mnt/work /mnt/root
-rm -rf /mnt/root/root/*
+mount -t tmpfs -o mode=700 tmpfs /mnt/root/root
 if [ $# -gt 0 ]; then cp "$1" /mnt/root/root && shift; fi
 if [ $# -gt 0 ]; then cp "$@" /mnt/root/srv; fi
 mkdir /mnt/root/srv/checkout
