@@ -3,7 +3,7 @@ import { hosts, MaintenanceLab, programs, targets } from '../../support/lab/main
 import { describeLab } from '../../support/lab/needs.ts'
 import { bin } from '../../support/lab/speaker-lab.ts'
 import { SteadyClients } from '../../support/lab/steady-clients.ts'
-import { buildRelease, previousRelease } from '../../support/previous-release.ts'
+import { buildRelease, previousRelease, programOf } from '../../support/previous-release.ts'
 
 describeLab('an upgrade of hosts from a release', programs, () => {
   it.each(['420cbd9d', '65b9505a', previousRelease.commit])(
@@ -21,8 +21,13 @@ describeLab('an upgrade of hosts from a release', programs, () => {
         await lab.expectRoute(host, undefined)
         await lab.speakers.stop(host)
         lab.speakers.program = to
-        await lab.start([host])
-        await lab.drain(host, '--release')
+        const resume = async (): Promise<void> => {
+          await lab.start([host])
+          await lab.drain(host, '--release')
+        }
+        // 420cbd9d sends a route before its host accepts the VIP, so the upgrade guide has this extra step.
+        if (to === programOf('420cbd9d')) await lab.withoutBgp(host, resume)
+        else await resume()
       }
       for (const host of hosts) {
         await replace(host, released, bin)
