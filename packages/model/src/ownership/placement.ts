@@ -15,6 +15,9 @@ interface Nodes {
   readonly rivals?: ElectionOverrides['rivals']
 }
 
+/** The candidates in failover order, grouped into tiers whose ranks differ only by preferences. */
+type Tiers = readonly (readonly RankedCandidate[])[]
+
 /** The node with another configuration that would hold an address without its owner, as during a rolling reload. */
 export function rivalOf({ rivals }: Nodes, address: string, owner: string): string | undefined {
   const rival = rivals?.get(address)?.node
@@ -73,8 +76,7 @@ export class Placement {
     return first.score > second.score ? 'preference' : 'digest'
   }
 
-  /** The candidates in failover order, grouped into tiers whose ranks differ only by preferences. */
-  #tiers(): readonly (readonly RankedCandidate[])[] {
+  #tiers(): Tiers {
     const layer2 = this.#layer2
     const first = this.electedBy
     if (!layer2 || layer2.refused || first === undefined) return []
@@ -106,19 +108,27 @@ export class Placement {
 
   /** The failover order, which all reports use: the owner, the other candidates, and then a node with another configuration. */
   succession(): readonly string[] {
-    const names = this.standings().map(({ node }) => node)
+    const tiers = this.#tiers()
+    const names = tiers.flat().map(({ node }) => node)
     const { owner } = this
     if (owner === undefined) return names
-    // A preferred owner takes over regardless of its rank.
+
+    // As in `electOwner`, a preferred owner beats the hash, but not a higher score.
     const { claimants } = this.#nodes
-    const first = this.electedBy ?? ''
-    const nextOwner = claimants?.without
-      ? claimants.without(owner)?.get(first)?.node
-      : claimants?.get(first)?.backup
-    const next = nextOwner !== undefined && names.includes(nextOwner) ? [nextOwner] : []
-    const rival = rivalOf(this.#nodes, this.addresses[0] ?? '', owner) ?? []
-    return [...new Set([owner, ...next, ...names].concat(rival))]
+    const afterFailure = claimants?.without ? claimants.without(owner) : claimants
+    const preferred = afterFailure?.get(this.electedBy ?? '')
+    const standbys = topCandidatesWithout(owner, tiers)
+    const next = [preferred?.node, preferred?.backup].find(node => node && standbys.includes(node))
+    const rival = rivalOf(this.#nodes, this.addresses[0] ?? '', owner)
+    return [...new Set([owner, next, ...names, rival])].filter(node => node !== undefined)
   }
+}
+
+/** The candidates that have the highest score once the owner has failed. */
+function topCandidatesWithout(owner: string, tiers: Tiers): readonly string[] {
+  const remaining = tiers.map(tier => tier.filter(({ node }) => node !== owner))
+  const best = remaining.find(tier => tier.length > 0) ?? []
+  return best.filter(({ score }) => score === best[0]?.score).map(({ node }) => node)
 }
 
 /**
