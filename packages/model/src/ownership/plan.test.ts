@@ -1037,9 +1037,9 @@ describe('over any sequence of edits', () => {
               .map(({ node, because }) => `${node} ${because}`),
           }).toEqual(expected.get(key))
           for (const one of expected.get(key)?.announcements ?? []) {
-            const { prefix, node, peer, localPref, communities } = one
-            const id = `${node} ${prefix} ${peer}`
-            const sum = sums.get(id) ?? { route: { peer, localPref, communities }, services: [] }
+            const { protocol: _, prefix, node, ...route } = one
+            const id = `${node} ${prefix} ${route.peer}`
+            const sum = sums.get(id) ?? { route, services: [] as string[] }
             sums.set(id, sum)
             sum.services.push(key)
           }

@@ -47,6 +47,8 @@ export interface BgpAnnouncement {
   readonly communities: readonly string[]
   /** Extra copies of the local AS in the AS path. Absent: 0. */
   readonly asPathPrepend?: number
+  /** The health check fails on every node that could announce the prefix. See `PeerRoute.lastResort`. */
+  readonly lastResort?: boolean
 }
 
 /** A planned announcement for a Service. */

@@ -170,14 +170,16 @@ function evaluate(
   )
 }
 
+const failsCheck = ({ node, address }: ServiceRoute, { inabilities }: PlanInputs): boolean =>
+  inabilities?.get(node)?.unserved?.has(`${address}-${address}`) ?? false
+
 /** Unhealthy nodes withdraw an address if any healthy node announces it. */
 function withoutUnserved(
   routes: readonly ServiceRoute[],
   silent: readonly string[],
-  { inabilities }: PlanInputs,
+  world: PlanInputs,
 ): { readonly announced: ServiceRoute[]; readonly silent: string[] } {
-  const fails = ({ node, address }: ServiceRoute): boolean =>
-    [...(inabilities?.get(node)?.unserved?.keys() ?? [])].includes(`${address}-${address}`)
+  const fails = (route: ServiceRoute): boolean => failsCheck(route, world)
   const announced = routes.filter(
     route => !fails(route) || routes.every(other => other.address !== route.address || fails(other)),
   )
@@ -200,8 +202,12 @@ export function bgpOracle(world: PlanInputs): ReadonlyMap<string, BgpAnswer> {
       const routes = new Map<string, BgpAnnouncement>()
       for (const { service: _, address: __, ...one } of announced) {
         const same = all.filter(other => ident(other) === ident(one))
+        const isLastResort = all
+          .filter(({ prefix, node }) => prefix === one.prefix && node === one.node)
+          .every(route => failsCheck(route, world))
         routes.set(ident(one), {
           ...one,
+          ...(isLastResort && { lastResort: true }),
           localPref: Math.max(...same.map(({ localPref }) => localPref)),
           communities: [...new Set(same.flatMap(({ communities }) => communities))].sort(compareCommunities),
         })

@@ -156,6 +156,18 @@ describe('BGP eligibility', () => {
     expect(verdicts(plan({ ...bgp([{}]), inabilities }))).toBe(everybody('cannotAnnounce'))
   })
 
+  it('announces as a last resort only while the check fails on all nodes', () => {
+    const lastResorts = (failing: readonly string[]) => {
+      const unserved = new Map([['192.168.1.240-192.168.1.240', 'refuses connections']])
+      const inabilities = new Map(failing.map(name => [name, { unable: {}, without: {}, unserved }]))
+      const { services } = plan({ ...bgp([{}]), inabilities })
+      const routes = services.get('default/web')?.announcements.filter(one => one.protocol === 'bgp')
+      return [...new Set(routes?.map(({ lastResort }) => lastResort))]
+    }
+    expect(lastResorts(['node-a'])).toEqual([undefined])
+    expect(lastResorts(four)).toEqual([true])
+  })
+
   it('does not depend on layer 2 eligibility', () => {
     const planned = plan(bgp([{}], { alive: ['node-a', 'node-b'], held: ['node-b'] }))
     expect(verdicts(planned)).toBe('node-a speaks, node-b speaks, node-c notAlive, node-d notAlive')
