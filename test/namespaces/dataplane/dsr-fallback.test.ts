@@ -1,7 +1,7 @@
 import { join } from 'node:path'
 import { setTimeout as pause } from 'node:timers/promises'
 import { fileURLToPath } from 'node:url'
-import { afterAll, beforeAll, expect, it } from 'vitest'
+import { afterAll, beforeAll, beforeEach, expect, it } from 'vitest'
 import { eventually } from '../../support/eventually.ts'
 import { kubernetesPrograms } from '../../support/kubernetes-programs.ts'
 import { buildDsrCluster, nodes, slices, vip4, vip6 } from '../../support/lab/dsr-cluster.ts'
@@ -77,6 +77,22 @@ describeLab('DSR, compared with a real kube-proxy', ['kubernetes', 'nft', 'iptab
     await untilDirect()
   })
   afterAll(() => lab?.[Symbol.asyncDispose]())
+
+  // A SYN that reaches a node while kube-proxy is still writing its rules leaves an untranslated conntrack entry for two minutes.
+  // A later connection from the same source port would match that entry, and get no reply.
+  beforeEach(async () => {
+    for (const node of nodes)
+      for (const family of ['ipv4', 'ipv6'])
+        await lab.speakers.net.exec(node, 'conntrack', [
+          '-D',
+          '-f',
+          family,
+          '-p',
+          'tcp',
+          '--state',
+          'SYN_SENT',
+        ])
+  })
 
   it('admits the same clients for loadBalancerSourceRanges', async () => {
     for (const [loadBalancerSourceRanges, expected] of [
