@@ -3,13 +3,15 @@ import { hosts, MaintenanceLab, programs, targets } from '../../support/lab/main
 import { describeLab } from '../../support/lab/needs.ts'
 import { bin } from '../../support/lab/speaker-lab.ts'
 import { SteadyClients } from '../../support/lab/steady-clients.ts'
-import { buildRelease, previousRelease, programOf } from '../../support/previous-release.ts'
+import { buildRelease, previousRelease } from '../../support/previous-release.ts'
 
 describeLab('an upgrade of hosts from a release', programs, () => {
   it.each(['420cbd9d', '65b9505a', previousRelease.commit])(
     'loses no new connection on layer 2, FRR or BIRD while each host is upgraded from %s, and rolled back',
     async release => {
       const released = await buildRelease(release)
+      // This release announces a VIP before the host accepts it, whichever version its peers run. See the upgrade guide.
+      const announcesEarly = release === '420cbd9d'
       await using lab = await MaintenanceLab.build('upgrade')
       lab.speakers.program = released
       await lab.start(hosts)
@@ -25,11 +27,12 @@ describeLab('an upgrade of hosts from a release', programs, () => {
           await lab.start([host])
           await lab.drain(host, '--release')
         }
-        // 420cbd9d sends a route before its host accepts the VIP, so the upgrade guide has this extra step.
-        if (to === programOf('420cbd9d')) await lab.withoutBgp(host, resume)
+        if (announcesEarly && to === released) await lab.withoutBgp(host, resume)
         else await resume()
       }
-      for (const host of hosts) {
+      // node-b owns the layer 2 VIP, and node-c is its standby.
+      const upgradeOrder = announcesEarly ? (['node-a', 'node-c', 'node-b'] as const) : hosts
+      for (const host of upgradeOrder) {
         await replace(host, released, bin)
         // 420cbd9d does not prepend.
         await lab.expectRoute(host, { asPath: [65_010, 65_010, 65_010], communities: [] })
