@@ -25,7 +25,8 @@ describeLab('a leased VIP', ['curl', 'nft'], () => {
     await lab.addHost('stale', ['10.77.0.2/24', 'fd77::2/64'])
     for (const vip of vips) await lab.net.ipIn('stale', 'neighbour', 'add', vip, 'dev', 'eth0', 'lladdr', mac)
     const connects = async (vip: string): Promise<boolean> =>
-      (await lab.net.exec('stale', 'timeout', ['0.5', 'bash', '-c', `: < /dev/tcp/${vip}/8080`])).code === 0
+      (await lab.net.exec('stale', 'timeout', ['0.5', 'bash', '--norc', '-c', `: < /dev/tcp/${vip}/8080`]))
+        .code === 0
     for (const vip of vips) expect(await connects(vip), vip).toBe(true)
     lab.signal(first, 'SIGSTOP')
     // Without its lifetime, the VIP stays on lo, and only the fence stops its traffic.

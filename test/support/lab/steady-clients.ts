@@ -65,7 +65,8 @@ export class SteadyClients implements Disposable {
     const clients = Object.entries(targets).map(async ([host, vip]): Promise<Client> => {
       await eventually(
         `${host} to reach ${vip}`,
-        () => net.exec(host, 'timeout', ['1', 'bash', '-c', `: </dev/tcp/${vip}/${port}`]),
+        // With a socket as its input, bash would run the user's ~/.bashrc, which may take longer than the timeout.
+        () => net.exec(host, 'timeout', ['1', 'bash', '--norc', '-c', `: </dev/tcp/${vip}/${port}`]),
         ({ code }) => code === 0,
       )
       const lostBefore = await lostSyns(net, host)
