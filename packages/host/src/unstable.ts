@@ -10,6 +10,7 @@ export { firewallsIn, isOpen, isUnknown } from './accept/firewall.ts'
 export { InterfaceVips } from './accept/interface-vips.ts'
 export { unreadableMatch } from './accept/iptables-matches.ts'
 export { kernelLoopback } from './accept/kernel-loopback.ts'
+export { LeasedAddresses } from './accept/leased-addresses.ts'
 export {
   type KernelDeliveryOptions,
   openKernelDelivery,

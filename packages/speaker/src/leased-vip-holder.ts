@@ -1,4 +1,5 @@
 import { arp, ndp } from '@carillon/arp'
+import { LeasedAddresses } from '@carillon/host/unstable'
 import type { AnnouncerFactory } from '@carillon/model'
 import { CarillonError, type TermLease } from '@carillon/runtime'
 import { type Environment, expectOption } from './environment.ts'
@@ -56,11 +57,14 @@ export class LeasedVipHolder {
   /** The options that make a node stop serving without its main thread. */
   nodeOptions(environment: Environment): Required<Pick<NodeOptions, 'accept' | 'announcers'>> {
     const addresses = this.#addresses
+    const leased = new LeasedAddresses(environment.clock)
+    leased.set(addresses)
     return {
       announcers: environment.announcers.map(create => withStallDetection(create, 0)),
       accept: {
         how: 'local',
         lifetimeSeconds,
+        leased,
         openFence: report => (loopback, mark) =>
           fenceTerm(this.#term, addresses, () => loopback.fence(addresses, mark), environment, report),
       },

@@ -11,6 +11,12 @@ export interface LeasedTerm {
   readonly onUnfenced: (cause: Error) => void
 }
 
+/** The fence of one term. Dispose of it once its addresses are off this host. */
+export interface TermFence extends AsyncDisposable {
+  /** Stops the traffic for good. Resolves once the kernel and the network thread have confirmed that. */
+  close(): Promise<void>
+}
+
 /** Each voter's response is a renewal, but most move the deadline by less than this. */
 const minChangeMs = 3
 
@@ -24,7 +30,7 @@ export async function fenceTerm(
   open: () => Fence,
   context: AnnouncerContext,
   report: ReportRefusals,
-): Promise<AsyncDisposable> {
+): Promise<TermFence> {
   const { clock, log } = context
   const [address] = addresses
   const thread = shareDeadlines(context, addresses)
@@ -39,7 +45,7 @@ export async function fenceTerm(
   async function apply(): Promise<void> {
     // In this order, a pause between the two clock readings only makes the deadline earlier.
     const now = clock.date().getTime()
-    const timeoutMs = signal.aborted ? 0 : lease.remainingMs()
+    const timeoutMs = signal.aborted || isClosed ? 0 : lease.remainingMs()
     const deadline = { timeoutMs, notAfter: now + timeoutMs }
     if (timeoutMs > 0 && Math.abs(deadline.notAfter - lastEnd) < minChangeMs) return
     lastEnd = deadline.notAfter
@@ -62,21 +68,29 @@ export async function fenceTerm(
   const unwatch = lease.watch(renew)
   signal.addEventListener('abort', renew)
 
-  async function close(): Promise<void> {
+  function unfollow(): void {
     unwatch()
     signal.removeEventListener('abort', renew)
-    // Renewals in flight are about to fail.
     isClosed = true
     cancelUnfenced?.()
+  }
+
+  function close(): Promise<void> {
+    unfollow()
+    return apply()
+  }
+
+  async function remove(): Promise<void> {
+    unfollow()
     thread.close()
     // A fence that cannot be removed expires.
     await fence?.remove().catch(() => {})
   }
 
   await apply().catch(async (cause: Error) => {
-    await close()
+    await remove()
     const message = `cannot enforce the lease of ${address}, which needs Linux 5.4 with nftables: ${cause.message}`
     throw new CarillonError('CANNOT_FENCE', message, { address }, { cause })
   })
-  return { [Symbol.asyncDispose]: close }
+  return { close, [Symbol.asyncDispose]: remove }
 }

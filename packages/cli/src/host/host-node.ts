@@ -118,7 +118,7 @@ async function announce(
         how: accept,
         checksEndpoints: values.checkPorts === 'on',
         pinned: () => running.routedVips,
-        leased: () => quorumLeases.addresses,
+        leased: quorumLeases.addresses,
       },
     }),
     ...(isDirect && { directReturn: 'annotated' }),

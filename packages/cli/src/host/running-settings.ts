@@ -145,8 +145,9 @@ export class RunningSettings implements ChangingObjects {
     this.impliedLayer2 = impliedLayer2Of(next)
     this.namedHosts = namedHostsOf(next)
     this.singleOwners = singleOwnersOf(next)
+    let isRead: Promise<unknown> = Promise.resolve()
     if (this.read() !== before) {
-      const isRead = new Promise(resolve => source.events.once('snapshot:changed', resolve))
+      isRead = new Promise(resolve => source.events.once('snapshot:changed', resolve))
       this.#changed()
       await within(systemClock, sourceTimeoutMs, isRead)
     }
@@ -154,7 +155,7 @@ export class RunningSettings implements ChangingObjects {
     this.#setKernelState()
     stopOldChecks()
     stopOldHooks()
-    endOldQuorumLeases()
+    endOldQuorumLeases(isRead)
     node.cluster?.join(next.gossip.join)
   }
 

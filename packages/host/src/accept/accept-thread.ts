@@ -95,7 +95,11 @@ export function serve(port: ThreadPort, host: NetworkThreadHost): void {
     start,
     async ping() {},
     want: (...change) => addresses?.want(...change),
-    route: update => addresses?.route(update),
+    route(update) {
+      addresses?.route(update)
+      if (update.leased) stalls.requireLeases(port, update.leased)
+    },
+    evict: async leased => (await addresses?.evict(leased)) ?? false,
     pin: pinned => addresses?.pin(pinned),
     abandon: refused => addresses?.abandon(refused),
     restore: async () => (await addresses?.restore()) ?? 0,
@@ -104,7 +108,12 @@ export function serve(port: ThreadPort, host: NetworkThreadHost): void {
       return (await addresses?.close(keepsRouted)) ?? false
     },
   }
-  const mainThread = new Channel<MainThreadProcedures>(port, procedures, { closed: () => detach() })
+  const mainThread = new Channel<MainThreadProcedures>(port, procedures, {
+    closed() {
+      detach()
+      stalls.end(port)
+    },
+  })
 }
 
 /**
@@ -185,6 +194,8 @@ export function acceptInThread(context: AnnouncerContext): OpenInThread | undefi
         channel?.tell('route', update)
         watch.setActive(routed.size > 0 && !isClosed)
       },
+      // A thread that has exited may have left the VIPs behind.
+      evict: async leased => (await channel?.ask('evict', leased).catch(() => false)) ?? false,
       pin(addresses) {
         pinned = addresses
         channel?.tell('pin', pinned)

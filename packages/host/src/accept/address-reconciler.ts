@@ -29,6 +29,8 @@ export interface AcceptedAddresses {
   want(added: readonly string[], removed: readonly string[], handedOver?: readonly string[]): void
   /** See `RoutedVips`. Call it before the `want` of the same plan. */
   route(update: RouteUpdate): void
+  /** Removes suspended VIPs without lingering. Resolves to whether they are off this host. */
+  evict(addresses: readonly string[]): Promise<boolean>
   /** See `LoopbackOptions.pinned`. */
   pin(addresses: readonly string[]): void
   /** Ends the retries of addresses that the kernel has refused. */
@@ -222,6 +224,14 @@ export class AddressReconciler implements AcceptedAddresses {
     for (const address of addresses) this.#toRenew.add(address)
     this.#toVerify ??= 'addresses'
     this.#run()
+  }
+
+  async evict(addresses: readonly string[]): Promise<boolean> {
+    // An addition may be in progress.
+    await this.#loop
+    this.#remove(addresses)
+    await this.#loop
+    return !addresses.some(address => this.#store.has(address))
   }
 
   pin(addresses: readonly string[]): void {

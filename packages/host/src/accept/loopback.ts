@@ -15,6 +15,7 @@ import {
 } from './address-reconciler.ts'
 import { decodeMark, encodeMark, type Mark, markedPort, settingsToRestore, strict } from './arp-settings.ts'
 import type { DeliveryBackend } from './delivery-backend.ts'
+import type { LeasedAddresses } from './leased-addresses.ts'
 import { servedAddresses } from './targets.ts'
 
 export interface LoopbackOptions {
@@ -31,8 +32,7 @@ export interface LoopbackOptions {
   readonly openInThread?: OpenInThread | undefined
   /** The VIPs that are the source of a route. They are never local routes, because Linux removes such a route only with an address. */
   readonly pinned?: (() => readonly string[]) | undefined
-  /** The VIPs that need a quorum lease. A BGP route never extends their acceptance. */
-  readonly leased?: (() => readonly string[]) | undefined
+  readonly leased?: LeasedAddresses | undefined
   /** The stall timeout of the speaker, if it has one. */
   readonly stallTimeoutMs?: number | undefined
   /** Fences the addresses from before they are added until they are removed. Another program's address is then an error, because it would outlast the fence. */
@@ -75,7 +75,6 @@ export class LoopbackBackend implements DeliveryBackend {
   #starting: Promise<void> | undefined
   #plan: Plan | undefined
   #pinned: readonly string[] = []
-  #leased: readonly string[] = []
   #wanted: ReadonlySet<string> | undefined
   #routed = noAddresses
   #keepsRouted = false
@@ -131,8 +130,10 @@ export class LoopbackBackend implements DeliveryBackend {
   }
 
   #start(openInThread?: OpenInThread): Promise<void> {
-    this.#addresses ??= this.#openAddresses(openInThread)
-    this.#starting ??= this.#addresses.start()
+    if (this.#starting) return this.#starting
+    this.#addresses = this.#openAddresses(openInThread)
+    this.#options.leased?.attach(this.#addresses)
+    this.#starting = this.#addresses.start()
     return this.#starting
   }
 
@@ -223,9 +224,6 @@ export class LoopbackBackend implements DeliveryBackend {
     const pinned = this.#options.pinned?.() ?? []
     if (!sameList(pinned, this.#pinned)) this.#addresses?.pin(pinned)
     this.#pinned = pinned
-    const leased = this.#options.leased?.() ?? []
-    if (!sameList(leased, this.#leased)) this.#addresses?.route({ leased })
-    this.#leased = leased
     await started
     if (this.#errors.size === 0) return
     const served = new Set(servedAddresses(plan).map(({ address }) => address))
@@ -304,6 +302,7 @@ export class LoopbackBackend implements DeliveryBackend {
     // Also without a plan, the VIPs of a crashed process must go before the ARP settings are restored.
     await this.#start().catch(() => {})
     const hasKept = await this.#addresses?.close(this.#keepsRouted)
+    this.#options.leased?.detach()
     this.#accepted.clear()
     this.#errors.clear()
     await this.#fence?.[Symbol.asyncDispose]()

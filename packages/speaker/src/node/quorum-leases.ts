@@ -1,7 +1,13 @@
 import { isDeepStrictEqual } from 'node:util'
 import { type LeasedVips, missingVotersAdvice } from '@carillon/core/unstable'
 import type { Check, HostHealth } from '@carillon/host'
-import { defaultTiming, kernelLoopback, leasedVipCheck, type TermStore } from '@carillon/host/unstable'
+import {
+  defaultTiming,
+  kernelLoopback,
+  LeasedAddresses,
+  leasedVipCheck,
+  type TermStore,
+} from '@carillon/host/unstable'
 import type { AnnouncerContext } from '@carillon/model'
 import type { Gauge, TermLease } from '@carillon/runtime'
 import { platformOf, sleep } from '@carillon/runtime/unstable'
@@ -52,7 +58,7 @@ const reportMs = 500
 const recheckMs = 10_000
 /** A lease that the previous holder has to give up first takes this long at most, beyond its own duration. */
 const graceMs = 1000
-const pollMs = 50
+const resetMs = 50
 
 /** No VIP has this address, so testing the fence disturbs none. */
 const testAddress = '127.77.0.1'
@@ -66,6 +72,8 @@ const taskOf = (address: string): string => `vip ${address}`
 export class QuorumLeases {
   /** The leased VIPs whose lease this node does not have; see `SpeakerOptions.barred`. */
   readonly barred: Set<string> = new Set()
+  /** Pass it to the node as `accept.leased`. */
+  readonly addresses: LeasedAddresses
   readonly #context: AnnouncerContext
   readonly #mark: number
   readonly #vips = new Map<string, LeasedVip>()
@@ -82,6 +90,7 @@ export class QuorumLeases {
   constructor(context: AnnouncerContext, mark: number, terms: TermStore) {
     this.#context = context
     this.#mark = mark
+    this.addresses = new LeasedAddresses(context.clock)
     this.#sessions = new LeasedVipSessions(terms, context.clock, address =>
       this.#loopback.resetConnections?.([address]),
     )
@@ -95,11 +104,6 @@ export class QuorumLeases {
   /** See `SpeakerOptions.leasedVips`. */
   get state(): LeasedVips | undefined {
     return this.#state
-  }
-
-  /** All VIPs that need a lease. */
-  get addresses(): readonly string[] {
-    return [...this.#vips.keys()]
   }
 
   get #loopback() {
@@ -147,24 +151,37 @@ export class QuorumLeases {
   }
 
   /** Makes these VIPs need a lease. The returned function ends that for all others. The VIPs change in between. */
-  replace(addresses: readonly string[], allAddresses: readonly string[] = addresses): () => void {
+  replace(
+    addresses: readonly string[],
+    allAddresses: readonly string[] = addresses,
+  ): (isRead: Promise<unknown>) => void {
     this.#allAddresses = allAddresses
     for (const address of addresses.filter(each => !this.#vips.has(each))) {
       this.#vips.set(address, { electedAt: 0, closed: Promise.resolve() })
       this.barred.add(address)
     }
+    this.#updateAddresses()
     this.#updateState()
     this.#running?.node.speaker.replan()
-    return () => {
-      for (const [address, vip] of this.#vips) if (!addresses.includes(address)) void this.#drop(address, vip)
+    return isRead => {
+      for (const [address, vip] of this.#vips)
+        if (!addresses.includes(address)) void this.#drop(address, vip, isRead)
     }
   }
 
-  async #drop(address: string, vip: LeasedVip): Promise<void> {
+  #updateAddresses(): void {
+    this.addresses.set([...new Set([...this.#vips.keys(), ...this.barred])])
+  }
+
+  async #drop(address: string, vip: LeasedVip, isRead: Promise<unknown>): Promise<void> {
     this.#vips.delete(address)
     await this.#withdraw(vip)
     await this.#sessions.reset(address)
+    // An outdated or frozen plan still has the VIP, and would announce it without a lease.
+    await isRead
+    if (!this.#running) return
     if (!this.#vips.has(address)) this.barred.delete(address)
+    this.#updateAddresses()
     this.#running?.node.speaker.faults.resolve(address, 'failed', this)
     this.#running?.node.speaker.replan()
   }
@@ -296,8 +313,10 @@ export class QuorumLeases {
     speaker.replan()
     // The closed fence lets the next holder begin. It must stay for as long as the VIP is on this host.
     const remove = async (): Promise<void> => {
-      do await sleep(clock, pollMs)
-      while (delivery?.isSetUp(address))
+      await fence.close().catch(() => {})
+      // The resets of the fence need their source address.
+      await sleep(clock, resetMs)
+      await this.addresses.evict([address])
       await fence[Symbol.asyncDispose]()
     }
     vip.closed = remove()

@@ -1,0 +1,46 @@
+import type { Clock } from '@carillon/runtime'
+import { sameList, sleep } from '@carillon/runtime/unstable'
+import type { AcceptedAddresses } from './address-reconciler.ts'
+
+const retryMs = 50
+
+/**
+ * The VIPs of a delivery that need a lease. Outside a live term, the network thread keeps such a VIP off lo
+ * and answers no ARP or NDP for it, whatever a plan, a handover or a BGP route wants; see `Stalls`. That
+ * rule ends only with the delivery, so no order of closing can bring the VIP back.
+ */
+export class LeasedAddresses {
+  readonly #clock: Clock
+  #addresses: readonly string[] = []
+  #accepted: AcceptedAddresses | undefined
+
+  constructor(clock: Clock) {
+    this.#clock = clock
+  }
+
+  set(addresses: readonly string[]): void {
+    if (sameList(addresses, this.#addresses)) return
+    this.#addresses = addresses
+    this.#accepted?.route({ leased: addresses })
+  }
+
+  /** The delivery calls this before it adds any VIP. */
+  attach(accepted: AcceptedAddresses): void {
+    this.#accepted = accepted
+    if (this.#addresses.length > 0) accepted.route({ leased: this.#addresses })
+  }
+
+  /** The delivery calls this after it has removed its VIPs. */
+  detach(): void {
+    this.#accepted = undefined
+  }
+
+  /** Call outside a term. Resolves once the VIPs are off this host, so that their fence may be removed. */
+  async evict(addresses: readonly string[]): Promise<void> {
+    while (this.#accepted) {
+      const areRemoved = await this.#accepted.evict(addresses)
+      if (areRemoved) return
+      await sleep(this.#clock, retryMs)
+    }
+  }
+}
