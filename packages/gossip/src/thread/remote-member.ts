@@ -247,7 +247,11 @@ export class RemoteMember implements GossipMember {
   }
 
   tell(member: string, payload: Uint8Array, options: { readonly reliable?: boolean }): Promise<boolean> {
-    return this.#channel.ask('tell', member, payload.slice(), options)
+    return this.#channel.ask('tell', member, payload.slice(), options).catch(error => {
+      // This member has closed while the message was on its way.
+      if (error.code === 'THREAD_ENDED') return false
+      throw error
+    })
   }
 
   async leave(timeoutMs: number): Promise<void> {
