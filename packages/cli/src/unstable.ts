@@ -4,6 +4,7 @@
  * @packageDocumentation
  */
 
+export { joinVoters } from './host/voter.ts'
 export { birdControl } from './lab/bird-control.ts'
 export { execute, LabNet, type LabPort, type Outcome } from './lab/lab-net.ts'
 export { findRouter } from './lab/router.ts'

@@ -62,9 +62,10 @@ export interface Loopback {
    * Returns the fence of consecutive addresses. It has no effect until its first deadline.
    *
    * @param mark identifies the holder
-   * @param keepsConnections called when the fence closes. By default, it then resets the connections of the addresses.
    */
-  fence(addresses: readonly string[], mark: number, keepsConnections?: () => boolean): Fence
-  /** Resets the TCP connections that have one of these local addresses. */
-  resetConnections?(addresses: readonly string[]): Promise<void>
+  fence(addresses: readonly string[], mark: number): Fence
+  /** Whether a TCP connection has one of these local addresses, which may have left this host. */
+  hasConnections(addresses: readonly string[]): Promise<boolean>
+  /** Resets those connections. An IPv4 reset leaves the host only while the host has its source address. */
+  resetConnections(addresses: readonly string[]): Promise<void>
 }

@@ -31,6 +31,7 @@ export { toMetrics } from './registry-metrics.ts'
 export { type RouteRetention, routeConvergenceMs } from './route-retention.ts'
 export { type Sleep, sleep, within } from './sleep.ts'
 export { areInOneSubnet } from './subnet.ts'
+export type { MemoryLoopback } from './testing/machine/loopback.ts'
 export type { Acceptance } from './thread/acceptance.ts'
 export { AliveMembers } from './thread/alive-members.ts'
 export {

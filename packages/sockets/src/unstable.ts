@@ -6,7 +6,7 @@
 
 export { watchClosedListeners } from './connections/closed-listeners.ts'
 export { listeningSockets } from './connections/listening-sockets.ts'
-export { resetConnections } from './connections/reset-connections.ts'
+export { hasConnections, resetConnections } from './connections/reset-connections.ts'
 export { forgetConnections } from './connections/tracked-connections.ts'
 export { KernelFence } from './fence/kernel-fence.ts'
 export {

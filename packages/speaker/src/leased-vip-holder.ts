@@ -30,6 +30,7 @@ export const refreshingAnnouncers = (): readonly AnnouncerFactory[] => [
 export class LeasedVipHolder {
   readonly #term: LeasedTerm
   readonly #addresses: readonly string[]
+  #hasServed = false
   #ended: (() => void) | undefined
 
   /** Throws a `TypeError` unless the term has a lease, and `TERM_ENDED` if it has ended. */
@@ -65,8 +66,18 @@ export class LeasedVipHolder {
         how: 'local',
         lifetimeSeconds,
         leased,
-        openFence: report => (loopback, mark) =>
-          fenceTerm(this.#term, addresses, () => loopback.fence(addresses, mark), environment, report),
+        openFence: report => async (loopback, mark) => {
+          const open = () => loopback.fence(addresses, mark)
+          const fence = await fenceTerm(this.#term, addresses, open, environment, report)
+          const endSessions = async (): Promise<void> => {
+            // A holder that failed to start may have found another program's address, and its connections.
+            if (!this.#hasServed) return
+            // Not every kernel can destroy sockets. Their clients then get a reset from the next holder.
+            await leased.resetConnections(addresses, loopback, fence.close).catch(() => {})
+            await leased.evict(addresses)
+          }
+          return { ...fence, endSessions }
+        },
       },
     }
   }
@@ -74,6 +85,7 @@ export class LeasedVipHolder {
   /** Announces again when a member returns, and calls `ended` with the end of the term or of its fence. Returns a function that stops both. */
   follow({ speaker }: SpeakerNode, ended: () => void): () => void {
     const { signal, lease } = this.#term
+    this.#hasServed = true
     this.#ended = ended
     signal.addEventListener('abort', ended)
     const unwatch = lease.watch(event => {

@@ -128,7 +128,7 @@ async function serve(
     if (node) {
       service.stopping((node.started.values.bgpDrainTime ?? 0) + node.releaseTimeoutMs)
       await node.drainRoutes({ restart })
-      await stopInTime(() => node.close(), node.releaseTimeoutMs)
+      await stopInTime(() => node.close({ restart }), node.releaseTimeoutMs)
     }
   }
 }

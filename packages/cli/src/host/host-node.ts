@@ -39,7 +39,8 @@ export interface HostNode {
   apply(settings: RunSettings): Promise<void>
   /** The first step of `close`. */
   drainRoutes(options: { readonly restart: boolean }): Promise<void>
-  close(): Promise<void>
+  /** With `restart`, the sessions of leased VIPs wait for the next process. */
+  close(options: { readonly restart: boolean }): Promise<void>
 }
 
 /** The parts that exist before the node does. */
@@ -154,7 +155,7 @@ async function announce(
   let server: HttpServer | undefined
   try {
     // A voter casts no vote during its first lease, so it starts first.
-    voters = quorum && (await (await import('./voter.ts')).joinVoters(node, quorum, gossip, log))
+    voters = quorum && (await (await import('./voter.ts')).joinVoters(node, quorum, gossip, { log }))
     await local.start()
     if (voters && quorum) quorumLeases.follow({ ...quorum, node: local, health, group: voters })
     running.follow(local, source)
@@ -170,8 +171,7 @@ async function announce(
       http && (await (await import('../http/server.ts')).serveHttp(http, served, metrics, undefined, log))
   } catch (error) {
     // Open sockets would keep the process alive.
-    await local.abort()
-    await quorumLeases.close()
+    await quorumLeases.close({ restart: true }, () => local.abort())
     await voters?.leave()
     await running.close()
     throw error
@@ -203,10 +203,9 @@ async function announce(
     hasVips: () => (running.settings.vips?.length ?? 0) + source.current().services.length > 0,
     apply: next => running.apply(next),
     drainRoutes: options => local.drainRoutes(options),
-    async close() {
-      // The handover waits for the next owner, which needs the quorum leases of this host, and its vote.
-      const released = quorumLeases.close()
-      await Promise.all([released, local.close({ cleanUp })])
+    async close(options) {
+      await quorumLeases.close(options, () => local.close({ cleanUp }))
+      // The next holder may need the vote of this host.
       await voters?.leave()
       await dispose()
     },

@@ -132,7 +132,7 @@ export class ReloadedNode {
   async #reopen(node: HostNode, settings: RunSettings, log: Logger): Promise<void> {
     this.#node = undefined
     try {
-      await node.close()
+      await node.close({ restart: true })
       await this.#open(settings, log)
     } catch (error) {
       // The result of the reload is written before the process ends, because the shutdown waits for this step.

@@ -1,4 +1,4 @@
-import { join } from '@carillon/group'
+import { type JoinOptions, join } from '@carillon/group'
 import type { Logger } from '@carillon/runtime'
 import { definedFields } from '@carillon/runtime/unstable'
 import type { GossipSettings, QuorumGroup } from '@carillon/speaker/unstable'
@@ -16,9 +16,10 @@ export async function joinVoters(
   node: string,
   { voters, leaseMs }: QuorumSettings,
   { bind, advertise, join: peers, keyFile, label = '', profile }: GossipSettings,
-  log: Logger,
+  { log, ...environment }: { readonly log: Logger } & Pick<JoinOptions, 'network' | 'clock' | 'random'>,
 ): Promise<QuorumGroup & { leave(): Promise<void> }> {
   const group = await join({
+    ...environment,
     name: node + suffix,
     quorum: voters.map(name => name + suffix),
     quorumLeaseMs: leaseMs,

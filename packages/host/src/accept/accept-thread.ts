@@ -99,6 +99,7 @@ export function serve(port: ThreadPort, host: NetworkThreadHost): void {
       addresses?.route(update)
       if (update.leased) stalls.requireLeases(port, update.leased)
     },
+    borrow: async (...loan) => addresses?.borrow(...loan),
     evict: async leased => (await addresses?.evict(leased)) ?? false,
     pin: pinned => addresses?.pin(pinned),
     abandon: refused => addresses?.abandon(refused),
@@ -194,6 +195,7 @@ export function acceptInThread(context: AnnouncerContext): OpenInThread | undefi
         channel?.tell('route', update)
         watch.setActive(routed.size > 0 && !isClosed)
       },
+      borrow: async (...loan) => channel?.ask('borrow', ...loan),
       // A thread that has exited may have left the VIPs behind.
       evict: async leased => (await channel?.ask('evict', leased).catch(() => false)) ?? false,
       pin(addresses) {

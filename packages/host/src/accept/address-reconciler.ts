@@ -1,5 +1,5 @@
 import { CarillonError, type Clock } from '@carillon/runtime'
-import { type Loopback, sleep } from '@carillon/runtime/unstable'
+import { countDown, type Deadline, type Loopback, sleep } from '@carillon/runtime/unstable'
 import { AddressStore, type StoreSettings } from './address-store.ts'
 import { RoutedVips, type RouteUpdate } from './routed-vips.ts'
 
@@ -29,7 +29,12 @@ export interface AcceptedAddresses {
   want(added: readonly string[], removed: readonly string[], handedOver?: readonly string[]): void
   /** See `RoutedVips`. Call it before the `want` of the same plan. */
   route(update: RouteUpdate): void
-  /** Removes suspended VIPs without lingering. Resolves to whether they are off this host. */
+  /**
+   * Keeps suspended VIPs on this host, or adds them, until `evict` or the deadline. Their fence must be closed
+   * for that long. They are neither renewed nor reported.
+   */
+  borrow(addresses: readonly string[], until: Deadline): Promise<void>
+  /** Removes VIPs whose term has ended, without lingering. Resolves to whether they are off this host. */
   evict(addresses: readonly string[]): Promise<boolean>
   /** See `LoopbackOptions.pinned`. */
   pin(addresses: readonly string[]): void
@@ -57,8 +62,8 @@ const lingerMs = 300
 /** The limit for a handover. Clients send to this host until the next owner announces, and its program may be busy. */
 const handoverLingerMs = 3000
 
-/** The same for a suspended address. The end of a lease resets its connections, and a reset needs its source address. */
-const resetMs = 50
+/** The same for a suspended address. After a term, the main thread usually borrows it within this time. */
+const suspendedLingerMs = 50
 
 const retryMs = 5000
 
@@ -92,6 +97,9 @@ export class AddressReconciler implements AcceptedAddresses {
   readonly #handedOver = new Set<string>()
   /** The latest release of each address that lingers. The timer of an earlier release must not remove the address. */
   readonly #releases = new Map<string, readonly string[]>()
+  /** The time for which each address is still borrowed. */
+  readonly #borrowed = new Map<string, () => number>()
+  readonly #toBorrow = new Set<string>()
   readonly #toAdd = new Set<string>()
   readonly #toRemove = new Set<string>()
   readonly #toRenew = new Set<string>()
@@ -100,6 +108,7 @@ export class AddressReconciler implements AcceptedAddresses {
   #hasPlan = false
   #isClosed = false
   #loop: Promise<void> | undefined
+  #cancelReturn: (() => void) | undefined
   #cancelRetry: (() => void) | undefined
   #cancelRenewal: (() => void) | undefined
 
@@ -181,7 +190,7 @@ export class AddressReconciler implements AcceptedAddresses {
     for (const address of foreign) this.#foreign.delete(address)
     this.#report(foreign)
     const held = addresses.filter(address => this.#store.has(address))
-    for (const ms of [resetMs, lingerMs, handoverLingerMs])
+    for (const ms of [suspendedLingerMs, lingerMs, handoverLingerMs])
       this.#removeAfter(
         ms,
         held.filter(address => this.#lingerMsOf(address) === ms),
@@ -190,7 +199,7 @@ export class AddressReconciler implements AcceptedAddresses {
   }
 
   #lingerMsOf(address: string): number {
-    if (this.#context.isSuspended?.(address)) return resetMs
+    if (this.#context.isSuspended?.(address)) return suspendedLingerMs
     return this.#handedOver.has(address) ? handoverLingerMs : lingerMs
   }
 
@@ -226,7 +235,36 @@ export class AddressReconciler implements AcceptedAddresses {
     this.#run()
   }
 
+  async borrow(addresses: readonly string[], until: Deadline): Promise<void> {
+    const { clock } = this.#context
+    if (this.#isClosed) return
+    for (const address of addresses) {
+      this.#borrowed.set(address, countDown(until, clock))
+      this.#toBorrow.add(address)
+    }
+    // The main thread may hang before it evicts the addresses.
+    this.#cancelReturn?.()
+    this.#cancelReturn = clock.after(until.timeoutMs, () => void this.evict([...this.#borrowed.keys()]))
+    // An address may have expired while this process was paused.
+    this.#toVerify ??= 'addresses'
+    this.#run()
+    await this.#loop
+  }
+
+  #isBorrowed(address: string): boolean {
+    const remainingMs = this.#borrowed.get(address)
+    return remainingMs !== undefined && remainingMs() > 0
+  }
+
+  async #borrowStep(queued: readonly string[]): Promise<void> {
+    await this.#store.add(queued.filter(address => this.#isBorrowed(address) && !this.#store.has(address)))
+  }
+
   async evict(addresses: readonly string[]): Promise<boolean> {
+    for (const address of addresses) {
+      this.#borrowed.delete(address)
+      this.#wanted.delete(address)
+    }
     // An addition may be in progress.
     await this.#loop
     this.#remove(addresses)
@@ -267,6 +305,7 @@ export class AddressReconciler implements AcceptedAddresses {
   #nextStep(): Promise<void> | undefined {
     if (this.#toAdd.size > 0) return this.#addStep(takeStep(this.#toAdd))
     if (this.#toVerify) return this.#verifyStep()
+    if (this.#toBorrow.size > 0) return this.#borrowStep(takeStep(this.#toBorrow))
     if (this.#toRenew.size > 0) return this.#store.renew(takeStep(this.#toRenew))
     if (this.#toRemove.size > 0) return this.#removeStep(takeStep(this.#toRemove))
     return undefined
@@ -318,7 +357,7 @@ export class AddressReconciler implements AcceptedAddresses {
   }
 
   async #removeStep(queued: readonly string[]): Promise<void> {
-    const unwanted = queued.filter(address => !this.#isWanted(address))
+    const unwanted = queued.filter(address => !this.#isWanted(address) && !this.#isBorrowed(address))
     const error = await this.#store.remove(unwanted)
     if (error) this.#context.failed(error)
     this.#report(unwanted)
@@ -335,6 +374,8 @@ export class AddressReconciler implements AcceptedAddresses {
     this.#isClosed = true
     this.#errors.clear()
     this.#foreign.clear()
+    this.#borrowed.clear()
+    this.#cancelReturn?.()
     this.#cancelRetry?.()
     this.#cancelRenewal?.()
     this.#routed.stop()

@@ -1,6 +1,7 @@
 import type { Loopback } from '@carillon/runtime/unstable'
 import {
   changeLoopback,
+  hasConnections,
   KernelFence,
   KernelLocalRoutes,
   loopbackAddresses,
@@ -18,5 +19,6 @@ export const kernelLoopback = (): Loopback => ({
   arp,
   routes: (mark, isRouted) => new KernelLocalRoutes(mark, isRouted),
   fence: (...parameters) => new KernelFence(...parameters),
+  hasConnections,
   resetConnections,
 })

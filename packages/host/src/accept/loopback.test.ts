@@ -23,6 +23,9 @@ class Lo {
 
   routes = () => ({ list: async () => [], remove: async () => {} }) as never
 
+  hasConnections = this.fence
+  resetConnections = this.fence
+
   fence(): never {
     throw new Error('these tests hold no lease')
   }

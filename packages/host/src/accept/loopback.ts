@@ -18,6 +18,12 @@ import type { DeliveryBackend } from './delivery-backend.ts'
 import type { LeasedAddresses } from './leased-addresses.ts'
 import { servedAddresses } from './targets.ts'
 
+/** The fence around all VIPs of a delivery. It is disposed after they have left this host. */
+export interface DeliveryFence extends AsyncDisposable {
+  /** Called while the VIPs are still on this host. Never rejects. */
+  endSessions(): Promise<void>
+}
+
 export interface LoopbackOptions {
   readonly loopback: Loopback
   /** The name of this node, by which a handover to another node is recognized. */
@@ -36,7 +42,7 @@ export interface LoopbackOptions {
   /** The stall timeout of the speaker, if it has one. */
   readonly stallTimeoutMs?: number | undefined
   /** Fences the addresses from before they are added until they are removed. Another program's address is then an error, because it would outlast the fence. */
-  readonly openFence?: ((loopback: Loopback, mark: number) => Promise<AsyncDisposable>) | undefined
+  readonly openFence?: ((loopback: Loopback, mark: number) => Promise<DeliveryFence>) | undefined
   /** Restores the addresses and ARP settings if another program changes them. Absent: nothing is restored. */
   readonly keeper?: Pick<KernelReconciler, 'add'>
 }
@@ -79,7 +85,7 @@ export class LoopbackBackend implements DeliveryBackend {
   #routed = noAddresses
   #keepsRouted = false
   #originalArp: ArpSettings = { ignore: 0, announce: 0 }
-  #fence: AsyncDisposable | undefined
+  #fence: DeliveryFence | undefined
   #registrations: readonly Disposable[] = []
 
   constructor(options: LoopbackOptions) {
@@ -301,6 +307,7 @@ export class LoopbackBackend implements DeliveryBackend {
     this.#registrations = []
     // Also without a plan, the VIPs of a crashed process must go before the ARP settings are restored.
     await this.#start().catch(() => {})
+    if (this.#fence) await this.#fence.endSessions()
     const hasKept = await this.#addresses?.close(this.#keepsRouted)
     this.#options.leased?.detach()
     this.#accepted.clear()

@@ -11,10 +11,10 @@ import { dump } from '../netlink/dump.ts'
 
 const context: ErrorContext = { operation: 'reset of TCP connections (inet_diag)', needs: 'CAP_NET_ADMIN' }
 
-/** Resets the TCP connections of all processes that have one of these local addresses, as `ss --kill` does. */
-export async function resetConnections(addresses: readonly string[]): Promise<void> {
+const common = { protocol: linux.NETLINK_SOCK_DIAG, context }
+
+async function destroyRequestsFor(addresses: readonly string[]): Promise<readonly Uint8Array[]> {
   const sockets = native()
-  const common = { protocol: linux.NETLINK_SOCK_DIAG, context }
   const requests: Uint8Array[] = []
   // IPv6 sockets carry IPv4 as well.
   for (const family of [4, 6] as const)
@@ -28,8 +28,18 @@ export async function resetConnections(addresses: readonly string[]): Promise<vo
         if (isOwn) requests.push(destroyRequest(message))
       },
     })
-  for (const request of requests) {
-    const error = await errorOf(dump(sockets, { ...common, request, each() {} }))
+  return requests
+}
+
+/** Whether any process has a TCP connection with one of these local addresses. */
+export async function hasConnections(addresses: readonly string[]): Promise<boolean> {
+  return (await destroyRequestsFor(addresses)).length > 0
+}
+
+/** Resets the TCP connections of all processes that have one of these local addresses, as `ss --kill` does. */
+export async function resetConnections(addresses: readonly string[]): Promise<void> {
+  for (const request of await destroyRequestsFor(addresses)) {
+    const error = await errorOf(dump(native(), { ...common, request, each() {} }))
     // The connection may have ended meanwhile.
     if (error && error.code !== 'ENOENT') throw error
   }

@@ -97,6 +97,11 @@ export class FenceRules {
     return this.table.getElement('granted', u32(slot))
   }
 
+  /** Finds the timer during which a closed fence drops traffic. */
+  getDropTimer(): nft.Command {
+    return this.table.getElement('fenced', u32(0))
+  }
+
   /** Each command ends with `drop`, which the sender sees as `EPERM`. Any other result shows that the table is gone. */
   #renewal(): readonly nft.Command[] {
     const { table } = this

@@ -1,7 +1,6 @@
 import { setImmediate } from 'node:timers/promises'
 import { CarillonError, systemClock } from '@carillon/runtime'
 import { countDown, type Deadline, type Fence } from '@carillon/runtime/unstable'
-import { resetConnections } from '../connections/reset-connections.ts'
 import { hasConnection } from '../connections/tracked-connections.ts'
 import { check, type ErrorContext, errnoOf } from '../failure.ts'
 import { linux } from '../linux.ts'
@@ -31,7 +30,6 @@ export class KernelFence implements Fence {
   readonly #context: ErrorContext
   readonly #commands: NativeSocket
   readonly #reader: TableReader
-  readonly #keepsConnections: () => boolean
   /** The slot of the last renewal. */
   #confirmed: Slot = 0
   #isRemoved = false
@@ -39,15 +37,11 @@ export class KernelFence implements Fence {
   #slots: Slots | undefined
   #creating: Promise<void> | undefined
   #remainingMs = (): number => 0
-  #wasOpen = false
   /** The table has the rules for connections that DNAT has redirected. */
   #coversNat = false
-  #resets: Promise<unknown> | undefined
   #timer: NodeJS.Timeout | undefined
 
-  /** @param keepsConnections see `Loopback.fence` */
-  constructor(addresses: readonly string[], mark: number, keepsConnections: () => boolean = () => false) {
-    this.#keepsConnections = keepsConnections
+  constructor(addresses: readonly string[], mark: number) {
     this.#addresses = addresses
     this.#rules = new FenceRules(addresses, mark)
     this.#context = { operation: `nftables table inet ${this.#rules.table.name}`, needs: 'CAP_NET_ADMIN' }
@@ -80,26 +74,22 @@ export class KernelFence implements Fence {
     await this.#followAndVerify()
   }
 
-  /** A firewall that drops the commands gives the same result as the fence does. Only the running timer proves that the fence exists. */
+  /** A firewall that drops the commands gives the same result as the fence does. Only a running timer proves that the fence exists. */
   async #followAndVerify(): Promise<void> {
+    // A query would open the socket of the reader again.
+    if (this.#isRemoved) return
     const isOpen = this.#follow()
-    if (isOpen) await this.#reader.find(this.#rules.getTimer(this.#confirmed))
+    await this.#reader.find(isOpen ? this.#rules.getTimer(this.#confirmed) : this.#rules.getDropTimer())
   }
 
   /** Returns whether the fence is open. */
   #follow(): boolean {
     clearTimeout(this.#timer)
     const openMs = this.#slots?.follow(this.#remainingMs)
-    if (openMs !== undefined) {
-      this.#wasOpen = true
-      // A slot ends before its deadline. The next `set` reports a failure.
-      this.#timer = setTimeout(() => this.#renew().catch(() => {}), openMs / 2).unref()
-    } else if (this.#wasOpen && this.#remainingMs() <= 0) {
-      this.#wasOpen = false
-      // Not every kernel can destroy sockets. Their clients then get a reset from the next holder.
-      if (!this.#keepsConnections()) this.#resets = resetConnections(this.#addresses).catch(() => {})
-    }
-    return openMs !== undefined
+    if (openMs === undefined) return false
+    // A slot ends before its deadline. The next `set` reports a failure.
+    this.#timer = setTimeout(() => this.#renew().catch(() => {}), openMs / 2).unref()
+    return true
   }
 
   #send(slot: Slot, port: number): void {
@@ -144,7 +134,7 @@ export class KernelFence implements Fence {
     const rules = this.#rules
     this.#remainingMs = () => 0
     this.#isRemoved = true
-    await Promise.allSettled([this.#creating, this.#resets])
+    await Promise.allSettled([this.#creating])
     clearTimeout(this.#timer)
     this.#slots = undefined
     this.#commands.close()

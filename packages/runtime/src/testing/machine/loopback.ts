@@ -2,7 +2,18 @@ import type { Clock } from '../../clock.ts'
 import { CarillonError } from '../../errors.ts'
 import { countDown, type Fence, fencedMs } from '../../fence.ts'
 import type { ArpSettings, ArpSettingsFile, Loopback, LoopbackChange, MarkedAddress } from '../../loopback.ts'
+import { sleep } from '../../sleep.ts'
 import { MemoryLocalRoutes } from './local-routes.ts'
+
+/** The time for the reset of one connection on a busy host. */
+const resetMs = 0.5
+
+/** A TCP connection of a server on a simulated kernel. */
+export interface MemoryConnection {
+  readonly address: string
+  /** @param isSent false if the reset had no source address, so that the client still waits */
+  onReset(isSent: boolean): void
+}
 
 /** The loopback interface, the ARP sysctls and the nftables rules of a simulated kernel. */
 export class MemoryLoopback implements Loopback {
@@ -11,6 +22,7 @@ export class MemoryLoopback implements Loopback {
   /** By address and mark. */
   readonly #fences = new Map<string, { readonly addresses: readonly string[]; drops(): boolean }>()
   readonly #routes = new Map<string, MemoryLocalRoutes>()
+  readonly connections: Set<MemoryConnection> = new Set()
   /** The last nftables script. Packets are not filtered by it. */
   rules = ''
   #settings: ArpSettings = { ignore: 0, announce: 0 }
@@ -36,6 +48,10 @@ export class MemoryLoopback implements Loopback {
   accepts(address: string): boolean {
     for (const { addresses, drops } of this.#fences.values())
       if (addresses.includes(address) && drops()) return false
+    return this.#isLocal(address)
+  }
+
+  #isLocal(address: string): boolean {
     return this.has(address) || [...this.#routes.values()].some(routes => routes.has(address))
   }
 
@@ -55,6 +71,19 @@ export class MemoryLoopback implements Loopback {
         this.#fences.set(name, { addresses, drops: () => remainingMs() <= 0 && this.#clock.now() < end })
       },
       remove: async () => void this.#fences.delete(name),
+    }
+  }
+
+  async hasConnections(addresses: readonly string[]): Promise<boolean> {
+    return [...this.connections].some(({ address }) => addresses.includes(address))
+  }
+
+  async resetConnections(addresses: readonly string[]): Promise<void> {
+    for (const connection of [...this.connections]) {
+      if (!addresses.includes(connection.address)) continue
+      await sleep(this.#clock, resetMs)
+      const wasOpen = this.connections.delete(connection)
+      if (wasOpen) connection.onReset(this.#isLocal(connection.address))
     }
   }
 
