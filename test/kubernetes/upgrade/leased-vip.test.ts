@@ -25,4 +25,19 @@ describeLab('the Patroni guide, beside the previous release', ['patroni', 'nft',
 
     expect(lab.twoHoldersMs).toBe(0)
   })
+
+  it('breaks no session in a rollback to 0.4.0, or in the upgrade from it', {
+    timeout: 900_000,
+  }, async () => {
+    const released = await buildRelease('3c8d4dc1')
+    await using lab = await PatroniLab.build('carillon')
+    const result = lab.pgbench(4, 60)
+    await expect.poll(() => lab.isRunning('pgbench'), { timeout: 60_000 }).toBe(true)
+    for (const program of [released, undefined])
+      for (const host of hosts) {
+        await pause(7000)
+        await lab.restartManager(host, program)
+      }
+    expect(await result).toMatchObject({ aborted: 0 })
+  })
 })

@@ -32,6 +32,14 @@ describeLab("the Patroni guide's file", ['nft'], () => {
     await site.lab.waitForCluster()
   }
 
+  /** Opens 300 sessions that wait for the server. The result counts those that are still open. */
+  async function openWaiters(): Promise<() => number> {
+    site.lab.launch('client', [process.execPath, program, 'wait', vip, '300'], { name: 'waiters' })
+    const open = () => Number(site.lab.log('waiters').trim().split('\n').at(-1))
+    await expect.poll(open, poll).toBe(300)
+    return open
+  }
+
   beforeAll(async () => {
     site = await FileHosts.build('sessions', nodes)
     const { lab } = site
@@ -71,13 +79,47 @@ describeLab("the Patroni guide's file", ['nft'], () => {
     await expectSurvival()
   })
 
+  it('keeps the session while the API restarts, and then declines for a moment', async () => {
+    await setRoles({ 'db-1': -1 })
+    await pause(6000)
+    await expectSurvival()
+    await setRoles({})
+    await expect.poll(() => site.holders(vip), poll).toEqual([])
+    await setRoles({ 'db-1': 0 })
+    await expectSurvival()
+  })
+
+  it('resets every waiting client after a demotion', async () => {
+    const open = await openWaiters()
+    await setRoles({})
+    await expect.poll(open, poll).toBe(0)
+  })
+
+  it.each(['SIGTERM', 'SIGINT'] as const)('resets every waiting client on %s', async signal => {
+    const open = await openWaiters()
+    await site.lab.stop('db-1', signal)
+    await expect.poll(open, poll).toBe(0)
+    site.launch('db-1')
+  })
+
+  it('resets every waiting client when it learns of another term, although the VIP has left', async () => {
+    const open = await openWaiters()
+    await site.lab.stop('db-1', 'SIGQUIT')
+    await setRoles({ 'db-2': 0 })
+    await expect.poll(() => site.holders(vip), poll).toEqual(['db-2'])
+    expect(open()).toBe(300)
+    site.launch('db-1')
+    await expect.poll(open, poll).toBe(0)
+    await expect.poll(() => site.holders(vip), { timeout: 3000 }).toEqual(['db-2'])
+  })
+
   it('keeps the session while a second host passes the check', async () => {
     await setRoles({ 'db-1': 0, 'db-2': 0, 'db-3': 0 })
     await pause(4000)
     await expectSurvival()
   })
 
-  it.each(['SIGTERM', 'SIGKILL'] as const)(
+  it.each(['SIGQUIT', 'SIGKILL'] as const)(
     'keeps the session through a rolling restart by %s',
     async signal => {
       for (const node of nodes.toReversed()) {
@@ -113,6 +155,7 @@ describeLab("the Patroni guide's file", ['nft'], () => {
 
   it.each([
     ['refuses', { 'db-2': 0 }],
+    ['resets its probes', { 'db-1': -1, 'db-2': 0 }],
     ['is silent', { 'db-1': 60_000, 'db-2': 0 }],
   ])('moves the VIP when the primary %s and another host passes', async (_, roles) => {
     await setRoles(roles)

@@ -9,4 +9,15 @@ describeLab('the Patroni guide', ['patroni', 'nft', 'curl'], () => {
     for (const fault of ['switchover', 'manager killed', 'partition'] as const) await lab.round(fault)
     expect(lab.twoHoldersMs).toBe(0)
   })
+
+  it('breaks no session when Patroni or Carillon restarts on the primary', { timeout: 400_000 }, async () => {
+    await using lab = await PatroniLab.build('carillon')
+    const primary = await lab.untilHealthy()
+    const result = lab.pgbench(4, 30)
+    await expect.poll(() => lab.isRunning('pgbench'), { timeout: 60_000 }).toBe(true)
+    await lab.restartPatroni(primary)
+    await lab.restartManager(primary)
+    expect(lab.isRunning('pgbench')).toBe(true)
+    expect(await result).toMatchObject({ aborted: 0 })
+  })
 })

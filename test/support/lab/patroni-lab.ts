@@ -99,9 +99,8 @@ export class PatroniLab extends Lab {
         remove_data_directory_on_rewind_failure: true,
       },
     }
-    const file = await this.file(`patroni-${host}.yml`, JSON.stringify(config))
-    const user = ['setpriv', '--reuid=nobody', '--regid=nogroup', '--clear-groups'] as const
-    this.launch(host, [...user, '/usr/bin/patroni', file], { name: `patroni ${host}`, cwd: this.folder })
+    await this.file(`patroni-${host}.yml`, JSON.stringify(config))
+    this.#startPatroni(host)
     const dnat = `fib daddr type local tcp dport ${ports[1]} dnat to ${own}:5432`
     await this.run(
       host,
@@ -112,6 +111,26 @@ export class PatroniLab extends Lab {
       name: `serves ${host}`,
     })
     this.#startManager(host)
+  }
+
+  #startPatroni(host: string): void {
+    const user = ['setpriv', '--reuid=nobody', '--regid=nogroup', '--clear-groups'] as const
+    const file = join(this.folder, `patroni-${host}.yml`)
+    this.launch(host, [...user, '/usr/bin/patroni', file], { name: `patroni ${host}`, cwd: this.folder })
+  }
+
+  /** Restarts Patroni as for its upgrade: the cluster is paused, so PostgreSQL keeps running. */
+  async restartPatroni(host: string): Promise<void> {
+    const control = (command: string) =>
+      this.run(host, '/usr/bin/patronictl', '-c', join(this.folder, `patroni-${host}.yml`), command, '--wait')
+    await control('pause')
+    // PostgreSQL keeps the pipes of this process open.
+    const { child } = this.processes.get(`patroni ${host}`) ?? {}
+    child?.kill()
+    await eventually('the end of Patroni', () => child?.exitCode !== null || undefined)
+    this.#startPatroni(host)
+    await this.untilHealthy()
+    await control('resume')
   }
 
   #startManager(host: string): void {
@@ -258,7 +277,7 @@ export class PatroniLab extends Lab {
   async restartManager(host: string, program?: string): Promise<void> {
     if (program === undefined) this.#programs.delete(host)
     else this.#programs.set(host, program)
-    await this.stop(host)
+    await this.stop(host, 'SIGQUIT')
     this.#startManager(host)
   }
 

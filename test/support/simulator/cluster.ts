@@ -2,7 +2,8 @@ import { formatMac, type Neighbour } from '@carillon/core'
 import type { MemoryMachine } from '@carillon/core/testing'
 import { type Deployment, deploy, type NodeInputs, type StoredList } from './deployment.ts'
 import { ExternalSystem } from './external-system.ts'
-import { deployPrimary } from './primary.ts'
+import { deployLeasedHost } from './leased/host.ts'
+import { deployPrimary } from './leased/primary.ts'
 import { nameOf, type Scenario, segmentOf, segmentsOf } from './scenario.ts'
 import type { Client } from './site/client.ts'
 import type { SiteNode } from './site/node.ts'
@@ -36,6 +37,11 @@ const gatewaysOf = ({ host }: MemoryMachine): readonly { link: string; address: 
     .interfaces()
     .flatMap(({ name: link, addresses }) => addresses.slice(0, 2).map(({ address }) => ({ link, address })))
 
+function programOf({ leaseMs, primaries }: Scenario) {
+  if (!leaseMs) return deploy
+  return primaries ? deployLeasedHost : deployPrimary
+}
+
 /** The site of a scenario: its nodes, and the observers around them. */
 export class Cluster {
   readonly scenario: Scenario
@@ -59,12 +65,12 @@ export class Cluster {
     const { seed, nodes, vips, witness = false, gateway, holdDownMs = 0, leaseMs, promotionMs = 0 } = scenario
     const site = new Site<Deployment>(
       seed,
-      environment => (leaseMs ? deployPrimary : deploy)(this, this.node(environment.name), environment),
+      environment => programOf(scenario)(this, this.node(environment.name), environment),
       segmentsOf(scenario),
     )
     this.scenario = scenario
     this.site = site
-    this.#formedAt = leaseMs ? electionMs + promotionMs : formMs + holdDownMs
+    this.#formedAt = leaseMs && !scenario.primaries ? electionMs + promotionMs : formMs + holdDownMs
     this.trace = new Trace(site.clock, this.#formedAt, hasLogs)
     this.external = new ExternalSystem(this.trace, site.clock)
     this.store = { revision: 5000, nodes: Array.from({ length: nodes }, (_, i) => nameOf(i + 1)) }
@@ -72,12 +78,14 @@ export class Cluster {
       Object.assign(site.node(nameOf(i + 1)), {
         isWitness: witness && i + 1 === nodes,
         unhealthy: 0,
+        unanswered: 0,
         drained: 0,
         edited: 0,
         unlisted: 0,
         stale: 0,
         list: this.store,
         roles: [],
+        terms: new Map(),
         crashedAt: Number.NEGATIVE_INFINITY,
       }),
     )

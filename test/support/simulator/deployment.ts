@@ -16,6 +16,8 @@ export interface NodeInputs {
   readonly machine: { accepts(address: string): boolean }
   readonly isWitness: boolean
   unhealthy: number
+  /** The backend's API refuses connections, while the backend itself keeps running. */
+  unanswered: number
   drained: number
   edited: number
   /** The node is missing from the `nodes` of every entry. */
@@ -26,6 +28,7 @@ export interface NodeInputs {
   list: StoredList
   /** The state directory, which outlasts a crash. */
   roles: readonly Role[]
+  readonly terms: Map<string, number | undefined>
 }
 
 /** What the controllers read from their store. */

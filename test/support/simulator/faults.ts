@@ -42,7 +42,7 @@ export function inject(
     else void node.stop({ restart: isRestart })
     return node.inhibit()
   }
-  const count = (input: 'unhealthy' | 'drained'): End => {
+  const count = (input: 'unhealthy' | 'unanswered' | 'drained'): End => {
     node[input]++
     return () => node[input]--
   }
@@ -108,6 +108,14 @@ export function inject(
       return down('stop')
     },
     unhealthy: () => count('unhealthy'),
+    // Patroni restarts. Its first answers are 503.
+    unanswered() {
+      const answer = count('unanswered')
+      return () => {
+        answer?.()
+        if (level > 0) clock.after(level, all(count('unhealthy')))
+      }
+    },
     drain: () => count('drained'),
   }
   return faults[kind]()

@@ -1,6 +1,6 @@
 import { seededRandom } from '@carillon/core/testing'
 import { type ProfileName, profiles } from '@carillon/gossip'
-import { type Fault, faultKinds, type Scenario, segmentsOf } from './scenario.ts'
+import { basicFaultKinds, type Fault, type Scenario, segmentsOf } from './scenario.ts'
 import { segments } from './site/site.ts'
 
 class Dice {
@@ -54,7 +54,7 @@ function generateFaults(dice: Dice, cluster: Omit<Scenario, 'faults'>): readonly
   const { nodes, profile = 'fast', healthChecks, embedded, leaseMs } = cluster
   const numbers = Array.from({ length: nodes }, (_, i) => i + 1)
   const kinds = [
-    ...faultKinds.filter(
+    ...basicFaultKinds.filter(
       kind => !listFaults.includes(kind) && kind !== 'unhealthy' && !(kind === 'drain' && embedded),
     ),
     ...(['isolate', 'kill'] as const),
@@ -175,8 +175,36 @@ export function generateLeased(seed: number): Scenario {
     busy: dice.chance(0.5),
   }
   const faults = generateFaults(dice, cluster)
-  return {
+  const scenario = {
     ...cluster,
     faults: faults.map((fault, i) => (i > 0 || fault.other === 1 ? fault : { ...fault, node: 1 })),
+  }
+  return dice.chance(0.5) ? onHosts(dice, scenario) : scenario
+}
+
+/** Runs a leased scenario with `carillon run`, and adds the routine work of a database host. */
+function onHosts(dice: Dice, { seed, nodes, vips, leaseMs = 0, busy = false, faults }: Scenario): Scenario {
+  const primaries = dice.pick([1, 2])
+  const work = Array.from({ length: dice.pick([1, 1, 2, 3]) }, (): Fault => {
+    const kind = dice.pick(['stop', 'stop', 'stop', 'drain', 'edit', 'unhealthy', 'unanswered', 'unanswered'])
+    return {
+      kind,
+      node: dice.between(1, primaries),
+      at: dice.between(0, 4000),
+      ms: dice.between(300, dice.pick([1000, 5000, 5000, dice.pick([5000, 25_000, 100_000])])),
+      ...(kind === 'stop' && { isRestart: dice.chance(0.5) }),
+      ...(kind === 'unanswered' && { level: dice.pick([0, 300]) }),
+    }
+  })
+  const kept = faults.slice(0, dice.pick([0, 1, 4]))
+  return {
+    seed,
+    nodes,
+    vips,
+    leaseMs,
+    busy,
+    primaries,
+    closesNodeFirst: dice.chance(0.2),
+    faults: [...kept, ...work],
   }
 }

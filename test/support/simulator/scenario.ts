@@ -2,7 +2,7 @@ import type { ProfileName } from '@carillon/gossip'
 import { type Segment, segments } from './site/site.ts'
 
 /** faults.ts describes each kind. */
-export const faultKinds = [
+export const basicFaultKinds = [
   ...([
     'crash',
     'kill',
@@ -37,6 +37,9 @@ export const faultKinds = [
   ...(['edit', 'unlisted', 'staleList', 'restore', 'unhealthy', 'drain'] as const),
 ]
 
+/** Seeds draw the further kinds separately, so that a new kind changes no existing history. */
+export const faultKinds = [...basicFaultKinds, ...(['unanswered'] as const)]
+
 export interface Fault {
   readonly kind: (typeof faultKinds)[number]
   /** Nodes are numbered from 1. */
@@ -70,6 +73,10 @@ export interface Scenario {
   readonly embedded?: boolean
   /** The nodes elect a leader with this lease, and it holds the VIPs with `holdAddress`. They run no speakers. */
   readonly leaseMs?: number
+  /** With `leaseMs`: the nodes run `carillon run` instead, and the check passes on this many, from node 1. */
+  readonly primaries?: number
+  /** With `primaries`: a stop begins the handover before it gives up the lease, which must be just as safe. */
+  readonly closesNodeFirst?: boolean
   /** With `leaseMs`: the leader does not pass its term to `holdAddress`. */
   readonly unfenced?: boolean
   /** With `leaseMs`: the time that the leader takes before it holds the VIPs, and again after it has released them. */

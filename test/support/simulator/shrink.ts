@@ -3,7 +3,7 @@ import type { Fault, Scenario } from './scenario.ts'
 
 /** Scenarios that are one step simpler, with the largest steps first. */
 function* simpler(scenario: Scenario): Generator<Scenario> {
-  const { seed: _, leaseMs, faults, vips, nodes, ...options } = scenario
+  const { seed: _, leaseMs, primaries: __, faults, vips, nodes, ...options } = scenario
   const start = Math.min(...faults.map(({ at }) => at))
   const withFault = (fault: Fault, change: Partial<Fault>): Scenario => ({
     ...scenario,

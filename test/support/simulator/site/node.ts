@@ -35,6 +35,8 @@ export class SiteNode<Started extends Instance = Instance> {
   phase: 'down' | 'starting' | 'ready' | 'closing' = 'down'
   /** Whether the last stop was a planned restart. */
   isRestarting = false
+  /** Whether the program is down because it has completed a graceful stop. */
+  hasStopped = false
   readonly #clock: Clock
   readonly #peers: () => readonly string[]
   #program: Program<Started> | undefined
@@ -62,6 +64,7 @@ export class SiteNode<Started extends Instance = Instance> {
     const process = this.machine.spawn()
     this.process = process
     this.phase = 'starting'
+    this.hasStopped = false
     const instance = await program({ ...process.options, name: this.name, peers: this.#peers() })
     if (this.process !== process) return
     this.instance = instance
@@ -98,6 +101,8 @@ export class SiteNode<Started extends Instance = Instance> {
     this.isRestarting = options.restart === true
     await new Promise<void>(process.mainThread.enter)
     await instance?.close(options)
-    if (this.process === process) this.kill()
+    if (this.process !== process) return
+    this.kill()
+    this.hasStopped = instance !== undefined
   }
 }

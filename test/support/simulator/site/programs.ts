@@ -16,6 +16,7 @@ export interface Daemon
   extends Instance,
     Pick<SpeakerNode, 'speaker' | 'cluster' | 'routeFailures' | 'reports'> {
   readonly source: MemorySource
+  readonly node: SpeakerNode
 }
 
 /** A node on manifests, as `carillon run` starts it. */
@@ -48,7 +49,7 @@ export async function daemon(
   }
   opened?.(node)
   const ready = node.start()
-  return { ...node, source, ready, holds, close: how => ready.then(() => node.close(how)) }
+  return { ...node, node, source, ready, holds, close: how => ready.then(() => node.close(how)) }
 }
 
 export interface Embedded extends Instance {

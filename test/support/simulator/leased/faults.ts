@@ -1,10 +1,12 @@
-import type { Cluster } from './cluster.ts'
-import { inject } from './faults.ts'
-import { describeFault, type Fault, nameOf, type Scenario } from './scenario.ts'
+import type { Cluster } from '../cluster.ts'
+import { inject } from '../faults.ts'
+import { describeFault, type Fault, nameOf, type Scenario } from '../scenario.ts'
+import { SessionChecker } from './session-checker.ts'
 
 const checkMs = 20
 /** After the last fault. It includes the cooldown of a task that has failed for lack of a link. */
 const recoveryMs = 10_000
+const rejoinMs = 3000
 
 /** The faults that affect only their own node. */
 const localKinds: readonly Fault['kind'][] = [
@@ -22,7 +24,11 @@ const localKinds: readonly Fault['kind'][] = [
 ]
 
 /** Whether the leader stays healthy, keeps a majority, and has no reason to hand over. */
-function mustKeepTerm({ faults, nodes, sticky }: Scenario, leader: string | undefined): boolean {
+function mustKeepTerm({ faults, nodes, sticky, primaries }: Scenario, leader: string | undefined): boolean {
+  const isBriefSilence = ({ kind, at, ms, level }: Fault): boolean =>
+    kind === 'unanswered' && !level && at + ms < 29_000
+  if (primaries) return primaries === 1 && faults.every(isBriefSilence)
+
   const affected = new Set(faults.map(({ node }) => nameOf(node)))
   const areLocal = faults.every(({ kind }) => localKinds.includes(kind))
   return sticky === true && areLocal && !affected.has(leader ?? '') && nodes - affected.size > nodes / 2
@@ -44,8 +50,12 @@ export async function runQuorumLeaseFaults(cluster: Cluster): Promise<readonly n
   const { leader: firstLeader, terms: firstTerms } = cluster
   const isUndisturbed = firstLeader !== undefined && mustKeepTerm(scenario, firstLeader)
 
+  const sessions = new SessionChecker(cluster, vip)
+  sessions.check()
+
   function check(): void {
     cluster.checkFences()
+    sessions.check()
     if (isUndisturbed && cluster.terms > firstTerms)
       trace.violate(
         'needlessTerm',
@@ -79,6 +89,9 @@ export async function runQuorumLeaseFaults(cluster: Cluster): Promise<readonly n
     if (scenario.busy) prober.resolve()
     await site.run(10 * checkMs, check, checkMs)
   }
+  // A host that has just returned needs a moment to learn of the term.
+  await site.run(rejoinMs, check, checkMs)
+  sessions.finish()
   if (lostAt !== undefined)
     trace.violate('neverConverges', `the client has ${client.cache.get(vip)}, and ${cluster.leader} led last`)
   return outagesMs

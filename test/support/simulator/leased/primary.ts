@@ -1,13 +1,13 @@
 import { once } from 'node:events'
 import { join, type LeaderTerm } from '@carillon/group'
 import { holdAddress } from '@carillon/speaker'
-import type { Deployment, NodeInputs } from './deployment.ts'
-import { nameOf, type Scenario } from './scenario.ts'
-import type { Environment } from './site/node.ts'
-import { gossipPort } from './site/programs.ts'
-import type { Trace } from './trace.ts'
+import type { Deployment, NodeInputs } from '../deployment.ts'
+import { nameOf, type Scenario } from '../scenario.ts'
+import type { Environment } from '../site/node.ts'
+import { gossipPort } from '../site/programs.ts'
+import type { Trace } from '../trace.ts'
 
-interface Context {
+export interface LeasedContext {
   readonly scenario: Scenario
   readonly trace: Trace
   onTerm(leader: string): void
@@ -15,7 +15,7 @@ interface Context {
 
 /** The program of `examples/primary`. */
 export async function deployPrimary(
-  context: Context,
+  context: LeasedContext,
   { isWitness }: NodeInputs,
   { peers, ...environment }: Environment,
 ): Promise<Deployment> {
