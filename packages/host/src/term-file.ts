@@ -6,6 +6,7 @@ import { stateFolder } from './state-folder.ts'
 
 /** For each leased VIP, the token of the term to which the connections of this host belong. A missing token only resets them. */
 export interface TermStore {
+  keys(): Iterable<string>
   get(address: string): number | undefined
   set(address: string, token: number | undefined): void
 }
@@ -33,6 +34,7 @@ export function openTermFile(node: string, log: Logger): TermStore {
   const warn = (err: unknown): void =>
     log.warn({ err, path }, 'cannot store the term; a restart may reset the connections of the leased VIP')
   return {
+    keys: () => tokens.keys(),
     get: address => tokens.get(address),
     set(address, token) {
       if (token === undefined) tokens.delete(address)

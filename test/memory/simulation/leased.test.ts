@@ -1,5 +1,6 @@
 import { expect, it } from 'vitest'
 import { simulate } from '../../support/memory/simulate.ts'
+import { generateLeased } from '../../support/simulator/generate.ts'
 import { play } from '../../support/simulator/play.ts'
 
 it('a leased VIP is never served outside its term', () => {
@@ -21,6 +22,14 @@ it.each(['kill', 'pause', 'blockMainThread'] as const)(
     expect((await play({ ...scenario, unfenced: true })).violations[0]?.invariant).toBe('outlivesLease')
   },
 )
+
+it.each([
+  [569, 'the VIP is about to expire after a pause'],
+  [1357, 'the network thread is blocked'],
+  [1639, 'the VIP is removed during a restart'],
+])('every client gets its reset in seed %i: %s', async seed => {
+  expect((await play(generateLeased(seed))).violations).toEqual([])
+})
 
 const hosts = { seed: 1, nodes: 3, vips: ['10.9.1.1'], leaseMs: 1500 }
 

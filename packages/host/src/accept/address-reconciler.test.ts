@@ -134,3 +134,16 @@ it('leaves routed VIPs to the next process, which keeps their lifetime until it 
   await clock.advanceAsync(1400)
   expect(accepted()).toBe(0)
 })
+
+it('removes a borrowed VIP at its deadline, and adds none after it', async () => {
+  const { clock, first, accepted } = await host()
+  await first.evict(vips)
+  const until = { timeoutMs: 5000, notAfter: clock.date().getTime() + 5000 }
+  await first.borrow(vips, until)
+  await clock.advanceAsync(4999)
+  expect(accepted()).toBe(300)
+  await clock.advanceAsync(51)
+  expect(accepted()).toBe(0)
+  await first.borrow(vips, until)
+  expect(accepted()).toBe(0)
+})

@@ -30,8 +30,8 @@ export interface AcceptedAddresses {
   /** See `RoutedVips`. Call it before the `want` of the same plan. */
   route(update: RouteUpdate): void
   /**
-   * Keeps suspended VIPs on this host, or adds them, until `evict` or the deadline. Their fence must be closed
-   * for that long. They are neither renewed nor reported.
+   * Keeps suspended VIPs on this host, or adds them, until `evict` or the deadline. Their fence must last
+   * that long. An addition is not reported.
    */
   borrow(addresses: readonly string[], until: Deadline): Promise<void>
   /** Removes VIPs whose term has ended, without lingering. Resolves to whether they are off this host. */
@@ -62,7 +62,7 @@ const lingerMs = 300
 /** The limit for a handover. Clients send to this host until the next owner announces, and its program may be busy. */
 const handoverLingerMs = 3000
 
-/** The same for a suspended address. After a term, the main thread usually borrows it within this time. */
+/** The same for a suspended address. */
 const suspendedLingerMs = 50
 
 const retryMs = 5000
@@ -108,7 +108,6 @@ export class AddressReconciler implements AcceptedAddresses {
   #hasPlan = false
   #isClosed = false
   #loop: Promise<void> | undefined
-  #cancelReturn: (() => void) | undefined
   #cancelRetry: (() => void) | undefined
   #cancelRenewal: (() => void) | undefined
 
@@ -242,9 +241,6 @@ export class AddressReconciler implements AcceptedAddresses {
       this.#borrowed.set(address, countDown(until, clock))
       this.#toBorrow.add(address)
     }
-    // The main thread may hang before it evicts the addresses.
-    this.#cancelReturn?.()
-    this.#cancelReturn = clock.after(until.timeoutMs, () => void this.evict([...this.#borrowed.keys()]))
     // An address may have expired while this process was paused.
     this.#toVerify ??= 'addresses'
     this.#run()
@@ -257,7 +253,10 @@ export class AddressReconciler implements AcceptedAddresses {
   }
 
   async #borrowStep(queued: readonly string[]): Promise<void> {
+    // After a pause of this process, an address may be about to expire.
+    await this.#store.renew(queued.filter(address => this.#isBorrowed(address) && this.#store.has(address)))
     await this.#store.add(queued.filter(address => this.#isBorrowed(address) && !this.#store.has(address)))
+    this.#remove(queued)
   }
 
   async evict(addresses: readonly string[]): Promise<boolean> {
@@ -357,6 +356,11 @@ export class AddressReconciler implements AcceptedAddresses {
   }
 
   async #removeStep(queued: readonly string[]): Promise<void> {
+    // The main thread may hang before it evicts a borrowed address, so the removal is tried again.
+    this.#removeAfter(
+      suspendedLingerMs,
+      queued.filter(address => this.#isBorrowed(address)),
+    )
     const unwanted = queued.filter(address => !this.#isWanted(address) && !this.#isBorrowed(address))
     const error = await this.#store.remove(unwanted)
     if (error) this.#context.failed(error)
@@ -375,7 +379,6 @@ export class AddressReconciler implements AcceptedAddresses {
     this.#errors.clear()
     this.#foreign.clear()
     this.#borrowed.clear()
-    this.#cancelReturn?.()
     this.#cancelRetry?.()
     this.#cancelRenewal?.()
     this.#routed.stop()

@@ -1,11 +1,12 @@
-import type { Clock } from '@carillon/runtime'
-import { type Loopback, sameList, sleep } from '@carillon/runtime/unstable'
+import type { Clock, TermLease } from '@carillon/runtime'
+import { countDown, type Loopback, sameList, sleep } from '@carillon/runtime/unstable'
 import type { AcceptedAddresses } from './address-reconciler.ts'
 
 const retryMs = 50
 
 /** The limit for the resets of a VIP. A closed fence drops traffic for much longer; see `fencedMs`. */
 const borrowMs = 5000
+const maxBorrows = 3
 
 /**
  * The VIPs of a delivery that need a lease. Outside a live term, the network thread keeps such a VIP off lo
@@ -38,6 +39,13 @@ export class LeasedAddresses {
     this.#accepted = undefined
   }
 
+  /** Call before a term is given up, so that the VIPs are still there for `resetConnections`. Ends with `evict`, or with the lease. */
+  keep(addresses: readonly string[], lease: TermLease): void {
+    const now = this.#clock.date().getTime()
+    const timeoutMs = Math.min(borrowMs, lease.remainingMs())
+    void this.#accepted?.borrow(addresses, { timeoutMs, notAfter: now + timeoutMs }).catch(() => {})
+  }
+
   /**
    * Call outside a term, and `evict` afterwards. A reset needs its source address, so the VIPs stay on this
    * host meanwhile, or return to it. Rejects, and adds no VIP, unless the kernel confirms the closed fence.
@@ -47,10 +55,15 @@ export class LeasedAddresses {
     loopback: Loopback,
     closeFence: () => Promise<void>,
   ): Promise<void> {
-    // The deadline is fixed first, so that no pause can make it outlast the fence.
-    const until = { timeoutMs: borrowMs, notAfter: this.#clock.date().getTime() + borrowMs }
-    await closeFence()
-    await this.#accepted?.borrow(addresses, until)
+    // A blocked thread can use up the time before the resets begin. Then the VIPs are borrowed again.
+    let remainingMs = (): number => 0
+    for (let attempt = 0; attempt < maxBorrows && remainingMs() < borrowMs / 2; attempt++) {
+      // The deadline is fixed first, so that no pause can make it outlast the fence.
+      const until = { timeoutMs: borrowMs, notAfter: this.#clock.date().getTime() + borrowMs }
+      remainingMs = countDown(until, this.#clock)
+      await closeFence()
+      await this.#accepted?.borrow(addresses, until)
+    }
     await loopback.resetConnections(addresses)
   }
 

@@ -58,11 +58,13 @@ it('makes no other host a candidate without an answer', async () => {
   expect(await after(1000, refused)).toBe(refused)
 })
 
-it('ends the term, but not the sessions, if a restarted backend declines', async () => {
+it('ends the term at once, but the sessions only after 3 s, if a restarted backend declines', async () => {
   const { after, lease } = await checked(true)
   await after(3000, refused)
   expect(await after(2000, declined)).toBe(declined)
   expect(lease.onDemoted).not.toHaveBeenCalled()
+  await after(2000, declined)
+  expect(lease.onDemoted).toHaveBeenCalled()
 })
 
 it('takes a closed port for an answer only in a TCP check', async () => {

@@ -8,13 +8,16 @@ const probeTimeoutMs = 5000
 /** How long a holder keeps its term without an answer. That is enough for a restart of Patroni. */
 const unansweredMs = 30_000
 
+/** A starting Patroni declines until it has read its leader lock, although PostgreSQL stays the primary. */
+const startingMs = 3000
+
 /** What the check of a leased VIP needs from the lease. */
 export interface CheckedLease {
   /** Whether this host serves the VIP. */
   readonly isHeld: boolean
   /** Calls `listener` once the check of another host passes, at once if it does now. The result cancels that. */
   whenPassingElsewhere(listener: () => void): () => void
-  /** The backend has declined directly after it had passed. */
+  /** The backend declines, and not merely because it is starting. */
   onDemoted(): void
 }
 
@@ -27,6 +30,16 @@ export function leasedVipCheck(check: Check, lease: CheckedLease, clock: Clock, 
   let hasPassed = false
   /** The start of the first probe that got no answer since the last one that did. */
   let unansweredSince: number | undefined
+  let declinedSince: number | undefined
+
+  function record(failure: string | undefined): void {
+    if (isDeclined(failure)) {
+      declinedSince ??= clock.now()
+      const mayBeStarting = !hasPassed && clock.now() - declinedSince < startingMs
+      if (!mayBeStarting) lease.onDemoted()
+    } else declinedSince = undefined
+    hasPassed = failure === undefined
+  }
 
   /** Waits beyond the usual timeout only while no other host passes. */
   function probe(usualMs: number): Promise<string | undefined> {
@@ -55,10 +68,7 @@ export function leasedVipCheck(check: Check, lease: CheckedLease, clock: Clock, 
   async function ask(usualMs: number): Promise<string | undefined> {
     const startedAt = clock.now()
     const failure = await probe(usualMs)
-    // A starting Patroni declines until it has read its leader lock, although PostgreSQL stays the primary.
-    // So only a change from one answer to the next proves that the sessions have ended.
-    if (hasPassed && isDeclined(failure)) lease.onDemoted()
-    hasPassed = failure === undefined
+    record(failure)
 
     if (hasPassed || isDeclined(failure) || !lease.isHeld) {
       unansweredSince = undefined

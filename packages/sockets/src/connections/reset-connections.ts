@@ -1,6 +1,7 @@
-import { type ErrorContext, errorOf } from '../failure.ts'
+import type { ErrorContext } from '../failure.ts'
 import { linux } from '../linux.ts'
 import { native } from '../native.ts'
+import { batchSize } from '../netlink/batch.ts'
 import {
   allConnectionsRequest,
   destroyRequest,
@@ -8,6 +9,8 @@ import {
   SOCKET_BY_FAMILY,
 } from '../netlink/connection.ts'
 import { dump } from '../netlink/dump.ts'
+import { errorIn } from '../netlink/error.ts'
+import { exchange } from '../netlink/exchange.ts'
 
 const context: ErrorContext = { operation: 'reset of TCP connections (inet_diag)', needs: 'CAP_NET_ADMIN' }
 
@@ -38,9 +41,16 @@ export async function hasConnections(addresses: readonly string[]): Promise<bool
 
 /** Resets the TCP connections of all processes that have one of these local addresses, as `ss --kill` does. */
 export async function resetConnections(addresses: readonly string[]): Promise<void> {
-  for (const request of await destroyRequestsFor(addresses)) {
-    const error = await errorOf(dump(native(), { ...common, request, each() {} }))
-    // The connection may have ended meanwhile.
-    if (error && error.code !== 'ENOENT') throw error
+  const requests = await destroyRequestsFor(addresses)
+  for (let first = 0; first < requests.length; first += batchSize) {
+    const batch = requests.slice(first, first + batchSize)
+    let missing = batch.length
+    await exchange(native(), { ...common, request: Buffer.concat(batch) }, message => {
+      const error = errorIn(message, 'destroy', context)
+      // The connection may have ended meanwhile.
+      if (error && error.code !== 'ENOENT') throw error
+      missing--
+      return missing === 0
+    })
   }
 }

@@ -6,7 +6,7 @@ import { exchange } from './exchange.ts'
 import { kinds } from './message.ts'
 
 /** Requests per datagram, small enough not to block the event loop for long. */
-const batchSize = 64
+export const batchSize = 64
 
 interface Change {
   readonly add: boolean

@@ -37,7 +37,6 @@ export interface LeasedVipContext extends AnnouncerContext {
  */
 export class LeasedVip implements CheckedLease {
   readonly address: string
-  isHeld = false
   /** False once a reload has removed the VIP, or the node stops. */
   isWanted = false
   readonly #context: LeasedVipContext
@@ -46,6 +45,8 @@ export class LeasedVip implements CheckedLease {
   #parts: QuorumLeaseParts | undefined
   /** Set while this node is a candidate for the lease. */
   #withdraw: (() => Promise<void>) | undefined
+  /** Set while this node serves the VIP. */
+  #lease: TermLease | undefined
   #biddingSince = 0
   #steps: Promise<unknown> = Promise.resolve()
   /** The removal of the last fence. It can wait seconds for another program's nftables transaction. */
@@ -55,6 +56,10 @@ export class LeasedVip implements CheckedLease {
     this.address = address
     this.#context = context
     this.#sessions = new LeasedVipSessions(address, context.terms, context.clock)
+  }
+
+  get isHeld(): boolean {
+    return this.#lease !== undefined
   }
 
   /** For how long this node has been bidding without success. Undefined if it does not bid. */
@@ -83,8 +88,8 @@ export class LeasedVip implements CheckedLease {
   }
 
   onDemoted(): void {
-    // A host without a lease may be cut off from its clients, which would then miss their resets.
-    if (this.isHeld) this.#sessions.end()
+    // A host without a quorum may be cut off from its clients, which would then miss their resets.
+    if (this.isHeld || this.#parts?.group.quorum?.ready) this.#sessions.end()
   }
 
   /** Call after each plan. */
@@ -139,7 +144,10 @@ export class LeasedVip implements CheckedLease {
     return () => {
       // The abort plans again, which must not happen inside a plan's listener.
       stopped ??= Promise.resolve()
-        .then(withdraw)
+        .then(() => {
+          if (this.#lease) this.#context.addresses.keep([this.address], this.#lease)
+          return withdraw()
+        })
         .then(() => {
           this.#withdraw = undefined
           this.update(parts)
@@ -188,9 +196,9 @@ export class LeasedVip implements CheckedLease {
     )
     if (!signal.aborted) await this.#serve(lease, parts.node, ended)
 
-    // The abort has closed the fence. Without a fence, the next holder must wait until the VIP is off this host.
+    // Unless the kernel confirms the closed fence, the next holder must wait until the VIP is off this host.
     const failure = await ended
-    if (!failure) release()
+    if (!failure) void fence.close().then(release, () => {})
     if (this.#isHandover) this.#sessions.end()
     await this.#vacate(fence)
     if (failure) fences.refuse(new Error(`cannot enforce the lease of ${address}: ${failure.message}`))
@@ -202,11 +210,11 @@ export class LeasedVip implements CheckedLease {
     const unwatch = lease.watch(event => {
       if (event === 'reachable') for (const announcer of speaker.announcers) announcer.reannounce?.()
     })
-    this.isHeld = true
+    this.#lease = lease
     this.#context.changed(this)
     await ended
     unwatch()
-    this.isHeld = false
+    this.#lease = undefined
     this.#biddingSince = this.#context.clock.now()
     this.#context.changed(this)
   }

@@ -129,6 +129,21 @@ export class QuorumLeases {
     parts.group.onLeaderChanged(() => this.#updateState())
     update()
     this.#tick(parts)
+    this.#dropInherited(parts)
+  }
+
+  /** The previous process may have kept the sessions of a VIP that has since been removed from the file. */
+  #dropInherited(parts: QuorumLeaseParts): void {
+    for (const address of [...this.#context.terms.keys()]) {
+      const vip = this.#vipOf(address)
+      const isOrdinary =
+        parts.node.speaker.plan?.addresses.has(address) && !this.#allAddresses.includes(address)
+      if (this.#vips.has(vip) || isOrdinary) continue
+      this.#vips.add(vip)
+      this.#bar()
+      vip.update(parts)
+      void this.#drop(vip, Promise.resolve())
+    }
   }
 
   #updateState(): void {
@@ -190,7 +205,9 @@ export class QuorumLeases {
     this.#cancel?.()
     const vips = [...this.#vips]
     const stopped = Promise.all(vips.map(vip => vip.stop({ keepsSessions: restart })))
-    await within(this.#context.clock, stopMs, stopped)
+    const { clock, log } = this.#context
+    const isLate = (await within(clock, stopMs, stopped)) === undefined
+    if (isLate) log.warn({}, 'timed out releasing the leased VIPs; some clients may get no reset')
     await Promise.all([closeNode(), stopped])
     await Promise.all(vips.map(vip => vip.untilFenceRemoved()))
   }

@@ -6,7 +6,6 @@ import { SessionChecker } from './session-checker.ts'
 const checkMs = 20
 /** After the last fault. It includes the cooldown of a task that has failed for lack of a link. */
 const recoveryMs = 10_000
-const rejoinMs = 3000
 
 /** The faults that affect only their own node. */
 const localKinds: readonly Fault['kind'][] = [
@@ -89,10 +88,8 @@ export async function runQuorumLeaseFaults(cluster: Cluster): Promise<readonly n
     if (scenario.busy) prober.resolve()
     await site.run(10 * checkMs, check, checkMs)
   }
-  // A host that has just returned needs a moment to learn of the term.
-  await site.run(rejoinMs, check, checkMs)
-  sessions.finish()
   if (lostAt !== undefined)
     trace.violate('neverConverges', `the client has ${client.cache.get(vip)}, and ${cluster.leader} led last`)
+  await sessions.finish()
   return outagesMs
 }

@@ -47,6 +47,7 @@ export async function deployLeasedHost(
   const listed = (): readonly string[] => (inputs.edited > 0 ? [] : [address])
   const manifests = () =>
     addressResources(listed().map(address => ({ address, name: 'db', policy: { layer2: {} } })))
+  const firstManifests = manifests()
   leases.replace(listed())
 
   const gossip = { bind: { address: '0.0.0.0', port: gossipPort }, join: peers, profile: 'fast' } as const
@@ -68,7 +69,7 @@ export async function deployLeasedHost(
     source,
     holds,
     ready: started,
-  } = await daemon(environment, manifests(), {
+  } = await daemon(environment, firstManifests, {
     log,
     health,
     accept: { how: 'local', leased: leases.addresses },
@@ -76,7 +77,18 @@ export async function deployLeasedHost(
     leasedVips: () => leases.state,
     isDrained: () => inputs.drained > 0,
   })
-  const ready = started.then(() => leases.follow({ node, health, group, voters, leaseMs }))
+
+  function reload(): void {
+    const endOld = leases.replace(listed())
+    const next = manifests()
+    endOld(sleep(clock, readMs).then(() => source.set(next)))
+  }
+
+  const ready = started.then(() => {
+    leases.follow({ node, health, group, voters, leaseMs })
+    // The file may have changed during the start.
+    reload()
+  })
   return {
     ready,
     holds,
@@ -87,11 +99,7 @@ export async function deployLeasedHost(
       await leases.close({ restart }, () => closing ?? node.close())
       await group.leave()
     },
-    configure() {
-      const endOld = leases.replace(listed())
-      const next = manifests()
-      endOld(sleep(clock, readMs).then(() => source.set(next)))
-    },
+    configure: () => void ready.then(reload),
     owner: () => node.speaker.plan?.addresses.get(address)?.node,
     verdict: () => node.speaker.verdicts.get(address),
     history: () => [],

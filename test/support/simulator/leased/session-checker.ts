@@ -8,6 +8,9 @@ const sessionsPerHost = 300
 /** The limit without a lease, and the time to act on it. */
 const maxWaitMs = 62_000
 
+/** A host that has just returned needs this long to learn of the term. */
+const rejoinMs = 3000
+
 /** The sessions that clients have opened to one host. They never follow the VIP, and they never send. */
 interface Sessions {
   readonly openedAt: number
@@ -51,11 +54,13 @@ export class SessionChecker {
   }
 
   /** Call once the cluster has converged. */
-  finish(): void {
-    const { nodes, leader, trace } = this.#cluster
-    for (const node of nodes)
-      if (node.name !== leader && this.#sessionsOf(node) && this.#isTracked)
-        trace.violate('waitingClient', `${node.name} keeps its sessions in the term of ${leader}`)
+  async finish(): Promise<void> {
+    const { nodes, leader, trace, site } = this.#cluster
+    const waiting = () => nodes.filter(node => node.name !== leader && this.#sessionsOf(node))
+    if (!this.#isTracked || waiting().length === 0) return
+    await site.run(rejoinMs)
+    for (const { name } of waiting())
+      trace.violate('waitingClient', `${name} keeps its sessions in the term of ${leader}`)
   }
 
   /** A new program with `holdAddress` knows nothing of the sessions that a killed one has left. */
