@@ -4,9 +4,11 @@ import { type Deployment, deploy, type NodeInputs, type StoredList } from './dep
 import { ExternalSystem } from './external-system.ts'
 import { deployLeasedHost } from './leased/host.ts'
 import { deployPrimary } from './leased/primary.ts'
+import { sessionAddressOf } from './routing.ts'
 import { nameOf, type Scenario, segmentOf, segmentsOf } from './scenario.ts'
 import type { Client } from './site/client.ts'
 import type { SiteNode } from './site/node.ts'
+import { Provider } from './site/provider.ts'
 import { Router } from './site/router.ts'
 import { Site } from './site/site.ts'
 import { Trace } from './trace.ts'
@@ -53,6 +55,7 @@ export class Cluster {
   /** Finds out which nodes answer, without refreshing the cache of `client`. */
   readonly prober: Client
   readonly router: Router
+  readonly provider: Provider | undefined
   readonly external: ExternalSystem
   /** With a lease: the node whose term began last. */
   leader: string | undefined
@@ -70,7 +73,10 @@ export class Cluster {
     )
     this.scenario = scenario
     this.site = site
-    this.#formedAt = leaseMs && !scenario.primaries ? electionMs + promotionMs : formMs + holdDownMs
+    // The first owners may change while the nodes join, and each change takes the provider's actions and retries.
+    const providerMs = 5 * (scenario.provider?.actionMs ?? 0)
+    this.#formedAt =
+      leaseMs && !scenario.primaries ? electionMs + promotionMs : formMs + holdDownMs + providerMs
     this.trace = new Trace(site.clock, this.#formedAt, hasLogs)
     this.external = new ExternalSystem(this.trace, site.clock)
     this.store = { revision: 5000, nodes: Array.from({ length: nodes }, (_, i) => nameOf(i + 1)) }
@@ -86,12 +92,20 @@ export class Cluster {
         list: this.store,
         roles: [],
         terms: new Map(),
+        nextHop: sessionAddressOf(scenario, site.node(nameOf(i + 1)).machine),
+        interfaceVips: new Map(),
         crashedAt: Number.NEGATIVE_INFINITY,
       }),
     )
     this.client = site.addClient()
     this.prober = site.addClient([], 'prober')
-    this.router = new Router(this.client.machine, site.clock, scenario)
+    this.router = new Router(this.client.machine, site.clock, {
+      ...scenario,
+      address: sessionAddressOf(scenario, this.client.machine),
+      hasBfd: Boolean(scenario.peer?.bfd),
+    })
+    this.provider =
+      scenario.provider && new Provider(site.clock, scenario.provider, line => this.trace.add(line))
     for (const vip of vips) for (const client of [this.client, this.prober]) client.watch(vip, segmentOf(vip))
     const known = [...this.nodes, ...(gateway ? [this.client] : [])].map(({ machine }) => machine)
     for (const { machine } of this.nodes) {

@@ -1,20 +1,26 @@
 import type { AnnouncerFactory, SpeakerEvent, VipVerdict } from '@carillon/core'
 import { HostHealth } from '@carillon/host'
-import { defaultTiming, type Role } from '@carillon/host/unstable'
+import { defaultTiming, InterfaceVips, type Role } from '@carillon/host/unstable'
+import { definedFields, type MemoryLoopback, platformOf } from '@carillon/runtime/unstable'
+import { interfaceVipSeconds } from '@carillon/sockets/unstable'
 import { arp, bgp, defineAnnouncer, ndp, type VirtualAddress } from '@carillon/speaker'
-import { addressNames, addressResources } from '@carillon/speaker/unstable'
+import { addressNames, addressResources, routerResources, type SpeakerNode } from '@carillon/speaker/unstable'
 import type { ExternalSystem } from './external-system.ts'
-import { isRouted, nodeAsOf } from './routing.ts'
-import { extraVip, nameOf, routedVip, type Scenario } from './scenario.ts'
+import { hasSingleOwner, isRouted, nodeAsOf } from './routing.ts'
+import { extraVip, nameOf, routedVip, type Scenario, segmentOf } from './scenario.ts'
 import type { Environment, Instance } from './site/node.ts'
-import { type DaemonOptions, daemon, embedded } from './site/programs.ts'
+import { type DaemonOptions, daemon, embedded, gossipPort } from './site/programs.ts'
+import type { Provider } from './site/provider.ts'
 import { type Router, routerAs } from './site/router.ts'
+import { segments } from './site/site.ts'
 import type { Trace } from './trace.ts'
 
 /** The inputs of a node's program. The numbers count active faults. */
 export interface NodeInputs {
   readonly machine: { accepts(address: string): boolean }
   readonly isWitness: boolean
+  /** The address by which the router knows the node. */
+  readonly nextHop: string
   unhealthy: number
   /** The backend's API refuses connections, while the backend itself keeps running. */
   unanswered: number
@@ -26,6 +32,8 @@ export interface NodeInputs {
   stale: number
   /** The version of the store that this node has read last. */
   list: StoredList
+  /** The kernel's VIPs with `onInterface`. */
+  interfaceVips: MemoryLoopback['interfaceVips']
   /** The state directory, which outlasts a crash. */
   roles: readonly Role[]
   readonly terms: Map<string, number | undefined>
@@ -41,6 +49,8 @@ export interface StoredList {
 export interface Deployment extends Instance {
   /** Passes the current address list to the speaker. */
   configure(): void
+  /** Drains or undrains a speaker that polls no drain mark. */
+  followDrain?(): void
   /** The owner in the node's status. */
   owner(address: string): string | undefined
   verdict(address: string): VipVerdict | undefined
@@ -51,6 +61,7 @@ interface Context {
   readonly scenario: Scenario
   readonly trace: Trace
   readonly router: Router
+  readonly provider: Provider | undefined
   readonly external: ExternalSystem
 }
 
@@ -66,9 +77,24 @@ const vipsOf = ({ vips }: Scenario, { edited }: NodeInputs): readonly string[] =
 const preferredOf = ({ preferredNode }: Scenario): readonly string[] =>
   preferredNode ? [nameOf(preferredNode)] : []
 
+const linkOf = (address: string): string => segments[segmentOf(address)].link
+const onInterfaceOf = ({ vips, onInterface = 0 }: Scenario): readonly string[] => vips.slice(0, onInterface)
+
+/** Undefined if the entry leaves the interfaces to Carillon. */
+function layer2Of(scenario: Scenario, address: string): { interfaces: readonly string[] } | undefined {
+  const isNamed = scenario.namesInterfaces || onInterfaceOf(scenario).includes(address)
+  return isNamed ? { interfaces: [linkOf(address)] } : undefined
+}
+
+function peerOf({ scenario, router }: Context, { nextHop }: NodeInputs) {
+  const { gracefulRestart, bothProtocols: dualStack, peer } = scenario
+  const sourceAddress = scenario.management ? nextHop : undefined
+  return { address: router.address, sourceAddress, asn: routerAs, gracefulRestart, dualStack, ...peer }
+}
+
 function commonOptions(
-  { scenario, trace, external }: Context,
-  name: string,
+  { scenario, trace, external, provider }: Context,
+  { name, clock }: Environment,
   routing: () => AnnouncerFactory,
 ) {
   const { sticky = false, spread = false, holdDownMs = 0, frameBudget = 0, silent } = scenario
@@ -79,9 +105,9 @@ function commonOptions(
     claim: address => external.claim('announcer', address, name),
     release: address => external.release('announcer', address, name),
   })
+  const layer2 = { frameBudget, ...scenario.layer2 }
   const announcers = [
-    arp({ frameBudget }),
-    ndp({ frameBudget }),
+    ...(provider ? [provider.announcer(clock)] : [arp(layer2), ndp(layer2)]),
     ...(scenario.bgp ? [routing()] : []),
     ...(scenario.customAnnouncer ? [custom] : []),
   ]
@@ -90,6 +116,7 @@ function commonOptions(
     spread,
     holdDownMs,
     announcers,
+    ...definedFields({ rankRoutes: scenario.rankRoutes, bgpDrainTimeMs: scenario.bgpDrainTimeMs }),
     whenIsolated: silent ? 'silent' : 'announce',
     log: trace.logger(name),
   } as const
@@ -100,13 +127,17 @@ async function deployEmbedded(
   node: NodeInputs,
   environment: Environment,
 ): Promise<Deployment> {
-  const { scenario, router, external } = context
+  const { scenario, external } = context
   const { name, clock, random } = environment
-  const { gracefulRestart, bothProtocols } = scenario
-  const peer = { address: router.address, asn: routerAs, gracefulRestart, dualStack: bothProtocols }
   const instance = await embedded(environment, {
-    ...commonOptions(context, name, () => bgp({ asn: nodeAsOf(scenario), peers: [peer] })),
+    ...commonOptions(context, environment, () =>
+      bgp({ asn: nodeAsOf(scenario), peers: [peerOf(context, node)] }),
+    ),
     stallTimeoutMs: scenario.stallTimeoutMs,
+    failOverAfterMs: scenario.failOverAfterMs,
+    healthCheckIntervalMs: scenario.checkPeriodMs,
+    key: scenario.key,
+    label: scenario.label,
     profile: scenario.profile,
     accept: !scenario.noDelivery,
   })
@@ -123,41 +154,55 @@ async function deployEmbedded(
   speaker.on('released', ({ address }) => address === routedVip || external.release('event', address, name))
   const healthCheck = scenario.healthChecks ? () => node.unhealthy === 0 : undefined
   const strictHealthCheck = healthCheck && scenario.strictChecks
+  const bgpOf = (address: string) =>
+    hasSingleOwner(scenario, address) ? { ...scenario.attributes, singleOwner: true } : scenario.attributes
   const entry = (address: string): VirtualAddress => ({
     address,
     healthCheck,
     strictHealthCheck,
     nodes: scenario.revisions ? node.list.nodes : undefined,
     preferredNodes: preferredOf(scenario),
-    bgp: isRouted(scenario, address) ? undefined : false,
+    layer2: layer2Of(scenario, address),
+    bgp: isRouted(scenario, address) && bgpOf(address),
   })
+  const layer2 = hasSingleOwner(scenario, routedVip) ? undefined : (false as const)
   const routed = scenario.bgp
-    ? [{ address: routedVip, healthCheck, strictHealthCheck, layer2: false as const }]
+    ? [{ address: routedVip, healthCheck, strictHealthCheck, layer2, bgp: bgpOf(routedVip) }]
     : []
   const configure = (): void => {
     const revision = scenario.revisions ? node.list.revision : undefined
-    speaker.setAddresses([...vipsOf(scenario, node).map(entry), ...routed], { revision })
+    const grouped = scenario.syncGroup ? scenario.vips : []
+    const groups = grouped
+      .slice(0, 1)
+      .map(entry)
+      .map(({ address: _, layer2: __, ...rest }) => ({ ...rest, key: 'all', addresses: grouped }))
+    const single = vipsOf(scenario, node).filter(address => !grouped.includes(address))
+    speaker.setAddresses([...groups, ...single.map(entry), ...routed], { revision })
   }
+  const followDrain = (): void => (node.drained > 0 ? void speaker.drain() : speaker.undrain())
+  if (node.drained > 0) followDrain()
   // A controller needs a moment to list its objects.
   clock.after(200 * random(), configure)
   return {
     ...instance,
     configure,
+    followDrain,
     owner: address => speaker.owner(address),
     verdict: address => speaker.state(address)?.verdict,
     history: () => speaker.status().events,
   }
 }
 
-function manifestsOf({ scenario, router }: Context, node: NodeInputs): readonly object[] {
+function manifestsOf(context: Context, node: NodeInputs): readonly object[] {
+  const { scenario } = context
   if (node.isWitness) return []
   const addresses = [...vipsOf(scenario, node), ...(scenario.bgp ? [routedVip] : [])]
   const names = addressNames(addresses)
-  const layer2 = { layer2: {}, preferredNodes: preferredOf(scenario) }
-  const both = { ...layer2, bgp: {} }
   const policyOf = (address: string) => {
-    if (address === routedVip) return { bgp: {} }
-    return isRouted(scenario, address) ? both : layer2
+    const bgp = scenario.attributes ?? {}
+    if (address === routedVip) return hasSingleOwner(scenario, address) ? { bgp, layer2: {} } : { bgp }
+    const layer2 = { layer2: layer2Of(scenario, address) ?? {}, preferredNodes: preferredOf(scenario) }
+    return isRouted(scenario, address) ? { ...layer2, bgp } : layer2
   }
   const resources = addressResources(
     addresses.map((address, i) => ({
@@ -172,29 +217,32 @@ function manifestsOf({ scenario, router }: Context, node: NodeInputs): readonly 
   const limited = resources.map(resource =>
     isExtra(resource) ? { ...resource, spec: limitedService } : resource,
   )
-  const spec = {
-    myASN: nodeAsOf(scenario),
-    peerASN: routerAs,
-    peerAddress: router.address,
-    enableGracefulRestart: scenario.gracefulRestart ?? false,
-    dualStackAddressFamily: scenario.bothProtocols ?? false,
-  }
-  const peer = { apiVersion: 'metallb.io/v1beta2', kind: 'BGPPeer', metadata: { name: 'router' }, spec }
-  return scenario.bgp ? [...limited, peer] : limited
+  if (!scenario.bgp) return limited
+  return [...limited, ...routerResources(nodeAsOf(scenario), [{ ...peerOf(context, node), name: 'router' }])]
 }
 
-function daemonOptions(context: Context, node: NodeInputs, { name, clock }: Environment): DaemonOptions {
+function daemonOptions(context: Context, node: NodeInputs, environment: Environment): DaemonOptions {
+  const { name, clock } = environment
   const { scenario, trace, external } = context
-  if (node.isWitness) return { isWitness: true, log: trace.logger(name) }
+  if (node.isWitness)
+    return { isWitness: true, rankRoutes: scenario.rankRoutes === true, log: trace.logger(name) }
+  const singleOwners = { has: (address: string): boolean => hasSingleOwner(scenario, address) }
+  // The script of a sync group handles all its VIPs.
+  const isPerGroup = scenario.hooksPerGroup && scenario.syncGroup
+  const membersOf = (address: string): readonly string[] =>
+    isPerGroup && scenario.vips.includes(address) ? scenario.vips : [address]
   const check = {
-    ...defaultTiming(1),
+    ...defaultTiming((scenario.checkPeriodMs ?? 1000) / 1000),
     isStrict: scenario.strictChecks ?? false,
     ask: async () => (node.unhealthy > 0 ? 'refuses connections' : undefined),
   }
   return {
-    ...commonOptions(context, name, bgp),
+    ...commonOptions(context, environment, bgp),
     ...(!scenario.noDelivery && { accept: { how: 'local' } }),
     health: new HostHealth({ clock, checks: scenario.healthChecks ? [check] : [] }),
+    checkOwners: !scenario.trustsOwners,
+    singleOwners: () => singleOwners,
+    impliedLayer2: () => singleOwners,
     isDrained: () => node.drained > 0,
     roles: {
       earlier: node.roles,
@@ -203,10 +251,43 @@ function daemonOptions(context: Context, node: NodeInputs, { name, clock }: Envi
       },
     },
     hooks: {
-      onMove: [async ({ address, again }) => external.claim('hook', address, name, again)],
-      onRelease: [async ({ address }) => external.release('hook', address, name)],
+      perGroup: scenario.hooksPerGroup,
+      maxRetries: scenario.hookRetries,
+      onMove: [
+        async ({ address, again }) => {
+          for (const member of membersOf(address)) external.claim('hook', member, name, again)
+        },
+      ],
+      onRelease: [
+        async ({ address }) => {
+          for (const member of membersOf(address)) external.release('hook', member, name)
+        },
+      ],
     },
   }
+}
+
+function openInterfaceVips(
+  scenario: Scenario,
+  inputs: NodeInputs,
+  { speaker, refusalReporter }: SpeakerNode,
+  { clock, network }: Environment,
+): InterfaceVips {
+  const kernel = platformOf(network)?.loopback as MemoryLoopback
+  inputs.interfaceVips = kernel.interfaceVips
+  const vips = new InterfaceVips({
+    clock,
+    speaker,
+    gossipPort,
+    report: refusalReporter(),
+    async setVip({ address, interface: link }, add) {
+      if (add)
+        kernel.interfaceVips.set(address, { link, expiresAt: clock.now() + 1000 * interfaceVipSeconds })
+      else kernel.interfaceVips.delete(address)
+    },
+  })
+  vips.set(onInterfaceOf(scenario).map(address => ({ address, interface: linkOf(address) })))
+  return vips
 }
 
 async function deployDaemon(
@@ -215,7 +296,12 @@ async function deployDaemon(
   environment: Environment,
 ): Promise<Deployment> {
   const { scenario, trace } = context
-  const gossip = { profile: scenario.profile ?? 'fast' }
+  const { profile = 'fast', label, key } = scenario
+  const gossip = {
+    profile,
+    ...definedFields({ label }),
+    ...(key && { keyFile: 'key', readKey: async () => Buffer.from(key) }),
+  }
   const instance = await daemon(environment, manifestsOf(context, node), {
     ...daemonOptions(context, node, environment),
     gossip,
@@ -225,8 +311,13 @@ async function deployDaemon(
     trace.states.add(`node ${state}`)
     trace.add(`  ${environment.name} is ${state}`)
   })
+  const onInterfaces = scenario.onInterface
+    ? openInterfaceVips(scenario, node, instance.node, environment)
+    : undefined
+  const cleanUp = async () => onInterfaces?.[Symbol.asyncDispose]()
   return {
     ...instance,
+    close: how => instance.ready.then(() => instance.node.close({ ...how, cleanUp })),
     configure: () => source.set(manifestsOf(context, node)),
     owner: address => speaker.plan?.addresses.get(address)?.node,
     verdict: address => speaker.verdicts.get(address),

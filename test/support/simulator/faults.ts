@@ -20,7 +20,7 @@ const all =
 /** Starts a fault, and returns the function that ends it. */
 export function inject(
   cluster: Cluster,
-  { kind, isRestart = false, node: number, other = 0, level = 0, segment, protocol }: Fault,
+  { kind, isRestart = false, isPartial, node: number, other = 0, level = 0, segment, protocol }: Fault,
 ): End {
   const { network, clock } = cluster.site
   const node = cluster.node(nameOf(number))
@@ -58,6 +58,7 @@ export function inject(
     // A power failure, SIGKILL, SIGTERM, SIGSTOP, and a paused virtual machine.
     crash() {
       node.crashedAt = clock.now()
+      node.interfaceVips.clear()
       return all(machine.crash(), down('kill'))
     },
     kill: () => down('kill'),
@@ -94,8 +95,9 @@ export function inject(
     delay: () => network.impair({ delayMs: level / 2, jitterMs: level }, involves),
     replay: () => replay(cluster, node),
     edit() {
-      edit(cluster, number, 1)
-      return () => edit(cluster, number, -1)
+      const nodes = isPartial ? [node] : cluster.nodes
+      edit(cluster, nodes, number, 1)
+      return () => edit(cluster, nodes, number, -1)
     },
     // The node's last Pod ends.
     unlisted: () => whileStored('unlisted'),
@@ -116,13 +118,27 @@ export function inject(
         if (level > 0) clock.after(level, all(count('unhealthy')))
       }
     },
-    drain: () => count('drained'),
+    drain() {
+      const notify = (): void => {
+        if (cluster.scenario.embedded) node.process?.mainThread.enter(() => node.instance?.followDrain?.())
+      }
+      const undrain = count('drained')
+      notify()
+      return all(undrain, notify)
+    },
+    shutSession: () => cluster.router.shutDown(node.nextHop),
+    providerError() {
+      const { provider } = cluster
+      if (!provider) return undefined
+      provider.errors++
+      return () => provider.errors--
+    },
   }
   return faults[kind]()
 }
 
 /** Adds or removes a VIP, at another time on each node. */
-function edit({ nodes, site }: Cluster, first: number, change: number): void {
+function edit({ site }: Cluster, nodes: readonly ClusterNode[], first: number, change: number): void {
   for (const [i, node] of nodes.entries())
     site.clock.after(400 * ((i + first) % nodes.length), () => {
       node.edited += change

@@ -1,27 +1,7 @@
-import { seededRandom } from '@carillon/core/testing'
 import { type ProfileName, profiles } from '@carillon/gossip'
+import { Dice } from './dice.ts'
 import { basicFaultKinds, type Fault, type Scenario, segmentsOf } from './scenario.ts'
 import { segments } from './site/site.ts'
-
-class Dice {
-  readonly #random: () => number
-
-  constructor(seed: number) {
-    this.#random = seededRandom(Math.imul(seed, 0x9e3779b1))
-  }
-
-  chance(probability: number): boolean {
-    return this.#random() < probability
-  }
-
-  between(min: number, max: number): number {
-    return Math.round(min + this.#random() * (max - min))
-  }
-
-  pick<const Item>(items: readonly Item[]): Item {
-    return items[Math.floor(this.#random() * items.length)] as Item
-  }
-}
 
 /** The timeouts of the failure detector, and those of rejoining and defending an address. */
 function timeoutsOf(profile: ProfileName): readonly number[] {
@@ -50,7 +30,7 @@ const levels: Partial<Record<Fault['kind'], readonly number[]>> = {
 
 const listFaults: readonly Fault['kind'][] = ['unlisted', 'unlisted', 'staleList', 'restore']
 
-function generateFaults(dice: Dice, cluster: Omit<Scenario, 'faults'>): readonly Fault[] {
+export function generateFaults(dice: Dice, cluster: Omit<Scenario, 'faults'>): readonly Fault[] {
   const { nodes, profile = 'fast', healthChecks, embedded, leaseMs } = cluster
   const numbers = Array.from({ length: nodes }, (_, i) => i + 1)
   const kinds = [
@@ -129,7 +109,7 @@ export function generate(seed: number): Scenario {
 }
 
 /** Adds the BGP options, and perhaps a planned restart and an edit. */
-function withRouting(dice: Dice, scenario: Scenario): Scenario {
+export function withRouting(dice: Dice, scenario: Scenario): Scenario {
   const gracefulRestart = dice.chance(0.4)
   const options = {
     ibgp: dice.chance(0.4),

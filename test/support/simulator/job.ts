@@ -2,19 +2,23 @@ import { generate, generateLeased } from './generate.ts'
 import { play } from './play.ts'
 import type { Outcome } from './report.ts'
 import type { Scenario } from './scenario.ts'
+import { generateWithSettings } from './settings/generate.ts'
+
+/** Each family numbers its seeds separately, so that a new family changes no history. */
+export const generators = { faults: generate, leased: generateLeased, settings: generateWithSettings }
 
 /** The work of a worker thread for each fault seed. */
 export interface FaultJob {
   readonly kind: 'faults'
   /** Runs this scenario with the timing of each seed, instead of the seed's own scenario. */
   readonly scenario: Scenario | undefined
-  readonly isLeased: boolean
+  readonly family: keyof typeof generators
   /** Every seed that is a multiple of this number runs twice, to check that the traces are identical. */
   readonly replayEvery: number
 }
 
 export async function playFaultSeed(job: FaultJob, seed: number): Promise<Outcome> {
-  const generator = job.isLeased ? generateLeased : generate
+  const generator = generators[job.family]
   const scenario = job.scenario ? { ...job.scenario, seed } : generator(seed)
   const { timeline, ...result } = await play(scenario)
 

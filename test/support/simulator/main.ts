@@ -6,8 +6,7 @@ import { parseArgs } from 'node:util'
 import { isMainThread } from 'node:worker_threads'
 import { buildRelease, previousRelease } from '../previous-release.ts'
 import * as faults from './commands.ts'
-import { generate, generateLeased } from './generate.ts'
-import { type FaultJob, playFaultSeed } from './job.ts'
+import { type FaultJob, generators, playFaultSeed } from './job.ts'
 import * as routine from './routine/commands.ts'
 import { generate as generateRoutine } from './routine/generate/generate.ts'
 import { playRoutineSeed, type RoutineJob } from './routine/job.ts'
@@ -17,6 +16,7 @@ import { type Range, serveRange } from './workers.ts'
 const usage = `npm run simulate -- [FIRST-LAST]               run a range of seeds (default 1-300)
     --scenario SCENARIO    run this scenario with the timing of each seed
     --bgp                  run only the seeds that have a BGP router
+    --settings             seeds that draw all settings, and overlap faults with routine work
     --jobs N               threads (default: one per CPU)
     --replay-every N       check that every Nth seed replays identically (default 50)
     --json                 print each failure as a line of JSON
@@ -62,6 +62,7 @@ const syntax = {
     'replay-every': { type: 'string', default: '50' },
     bgp: { type: 'boolean', default: false },
     json: { type: 'boolean', default: false },
+    settings: { type: 'boolean', default: false },
     logs: { type: 'boolean', default: false },
     leased: { type: 'boolean', default: false },
     routine: { type: 'boolean', default: false },
@@ -78,7 +79,10 @@ function simulateFaults({ values, positionals }: CommandLine): Promise<boolean> 
 
   if (values.leased && values.bgp) throw new TypeError('seeds with a leased VIP have no BGP router')
 
-  const generator = values.leased ? generateLeased : generate
+  if (values.leased && values.settings) throw new TypeError('--leased and --settings cannot be combined')
+
+  const family = (['leased', 'settings'] as const).find(name => values[name]) ?? 'faults'
+  const generator = generators[family]
   if (command === 'replay') return faults.replay(scenarioOf(subject, generator), values.logs)
   if (command === 'shrink') return faults.printShrunk(scenarioOf(subject, generator), invariant)
 
@@ -86,7 +90,7 @@ function simulateFaults({ values, positionals }: CommandLine): Promise<boolean> 
     kind: 'faults',
     scenario: values.scenario === undefined ? undefined : scenarioOf(values.scenario, generator),
     replayEvery: countOf('--replay-every', values['replay-every']),
-    isLeased: values.leased,
+    family,
   }
   return faults.run(rangeOf(command, values), job, values.json)
 }
@@ -132,7 +136,7 @@ function playSeed(job: FaultJob | RoutineJob, seed: number): Promise<object> {
 }
 
 function hasBgp(job: FaultJob | RoutineJob, seed: number): boolean {
-  const generator = job.kind === 'routine' ? generateRoutine : generate
+  const generator = job.kind === 'routine' ? generateRoutine : generators[job.family]
   return (job.scenario ?? generator(seed)).bgp === true
 }
 

@@ -1,6 +1,7 @@
 import { checkBlackHoles } from './checkers/black-hole-checker.ts'
 import { Deadlines } from './checkers/deadlines.ts'
 import { addFaultTime, type FaultTime, recoveryMs } from './checkers/fault-time.ts'
+import { FloatingIpChecker } from './checkers/floating-ip-checker.ts'
 import { orderChecker } from './checkers/order-checker.ts'
 import { checkPlans } from './checkers/plan-checker.ts'
 import { RoutedVipChecker } from './checkers/routed-vip-checker.ts'
@@ -36,11 +37,14 @@ const maxOvertimeMs = 40_000
 
 /** Injects the faults into a cluster that has formed, and runs the checkers. */
 async function runFaults(cluster: Cluster): Promise<Downtime> {
-  const { scenario, site, trace, nodes, client, prober } = cluster
+  const { scenario, site, trace, nodes, client, prober, provider } = cluster
   const { clock } = site
   const deadlines = new Deadlines(cluster)
   const checkMs = deadlines.boundMs > 10_000 ? probeMs : 100
-  const vips = scenario.vips.map(address => new VipChecker(cluster, deadlines, address))
+  const vips = provider ? [] : scenario.vips.map(address => new VipChecker(cluster, deadlines, address))
+  const floating = provider
+    ? scenario.vips.map(address => new FloatingIpChecker(cluster, provider, deadlines, address))
+    : []
   const routed = routedVipsOf(scenario).map(address => new RoutedVipChecker(cluster, deadlines, address))
   const order = orderChecker(cluster)
   const active = new Set<Fault>()
@@ -63,7 +67,7 @@ async function runFaults(cluster: Cluster): Promise<Downtime> {
     // A write can meet the precondition of `lastWriterDown` while no fault starts or ends.
     if (cluster.external.overwriters.join() !== overwriters) deadlines.setSituation(situation)
     overwriters = cluster.external.overwriters.join()
-    for (const vip of vips) vip.check(situation)
+    for (const vip of [...vips, ...floating]) vip.check(situation)
     order.check()
     for (const vip of routed) vip.check(situation)
     for (const address of [...routedVipsOf(scenario), extraVip]) checkBlackHoles(cluster, situation, address)
@@ -132,16 +136,18 @@ async function runFaults(cluster: Cluster): Promise<Downtime> {
 
   const lastEnd = Math.max(0, ...scenario.faults.map(({ at, ms }) => at + ms))
   await site.run(lastEnd + (scenario.holdDownMs ?? 0) + quietChecks * checkMs)
-  for (let ms = 0; deadlines.isPending && ms < deadlines.boundMs + maxOvertimeMs; ms += 1000)
+  // A provider's retries take longer than any timer of ARP or BGP.
+  const overtimeMs = provider ? 2 * maxOvertimeMs : maxOvertimeMs
+  for (let ms = 0; deadlines.isPending && ms < deadlines.boundMs + overtimeMs; ms += 1000)
     await site.run(1000)
   isProbing = false
   probe()
   await site.run(300)
   for (const vip of vips) vip.finish(situation)
-  for (const vip of routed) vip.finish()
+  for (const vip of [...routed, ...floating]) vip.finish()
   return {
-    outagesMs: vips.flatMap(({ outagesMs }) => outagesMs),
-    routedOutagesMs: routed.flatMap(({ outagesMs }) => outagesMs),
+    outagesMs: [...vips, ...floating].flatMap(({ outages }) => outages.lengthsMs),
+    routedOutagesMs: routed.flatMap(({ outages }) => outages.lengthsMs),
   }
 }
 

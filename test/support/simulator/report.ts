@@ -1,7 +1,7 @@
 import { exceptionNames } from './checkers/exceptions.ts'
 import type { FaultTime } from './checkers/fault-time.ts'
 import type { Result } from './play.ts'
-import { faultKinds, type Scenario } from './scenario.ts'
+import { basicFaultKinds, type Scenario } from './scenario.ts'
 
 export interface Outcome extends Omit<Result, 'timeline'> {
   readonly scenario: Scenario
@@ -59,7 +59,7 @@ export function report(outcomes: readonly Outcome[], cpuSeconds: number): readon
   return [
     `Faults      ${tally(
       outcomes.map(({ scenario }) => scenario.faults.map(({ kind }) => kind)),
-      faultKinds,
+      basicFaultKinds,
     )}`,
     `States      ${tally(outcomes.map(({ states }) => states))}`,
     ...[...new Set(outcomes.map(profileOf))]

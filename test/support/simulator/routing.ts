@@ -1,5 +1,7 @@
+import type { MemoryMachine } from '@carillon/core/testing'
 import { extraVip, routedVip, type Scenario } from './scenario.ts'
 import { defaultHoldTimeMs, routerAs } from './site/router.ts'
+import type { Segment } from './site/site.ts'
 
 /** The restart time that a speaker advertises. */
 export const restartTimeMs = 120_000
@@ -31,3 +33,15 @@ export function retentionMs({
   const proposedMs = stallTimeoutMs ? Math.max(minHoldTimeMs, stallTimeoutMs) : holdTimeMs
   return Math.min(holdTimeMs, proposedMs) + (gracefulRestart ? restartTimeMs : 0)
 }
+
+/** The segment of the router, and of the clients behind it. */
+export const routedSegmentOf = ({ management }: Scenario): Segment => (management ? 'wan' : 'lan')
+
+/** The address of a machine in its BGP session. */
+export function sessionAddressOf(scenario: Scenario, { host }: MemoryMachine): string {
+  const link = host.interfaces().find(({ segment }) => segment === routedSegmentOf(scenario))
+  return link?.addresses[0]?.address ?? ''
+}
+
+export const hasSingleOwner = (scenario: Scenario, address: string): boolean =>
+  scenario.singleOwner === true && address === routedVipsOf(scenario).at(-1)

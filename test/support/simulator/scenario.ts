@@ -1,4 +1,5 @@
 import type { ProfileName } from '@carillon/gossip'
+import type { Settings } from './settings/settings.ts'
 import { type Segment, segments } from './site/site.ts'
 
 /** faults.ts describes each kind. */
@@ -38,7 +39,7 @@ export const basicFaultKinds = [
 ]
 
 /** Seeds draw the further kinds separately, so that a new kind changes no existing history. */
-export const faultKinds = [...basicFaultKinds, ...(['unanswered'] as const)]
+export const faultKinds = [...basicFaultKinds, ...(['unanswered', 'shutSession', 'providerError'] as const)]
 
 export interface Fault {
   readonly kind: (typeof faultKinds)[number]
@@ -53,6 +54,8 @@ export interface Fault {
   readonly isPermanent?: boolean
   /** With `stop`: a planned restart, which keeps the routes if the sessions have graceful restart. */
   readonly isRestart?: boolean
+  /** With `edit`: only this node gets the new list, as in a rolling edit that has paused. */
+  readonly isPartial?: boolean
   /** Limits a closed port to one protocol. */
   readonly protocol?: 'udp' | 'tcp'
   /** The share of lost packets, or the milliseconds of a delay. */
@@ -62,7 +65,7 @@ export interface Fault {
 }
 
 /** A cluster and its faults, as plain JSON. An absent option is off, or has Carillon's default. */
-export interface Scenario {
+export interface Scenario extends Settings {
   /** Chooses the timing of starts, packets and timers. */
   readonly seed: number
   readonly nodes: number
@@ -123,6 +126,8 @@ export interface Scenario {
   readonly defaultRoute?: boolean
   /** For a file in scenarios/: the exceptions that the scenario must use. */
   readonly needs?: readonly string[]
+  /** For a file in known-failures/: the invariant that the scenario still violates. */
+  readonly violates?: string
   /** Tighter bounds than the guarantees, for a scenario about one mechanism. No exception applies to them. */
   readonly limits?: {
     readonly outageMs?: number
@@ -138,8 +143,11 @@ export const extraVip = '10.9.1.199'
 export const segmentOf = (vip: string): Segment =>
   vip.startsWith(segments.wan.ipv4) || vip.startsWith(segments.wan.ipv6) ? 'wan' : 'lan'
 
-export const segmentsOf = ({ vips }: Pick<Scenario, 'vips'>): readonly Segment[] =>
-  vips.some(vip => segmentOf(vip) === 'wan') ? ['lan', 'wan'] : ['lan']
+export const segmentsOf = ({
+  vips,
+  management,
+}: Pick<Scenario, 'vips' | 'management'>): readonly Segment[] =>
+  management || vips.some(vip => segmentOf(vip) === 'wan') ? ['lan', 'wan'] : ['lan']
 
 export const nameOf = (node: number): string => `n${node}`
 
@@ -149,5 +157,8 @@ export const describeFault = ({ kind, isRestart, node, other, level, segment, pr
     .join(' ')
 
 /** Omits the options that are off. */
-export const toJson = (scenario: Scenario): string =>
-  JSON.stringify(scenario, (key, value) => (value || key === 'at' || key === 'seed' ? value : undefined))
+export function toJson(scenario: Scenario): string {
+  // For these, 0 or false is not the same as an absent value.
+  const kept = ['at', 'seed', 'bgpDrainTimeMs', 'hookRetries', 'refreshMs', 'defend']
+  return JSON.stringify(scenario, (key, value) => (value || kept.includes(key) ? value : undefined))
+}

@@ -1,6 +1,21 @@
 import { play } from './play.ts'
 import type { Fault, Scenario } from './scenario.ts'
 
+/** Whether another part of the scenario depends on this one. */
+function isNeeded(
+  { singleOwner, provider, rankRoutes, attributes, faults }: Scenario,
+  option: string,
+): boolean {
+  const dependents: Record<string, unknown> = {
+    rankRoutes: singleOwner,
+    embedded: provider,
+    bgp: rankRoutes,
+    peer: attributes?.peers,
+    healthChecks: faults.some(({ kind }) => kind === 'unhealthy'),
+  }
+  return Boolean(dependents[option])
+}
+
 /** Scenarios that are one step simpler, with the largest steps first. */
 function* simpler(scenario: Scenario): Generator<Scenario> {
   const { seed: _, leaseMs, primaries: __, faults, vips, nodes, ...options } = scenario
@@ -17,9 +32,9 @@ function* simpler(scenario: Scenario): Generator<Scenario> {
     faults.every(({ node, other }) => node !== nodes && other !== nodes)
   )
     yield { ...scenario, nodes: nodes - 1 }
-  const needsChecks = faults.some(({ kind }) => kind === 'unhealthy')
   for (const [option, value] of Object.entries(options))
-    if (value && !(option === 'healthChecks' && needsChecks)) yield { ...scenario, [option]: undefined }
+    if (value !== undefined && value !== false && !isNeeded(scenario, option))
+      yield { ...scenario, [option]: undefined }
   if (faults.length > 0 && start > 0)
     yield { ...scenario, faults: faults.map(fault => ({ ...fault, at: fault.at - start })) }
   for (const fault of faults)

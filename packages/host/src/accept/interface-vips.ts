@@ -8,6 +8,8 @@ interface InterfaceVipsOptions {
   readonly speaker: Pick<Speaker, 'events' | 'links' | 'announcers' | 'announcementFinder'>
   readonly gossipPort: number
   readonly report: ReportRefusals
+  /** @default the kernel of this host */
+  readonly setVip?: typeof setInterfaceVip | undefined
 }
 
 type Wanted = Omit<InterfaceVip, 'gossipPort'>
@@ -66,17 +68,17 @@ export class InterfaceVips implements AsyncDisposable {
   async #pass(): Promise<void> {
     this.#isQueued = false
     this.#cancelRenewal?.()
-    const { clock, report } = this.#options
+    const { clock, report, setVip = setInterfaceVip } = this.#options
     const before = this.#added
     const wanted = this.#vips.length === 0 ? new Map<string, InterfaceVip>() : this.#wanted()
     this.#added = wanted
     if ([...wanted.keys()].some(key => !before.has(key))) this.#repeatAfterExpiry()
 
     // An address that cannot be removed expires.
-    for (const [key, vip] of before) if (!wanted.has(key)) await setInterfaceVip(vip, false).catch(() => {})
+    for (const [key, vip] of before) if (!wanted.has(key)) await setVip(vip, false).catch(() => {})
     const refusals: KernelRefusal[] = []
     for (const vip of wanted.values())
-      await setInterfaceVip(vip, true).catch(({ message }: Error) =>
+      await setVip(vip, true).catch(({ message }: Error) =>
         refusals.push({ feature: 'onInterface', cause: message, addresses: [vip.address] }),
       )
     report(refusals)

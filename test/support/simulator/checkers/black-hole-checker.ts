@@ -10,7 +10,7 @@ export function checkBlackHoles(
   if (scenario.noDelivery) return
 
   for (const { peer, connectedAt } of router.possibleNextHops(address)) {
-    const node = situation.from('lan').reachable.find(candidate => candidate.address === peer)
+    const node = situation.routed.reachable.find(candidate => candidate.nextHop === peer)
     if (!node || node.machine.accepts(address)) continue
     // A power failure empties lo, and nothing on the host can withdraw a route from before it.
     if (connectedAt <= node.crashedAt) continue

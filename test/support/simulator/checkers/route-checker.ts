@@ -1,5 +1,5 @@
 import type { Cluster, ClusterNode } from '../cluster.ts'
-import { restartTimeMs, retentionMs } from '../routing.ts'
+import { hasSingleOwner, restartTimeMs, retentionMs } from '../routing.ts'
 import { convergenceMs, defaultHoldTimeMs } from '../site/router.ts'
 import type { Deadlines } from './deadlines.ts'
 import { type Rank, RouteRank, ranks } from './route-rank.ts'
@@ -32,12 +32,16 @@ export class RouteChecker {
     this.#lasting = deadlines.for(`${address} through ${node.name}`, () => this.#describe())
   }
 
+  get #isAnycast(): boolean {
+    return !hasSingleOwner(this.#cluster.scenario, this.#address)
+  }
+
   get #hasRoute(): boolean {
-    return this.#cluster.router.routes(this.#address, this.node.address)
+    return this.#cluster.router.routes(this.#address, this.node.nextHop)
   }
 
   get isSelected(): boolean {
-    return this.#cluster.router.nextHops(this.#address).some(({ peer }) => peer === this.node.address)
+    return this.#cluster.router.nextHops(this.#address).some(({ peer }) => peer === this.node.nextHop)
   }
 
   /** The rank of the node's route. Undefined without a route, or while the router cannot know the rank yet. */
@@ -70,6 +74,8 @@ export class RouteChecker {
     if (node.process && !(node.process.mainThread.isRunning && node.process.networkThread.isRunning))
       return true
     if (node.phase === 'ready') return false
+    // The router drops the routes when BFD fails, also during a graceful restart.
+    if (this.#cluster.scenario.peer?.bfd) return true
     // Graceful restart covers a planned restart and a killed process alike.
     return !this.#cluster.scenario.gracefulRestart || this.#idleMs >= restartTimeMs
   }
@@ -84,7 +90,7 @@ export class RouteChecker {
     const invariant = this.#rank.known === ranks.draining ? 'drainingNextHop' : 'unhealthyNextHop'
     this.#lasting(invariant, this.isSelected && isOutranked, convergenceMs, 'outranked')
 
-    if (this.#isUndisturbed && !this.isSelected)
+    if (this.#isAnycast && this.#isUndisturbed && !this.isSelected)
       trace.violate('interruptedRoute', `${this.#address} through ${node.name}: ${this.#describe()}`)
 
     const keepsTooLong = this.#idleMs > retentionMs(this.#cluster.scenario) + expiryMarginMs
@@ -96,12 +102,22 @@ export class RouteChecker {
   #checkPresence(situation: Situation): void {
     const { scenario } = this.#cluster
     const { node } = this
-    const { reachable, eligible } = situation.from('lan')
-    const isActive = situation.running.includes(node) && reachable.includes(node)
+    const { reachable, eligible } = situation.routed
+    const isActive =
+      situation.running.includes(node) &&
+      reachable.includes(node) &&
+      !this.#cluster.router.isShutDown(node.nextHop)
     const canServe = isActive && !node.isWitness && !node.drained
+    // With `failOverAfterMs`, a lost session costs the node its priority for longer than a run lasts.
+    const mayBeDemoted = scenario.failOverAfterMs !== undefined && !this.#isUndisturbed
     this.#lasting(
       'missingRoute',
-      !this.isSelected && canServe && !node.unhealthy && !situation.isNoisy,
+      this.#isAnycast &&
+        !this.isSelected &&
+        canServe &&
+        !node.unhealthy &&
+        !situation.isNoisy &&
+        !mayBeDemoted,
       reconnectMs,
     )
 

@@ -11,7 +11,7 @@ const reactionMs = 300
 const detectionMs = 2000
 /** A speaker polls the drain mark at this interval. */
 const drainPollMs = 1000
-/** A speaker withdraws its routes this long after it has marked them for graceful shutdown. */
+/** By default, a speaker withdraws its routes this long after it has marked them for graceful shutdown. */
 const drainTimeMs = 1500
 
 /**
@@ -44,7 +44,7 @@ export class RouteRank {
 
   /** Whether an UPDATE would reach the router at once. After an outage, it waits for TCP's next retransmission. */
   get isConnected(): boolean {
-    const receivedAt = this.#cluster.router.receivedAt(this.#node.address)
+    const receivedAt = this.#cluster.router.receivedAt(this.#node.nextHop)
     return receivedAt !== undefined && receivedAt > this.#impairedAt
   }
 
@@ -84,8 +84,8 @@ export class RouteRank {
 
   /** The time that the speaker needs to notice its state, and to announce it in a way that the router understands. */
   get #noticeMs(): number {
-    const { ignoresGracefulShutdown, ibgp } = this.#cluster.scenario
-    const withdrawalMs = ignoresGracefulShutdown && !ibgp ? drainTimeMs : 0
+    const { ignoresGracefulShutdown, ibgp, bgpDrainTimeMs = drainTimeMs } = this.#cluster.scenario
+    const withdrawalMs = ignoresGracefulShutdown && !ibgp ? bgpDrainTimeMs : 0
     if (this.#isStopped) return withdrawalMs
     if (this.actual === ranks.draining) return drainPollMs + withdrawalMs
     if (this.actual === ranks.unhealthy) return detectionMs

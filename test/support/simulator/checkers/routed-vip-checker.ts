@@ -1,21 +1,25 @@
 import type { Cluster } from '../cluster.ts'
 import type { Deadlines } from './deadlines.ts'
+import { Outages } from './outages.ts'
+import { rankChecker } from './rank-checker.ts'
 import { RouteChecker } from './route-checker.ts'
 import type { Situation } from './situation.ts'
 
 /** Checks one routed VIP as a client behind the router experiences it. */
 export class RoutedVipChecker {
   readonly address: string
-  /** The periods in which a healthy node could have served the client, but some next hop did not, or there was none. */
-  readonly outagesMs: number[] = []
+  /** The periods in which a healthy node could have served the client, each moment weighted by the share of next hops that did not. */
+  readonly outages: Outages
   readonly #cluster: Cluster
   readonly #routes: readonly RouteChecker[]
+  readonly #checkRanks: ReturnType<typeof rankChecker>
   #nextHops: string | undefined
-  #lostAt: number | undefined
 
   constructor(cluster: Cluster, deadlines: Deadlines, address: string) {
     this.address = address
     this.#cluster = cluster
+    this.outages = new Outages(cluster.site.clock)
+    this.#checkRanks = rankChecker(cluster, deadlines, address)
     this.#routes = cluster.nodes.map(node => new RouteChecker(cluster, deadlines, address, node))
   }
 
@@ -25,6 +29,7 @@ export class RoutedVipChecker {
 
     const bestRank = Math.max(...this.#routes.flatMap(({ offeredRank }) => offeredRank ?? []))
     for (const route of this.#routes) route.check(situation, bestRank)
+    if (this.#cluster.scenario.rankRoutes) this.#checkRanks(situation)
   }
 
   /** Traces the next hops, and measures the downtime. Call when the router's tables change. */
@@ -34,7 +39,7 @@ export class RoutedVipChecker {
     if (nextHops !== this.#nextHops) this.#cluster.trace.add(`  router: ${this.address} is at ${nextHops}`)
     this.#nextHops = nextHops
 
-    const { reachable } = situation.from('lan')
+    const { reachable } = situation.routed
     const serves = ({ node }: RouteChecker): boolean =>
       (this.#cluster.scenario.noDelivery || node.machine.accepts(this.address)) &&
       reachable.includes(node) &&
@@ -42,17 +47,12 @@ export class RoutedVipChecker {
     const hasHealthyNode = situation.running.some(
       node => reachable.includes(node) && !node.isWitness && !node.drained && !node.unhealthy,
     )
-    this.#measure(hasHealthyNode && (selected.length === 0 || !selected.every(serves)))
-  }
-
-  #measure(isLost: boolean): void {
-    const now = this.#cluster.site.clock.now()
-    if (!isLost && this.#lostAt !== undefined) this.outagesMs.push(now - this.#lostAt)
-    this.#lostAt = isLost ? (this.#lostAt ?? now) : undefined
+    const lostShare = selected.length === 0 ? 1 : 1 - selected.filter(serves).length / selected.length
+    this.outages.record(hasHealthyNode ? lostShare : 0)
   }
 
   /** Call at the end of a run. */
   finish(): void {
-    this.#measure(false)
+    this.outages.record(0)
   }
 }

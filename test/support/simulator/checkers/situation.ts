@@ -1,5 +1,6 @@
 import type { Packet } from '@carillon/core/testing'
 import type { Cluster, ClusterNode } from '../cluster.ts'
+import { routedSegmentOf } from '../routing.ts'
 import { type Fault, nameOf } from '../scenario.ts'
 import { gossipPort } from '../site/programs.ts'
 import type { Segment } from '../site/site.ts'
@@ -65,10 +66,10 @@ export class Situation {
   }
 
   /** Whether a fault gives a reason to move this node's VIPs. */
-  affects({ name }: ClusterNode): boolean {
+  affects({ name }: ClusterNode, faults: readonly Fault[] = this.faults): boolean {
     const isHarmless = (kind: Fault['kind']): boolean =>
       harmless.includes(kind) && !(kind === 'blockMainThread' && this.#cluster.scenario.stallTimeoutMs)
-    return this.faults.some(
+    return faults.some(
       ({ kind, node, other = node }) =>
         kind === 'switchOutage' ||
         this.doListsDiffer ||
@@ -90,7 +91,14 @@ export class Situation {
     const isImpaired = this.faults.some(
       fault => (fault.kind === 'loss' || fault.kind === 'delay') && nameOf(fault.node) === node.name,
     )
-    return !isImpaired && this.from('lan').reachable.includes(node)
+    return (
+      !isImpaired && this.routed.reachable.includes(node) && !this.#cluster.router.isShutDown(node.nextHop)
+    )
+  }
+
+  /** The situation as a client behind the router experiences it. */
+  get routed(): SegmentView {
+    return this.from(routedSegmentOf(this.#cluster.scenario))
   }
 
   /** Whether each node reaches the other's gossip port. One protocol suffices. */

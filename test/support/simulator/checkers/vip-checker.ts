@@ -3,12 +3,15 @@ import { isRouted } from '../routing.ts'
 import { type Fault, segmentOf } from '../scenario.ts'
 import type { Segment } from '../site/site.ts'
 import type { Deadlines } from './deadlines.ts'
+import { Outages } from './outages.ts'
 import type { Situation } from './situation.ts'
 import { StabilityChecker } from './stability-checker.ts'
 import { verdictChecker } from './verdict-checker.ts'
 
 /** The guarantee of the default profile. */
 const failoverMs = 2000
+/** The time for which a fault on other nodes may take a VIP from a healthy owner. */
+const abandonedMs = 1000
 /** This many moves of the client's entry during a steady fault are flapping. */
 const flappingMoves = 6
 /** Failure detection needs this much longer if heartbeats are replayed. */
@@ -23,8 +26,8 @@ const names = (nodes: readonly ClusterNode[]): string => nodes.map(({ name }) =>
 /** Checks one layer 2 VIP from outside the speakers. docs/contributing/simulation.md lists the invariants. */
 export class VipChecker {
   readonly address: string
-  /** The lengths of the periods in which an eligible node could have served the client, but none did. */
-  readonly outagesMs: number[] = []
+  /** The periods in which an eligible node could have served the client, but none did. */
+  readonly outages: Outages
   readonly #cluster: Cluster
   readonly #deadlines: Deadlines
   readonly #segment: Segment
@@ -36,7 +39,6 @@ export class VipChecker {
   #cachedAt = 0
   #totalMoves = 0
   #moves: number[] = []
-  #lostAt: number | undefined
   /** Since when the client's entry has been wrong, also while no node was eligible. A moment with two holders does not end that. */
   #unservedAt: number | undefined
   /** Since when an isolated node has held the VIP, also while no other node did. */
@@ -48,6 +50,7 @@ export class VipChecker {
   constructor(cluster: Cluster, deadlines: Deadlines, address: string) {
     this.address = address
     this.#cluster = cluster
+    this.outages = new Outages(cluster.site.clock)
     this.#deadlines = deadlines
     this.#segment = segmentOf(address)
     this.#lasting = deadlines.for(address, () => this.#describe())
@@ -104,6 +107,8 @@ export class VipChecker {
   /** A blocked main thread cannot report what its network thread has taken over. */
   #serves(node: ClusterNode, { alive }: Situation): boolean {
     if (!this.#accepts(node)) return false
+    // With `onInterface`, the kernel serves without the speaker.
+    if ((node.interfaceVips.get(this.address)?.expiresAt ?? 0) > this.#cluster.site.clock.now()) return true
     return node.holds(this.address) || (alive.includes(node) && !node.process?.mainThread.isRunning)
   }
 
@@ -119,7 +124,7 @@ export class VipChecker {
     const isLost = !server && eligible.length > 0
     if (holders.length !== 1)
       trace.states.add(holders.length > 1 ? 'several reachable holders' : 'no reachable holder')
-    this.#measure(isLost)
+    this.outages.record(Number(isLost))
     if (!server) this.#unservedAt ??= this.#cluster.site.clock.now()
     else if (holders.length < 2) this.#unservedAt = undefined
     const isPrompt = scenario.profile === undefined && !situation.isNoisy && !situation.has('replay')
@@ -134,6 +139,14 @@ export class VipChecker {
       (isPrompt ? failoverMs : limitMs) + eligibleAfterMs,
       'outage',
       holders.length === 0 ? undefined : this.#unservedAt,
+    )
+    // The client still sends to a node that has no fault, and that the user has not excluded.
+    const isAbandoned =
+      cached !== undefined && eligible.includes(cached) && !this.#accepts(cached) && holders.length === 0
+    lasting(
+      'abandoned',
+      isAbandoned && isPrompt && !situation.affects(cached, situation.recent),
+      abandonedMs + eligibleAfterMs,
     )
     lasting('twoOwners', isMeshed && holders.length > 1, limitMs)
     lasting(
@@ -178,12 +191,6 @@ export class VipChecker {
     this.#checkVerdicts(situation, server ?? holders.find(node => this.#serves(node, situation)))
   }
 
-  #measure(isLost: boolean): void {
-    const now = this.#cluster.site.clock.now()
-    if (!isLost && this.#lostAt !== undefined) this.outagesMs.push(now - this.#lostAt)
-    this.#lostAt = isLost ? (this.#lostAt ?? now) : undefined
-  }
-
   /** Events, `lo`, the status and the external system must agree with the wire. */
   #checkAgreement(situation: Situation, server: ClusterNode | undefined, limitMs: number): void {
     const { scenario, external } = this.#cluster
@@ -222,8 +229,8 @@ export class VipChecker {
 
   /** Call at the end of a run. */
   finish({ faults }: Situation): void {
-    const since = this.#lostAt ?? this.#cluster.site.clock.now()
-    this.#measure(false)
+    const since = this.outages.since ?? this.#cluster.site.clock.now()
+    this.outages.record(0)
     this.#checkLimits()
     // After a permanent fault, only the continuous invariants apply.
     if (faults.length === 0) this.#checkConvergence(since)
@@ -232,7 +239,7 @@ export class VipChecker {
   #checkLimits(): void {
     const { scenario, trace } = this.#cluster
     const { outageMs = Number.POSITIVE_INFINITY, moves = Number.POSITIVE_INFINITY } = scenario.limits ?? {}
-    const longestMs = Math.round(Math.max(0, ...this.outagesMs))
+    const longestMs = Math.round(Math.max(0, ...this.outages.lengthsMs))
     if (longestMs > outageMs) trace.violate('limits', `${this.address}: an outage of ${longestMs} ms`)
     if (this.#totalMoves > moves) trace.violate('limits', `${this.address}: ${this.#totalMoves} moves`)
   }

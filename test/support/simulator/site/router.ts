@@ -1,6 +1,7 @@
-import type { Clock, Stream } from '@carillon/core'
+import type { Clock, Datagrams, Stream } from '@carillon/core'
 import type { MemoryMachine } from '@carillon/core/testing'
 import { bestPaths, type ImportPolicy, type Path } from './router/best-paths.ts'
+import { BfdSession, bfdPort } from './router/bfd.ts'
 import { Neighbour } from './router/neighbour.ts'
 import { Session, type SessionSettings } from './router/session.ts'
 
@@ -11,6 +12,9 @@ export const defaultHoldTimeMs = 9000
 export const convergenceMs = 400
 
 export interface RouterOptions extends ImportPolicy {
+  /** @default the first address of the machine */
+  readonly address?: string | undefined
+  readonly hasBfd?: boolean | undefined
   /** The hold time that the router proposes. @default 9000 */
   readonly holdTimeMs?: number | undefined
   /** With graceful restart, routes also outlast a NOTIFICATION or the hold timer (RFC 8538), as on FRR. @default false, as on BIRD */
@@ -27,19 +31,39 @@ export class Router {
   readonly #policy: ImportPolicy
   /** By peer address. */
   readonly #neighbours = new Map<string, Neighbour>()
+  /** One entry for each active `shutDown`. */
+  readonly #disabled: string[] = []
+  readonly #bfdSessions = new Map<string, BfdSession>()
+  #bfdSocket: Datagrams | undefined
   /** The Loc-RIB and the forwarding table, by destination. */
   readonly #best = new Map<string, readonly Path[]>()
   readonly #installed = new Map<string, readonly Path[]>()
 
   constructor({ host }: MemoryMachine, clock: Clock, options: RouterOptions = {}) {
     const { holdTimeMs = defaultHoldTimeMs, gracefulNotification = false } = options
-    this.address = host.addresses[0] ?? ''
+    this.address = options.address ?? host.addresses[0] ?? ''
     this.#clock = clock
     this.#policy = options
     this.#settings = { as: routerAs, routerId: this.address, holdTimeMs, gracefulNotification }
     void host
       .listen({ address: this.address, port: 179 })
       .then(listener => listener.accept(stream => this.#accept(stream)))
+    if (options.hasBfd)
+      void host.datagrams({ address: this.address, port: bfdPort }, { ttl: 255 }).then(socket => {
+        this.#bfdSocket = socket
+        socket.receive((from, bytes) => this.#bfdSessions.get(from.address)?.receive(bytes))
+      })
+  }
+
+  /** Ends the session of a peer and drops its routes, as an administrator does, until the returned function is called. */
+  shutDown(peer: string): () => void {
+    this.#disabled.push(peer)
+    this.#neighbours.get(peer)?.reset()
+    return () => void this.#disabled.splice(this.#disabled.indexOf(peer), 1)
+  }
+
+  isShutDown(peer: string): boolean {
+    return this.#disabled.includes(peer)
   }
 
   /** The arrival of the peer's last message. Undefined without an established session. */
@@ -64,10 +88,16 @@ export class Router {
 
   #accept(stream: Stream): void {
     const peer = stream.remote.address
+    if (this.isShutDown(peer)) {
+      stream.destroy()
+      return
+    }
     const neighbour =
       this.#neighbours.get(peer) ?? new Neighbour(peer, this.#clock, addresses => this.#select(addresses))
     this.#neighbours.set(peer, neighbour)
     new Session(stream, this.#clock, this.#settings, neighbour)
+    if (this.#bfdSocket && !this.#bfdSessions.has(peer))
+      this.#bfdSessions.set(peer, new BfdSession(this.#bfdSocket, peer, this.#clock, () => neighbour.reset()))
   }
 
   #select(addresses: readonly string[]): void {

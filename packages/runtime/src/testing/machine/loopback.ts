@@ -22,6 +22,8 @@ export class MemoryLoopback implements Loopback {
   /** By address and mark. */
   readonly #fences = new Map<string, { readonly addresses: readonly string[]; drops(): boolean }>()
   readonly #routes = new Map<string, MemoryLocalRoutes>()
+  /** The VIPs on other interfaces, for which the kernel answers ARP and NDP until they expire. */
+  readonly interfaceVips: Map<string, { readonly link: string; readonly expiresAt: number }> = new Map()
   readonly connections: Set<MemoryConnection> = new Set()
   /** The last nftables script. Packets are not filtered by it. */
   rules = ''

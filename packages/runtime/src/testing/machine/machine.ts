@@ -68,9 +68,19 @@ export class MemoryMachine {
   async #answer({ index, name }: MemoryLink, etherType: number, replyTo: typeof arpReply): Promise<void> {
     const socket = await this.host.frames(index, etherType)
     socket.receive(request => {
-      const reply = replyTo(this.#link(name), request)
+      const reply = replyTo(this.#withVips(this.#link(name)), request)
       if (reply) socket.send(reply)
     })
+  }
+
+  /** Processes do not see these VIPs among the addresses of the link, as on Linux. */
+  #withVips(link: MemoryLink): MemoryLink {
+    const now = this.#network.clock.now()
+    const vips = [...this.#loopback.interfaceVips].filter(
+      ([, vip]) => vip.link === link.name && vip.expiresAt > now,
+    )
+    if (vips.length === 0) return link
+    return { ...link, addresses: [...link.addresses, ...vips.map(([address]) => linkAddress(address))] }
   }
 
   #link(name: string): MemoryLink {

@@ -43,6 +43,12 @@ export class Neighbour implements SessionListener {
     return this.#session === undefined
   }
 
+  /** Ends the session, and keeps no stale routes. */
+  reset(): void {
+    this.#session?.cease()
+    this.#remove([...this.#paths.keys()])
+  }
+
   established(session: Session): void {
     this.#session?.end()
     this.#session = session

@@ -85,6 +85,12 @@ export class Session {
     return this.#open?.capabilities.filter((each): each is Named<Name> => each.name === name) ?? []
   }
 
+  cease(): void {
+    const last = notification('cease', 'administrativeShutdown')
+    this.#send(last)
+    this.end(last)
+  }
+
   /** @param last the NOTIFICATION, from either side, that ends the connection */
   end(last?: NotificationMessage): void {
     if (this.#state === 'ended') return
