@@ -1,8 +1,10 @@
 // The table of each setting's flag, field of the configuration file, library option and chart value.
-// The flags, their fields, and the library options with the name of a field come from the code. The other names are listed here.
+// The rows of `speakerSettings`, the flags, their fields, and the library options with the name of a field
+// come from the code. The other names are listed here.
 // Generation fails for a name that does not exist, and for a flag in the chart's templates that is not listed.
 /** @import { Shape } from '../../packages/cli/src/config/shape.ts' */
 /** @import { commandLine } from '../../packages/cli/src/program.ts' */
+/** @import { speakerSettingRows } from '../../packages/runtime/src/speaker-settings.ts' */
 /** @import { Declarations, EntryPoint } from './declarations.mjs' */
 import { readFileSync } from 'node:fs'
 import { pathToFileURL } from 'node:url'
@@ -85,10 +87,13 @@ const optionOfFlag = {
   '--check-period': ['createSpeaker', 'healthCheckIntervalMs'],
 }
 
-/** @type {Record<string, string>} */
+/**
+ * The chart values of the flags that are not in `speakerSettings`.
+ *
+ * @type {Record<string, string>}
+ */
 const valueOfFlag = {
   '--address-reuse-delay': 'controller.addressReuseDelay',
-  '--bgp-drain-time': 'speaker.bgp.drainTimeMs',
   '--bgp-import': 'speaker.bgp.import',
   '--bgp-listen': 'speaker.bgp.listen',
   '--bgp-password-file': 'bgpPasswords',
@@ -102,7 +107,6 @@ const valueOfFlag = {
   '--gossip-key-file': 'speaker.gossip.secretName',
   '--gossip-label': 'speaker.gossip.label',
   '--gossip-profile': 'speaker.gossip.profile',
-  '--ignore-exclude-lb': 'speaker.ignoreExcludeLB',
   '--ipam': 'ipam.kind',
   '--ipam-cluster': 'ipam.cluster',
   '--ipam-secret-dir': 'ipam.secretName',
@@ -113,9 +117,7 @@ const valueOfFlag = {
   '--metrics-port': 'metrics.port',
   '--openelb': 'openelb.enabled',
   '--pod-failover': 'controller.podFailover',
-  '--rank-routes': 'speaker.rankRoutes',
   '--secure-metrics-port': 'metrics.secure.enabled',
-  '--spread': 'speaker.spread',
   '--webhook-failure-policy': 'webhooks.failurePolicy',
   '--webhook-mode': 'webhooks.enabled',
 }
@@ -127,7 +129,11 @@ const fixedFlags = ['--disable-cert-rotation', '--health-probe-port']
 const readChart = path => readFileSync(at('deploy/helm/carillon', path), 'utf8')
 
 /** @param {string} name */
-const load = name => import(pathToFileURL(at('packages/cli/dist', `${name}.js`)).href)
+const load = (name, folder = 'cli') =>
+  import(pathToFileURL(at('packages', folder, 'dist', `${name}.js`)).href)
+
+/** @returns {Promise<typeof speakerSettingRows>} */
+const loadRows = async () => (await load('speaker-settings', 'runtime')).speakerSettingRows
 
 /** @param {string} name */
 async function flagsOf(name) {
@@ -191,6 +197,7 @@ async function allSettings(declarations) {
   /** @type {{ flagFields: [key: string, field: string][] }} */
   const { flagFields } = await load('config/flag-fields')
   const { nameOf } = await load('command-line/flags/flag')
+  const rows = await loadRows()
 
   /** @type {Setting[]} */
   const settings = [...otherSettings, ...flagFields.map(([key, field]) => ({ flag: nameOf(key), field }))]
@@ -203,7 +210,7 @@ async function allSettings(declarations) {
     flag,
     field,
     option: option ?? optionOfFlag[flag ?? ''] ?? optionOfField(declarations, field ?? ''),
-    value: value ?? valueOfFlag[flag ?? ''],
+    value: value ?? rows.find(({ name }) => name === field)?.chartValue ?? valueOfFlag[flag ?? ''],
   }))
 }
 
@@ -229,13 +236,19 @@ async function checkNames(settings, declarations) {
     if (value && !hasValue(valuesSchema, value.split('.'))) problems.push(`the chart has no value ${value}`)
   }
 
+  for (const { name, library } of await loadRows()) {
+    const isDeclared = hasOption(declarations, ['createSpeaker', name])
+    if (isDeclared && !library) problems.push(`createSpeaker declares ${name}, but its row lacks "library"`)
+  }
+
   const templates = ['speaker.yaml', 'controller.yaml', '_helpers.tpl'].map(name =>
     readChart(`templates/${name}`),
   )
   const chartFlags = templates.join('\n').match(/(?<=- |printf ")--[a-z-]+/g) ?? []
   for (const flag of new Set(chartFlags)) {
-    const isKnown = flag in valueOfFlag || fixedFlags.includes(flag)
-    if (!isKnown) problems.push(`the chart passes ${flag}, which is not in valueOfFlag`)
+    const isKnown =
+      settings.some(setting => setting.flag === flag && setting.value) || fixedFlags.includes(flag)
+    if (!isKnown) problems.push(`the chart passes ${flag}, which has no chartValue and is not in valueOfFlag`)
   }
 
   if (problems.length > 0) throw new Error(`scripts/generate/settings.mjs: ${problems.join('; ')}`)

@@ -30,6 +30,14 @@ export { platformOf, uptimeMsOf } from './platform.ts'
 export { toMetrics } from './registry-metrics.ts'
 export { type RouteRetention, routeConvergenceMs } from './route-retention.ts'
 export { type Sleep, sleep, within } from './sleep.ts'
+export {
+  findSettingConflict,
+  type SpeakerSetting,
+  type SpeakerSettingName,
+  type SpeakerSettingValues,
+  speakerSettingRows,
+  speakerSettings,
+} from './speaker-settings.ts'
 export { areInOneSubnet } from './subnet.ts'
 export type { MemoryLoopback } from './testing/machine/loopback.ts'
 export type { Acceptance } from './thread/acceptance.ts'

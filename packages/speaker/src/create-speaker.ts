@@ -1,5 +1,4 @@
 import type { ReadsData, Source } from '@carillon/core'
-import { maxDrainTimeMs } from '@carillon/core/unstable'
 import { type ProfileName, profiles } from '@carillon/gossip'
 import type { AnnouncerFactory } from '@carillon/model'
 import { canonicalAddress, familyOf } from '@carillon/runtime'
@@ -22,6 +21,7 @@ import {
 } from './environment.ts'
 import { GatedSource } from './gated-source.ts'
 import { openGuestNode } from './guest-node.ts'
+import { checkSettings, electionOptionsOf, settingNames, settingsOf } from './library-settings.ts'
 import { libraryMessages } from './messages.ts'
 import type { VipSpeaker } from './vip-speaker.ts'
 import type { Optional } from './virtual-address.ts'
@@ -85,12 +85,14 @@ export interface CreateSpeakerOptions<Data = unknown>
       standalone: boolean
     }> {}
 
-const optionNames: readonly (keyof CreateSpeakerOptions)[] = [
+/** In the order in which an error lists them. A row of `speakerSettings` needs no entry of its own. */
+const optionNames = new Set<keyof CreateSpeakerOptions>([
   ...hostOptionNames,
   ...(['peers', 'bind', 'advertise', 'keyFile', 'label', 'profile', 'sticky', 'spread'] as const),
   ...(['holdDownMs', 'whenIsolated', 'ignoreExcludeLb', 'source', 'standalone'] as const),
   ...(['bgpDrainTimeMs', 'rankRoutes', 'failOverAfterMs', 'key'] as const),
-]
+  ...settingNames,
+])
 const aliases = {
   seeds: 'peers',
   join: 'peers',
@@ -122,16 +124,7 @@ export async function createSpeaker<Data = unknown>(
   const environment = environmentOf(options)
   const { clock, log, announcers, healthCheckIntervalMs } = environment
   const { peers = [], advertise, keyFile, label, profile = 'fast', source, standalone = !source } = options
-  const {
-    sticky,
-    spread,
-    holdDownMs,
-    whenIsolated,
-    ignoreExcludeLb,
-    bgpDrainTimeMs,
-    rankRoutes,
-    accept = !source && hasLoopback(options),
-  } = options
+  const { accept = !source && hasLoopback(options) } = options
   const bind = { address: '0.0.0.0', port: 7946, ...definedFields(options.bind ?? {}) }
   const bgpPeers = peerResourcesOf(announcers)
   if (source && bgpPeers.length > 0)
@@ -155,15 +148,7 @@ export async function createSpeaker<Data = unknown>(
   }
   const node = await openGuestNode({
     ...environment,
-    ...definedFields({
-      sticky,
-      spread,
-      holdDownMs,
-      whenIsolated,
-      ignoreExcludeLb,
-      bgpDrainTimeMs,
-      rankRoutes,
-    }),
+    ...settingsOf(options),
     ...(accept && { accept: { how: 'local' } }),
     gossip: {
       bind,
@@ -184,7 +169,7 @@ export async function createSpeaker<Data = unknown>(
     singleOwners: () => singleOwners,
   })
   const own = announcersOf(node.speaker, environment)
-  list = addresses && new AddressList({ ...protocolsOf(own), ranksRoutes: rankRoutes === true })
+  list = addresses && new AddressList({ ...protocolsOf(own), ranksRoutes: options.rankRoutes === true })
   const embedded = new EmbeddedSpeaker({
     node,
     clock,
@@ -202,35 +187,12 @@ export async function createSpeaker<Data = unknown>(
   return embedded
 }
 
-/** The options that are set, and that only concern the layer 2 election. */
-function electionOptionsOf<Data>({
-  sticky,
-  spread,
-  holdDownMs,
-  whenIsolated,
-}: CreateSpeakerOptions<Data>): readonly string[] {
-  const options = { sticky, spread, holdDownMs, whenIsolated: whenIsolated === 'silent' }
-  return Object.entries(options).flatMap(([name, value]) => (value ? name : []))
-}
-
 function checkOptions<Data>(options: CreateSpeakerOptions<Data>): void {
-  checkKnownOptions('createSpeaker', options, optionNames, aliases)
-  const {
-    peers = [],
-    profile = 'fast',
-    holdDownMs = 0,
-    bgpDrainTimeMs = 0,
-    whenIsolated = 'announce',
-    sticky,
-    spread,
-    source,
-    standalone,
-  } = options
+  checkKnownOptions('createSpeaker', options, [...optionNames], aliases)
+  const { peers = [], profile = 'fast', source, standalone } = options
   const arePeers =
     Array.isArray(peers) &&
     peers.every(peer => typeof peer === 'string' && /^[^\s,]+$/.test(peer) && !peer.includes('://'))
-  const { rankRoutes = false } = options
-  expectOption(typeof rankRoutes === 'boolean', 'rankRoutes', 'true or false', rankRoutes)
   expectOption(arePeers, 'peers', "a list such as ['10.0.0.2', 'node-c:7946']", peers)
   expectOption(
     Object.hasOwn(profiles, profile),
@@ -238,28 +200,9 @@ function checkOptions<Data>(options: CreateSpeakerOptions<Data>): void {
     `one of ${Object.keys(profiles).join(', ')}`,
     profile,
   )
-  expectOption(
-    Number.isFinite(holdDownMs) && holdDownMs >= 0,
-    'holdDownMs',
-    'a number of milliseconds',
-    holdDownMs,
-  )
-  expectOption(
-    Number.isFinite(bgpDrainTimeMs) && bgpDrainTimeMs >= 0 && bgpDrainTimeMs <= maxDrainTimeMs,
-    'bgpDrainTimeMs',
-    `a number of milliseconds up to ${maxDrainTimeMs}`,
-    bgpDrainTimeMs,
-  )
-  expectOption(
-    ['announce', 'silent'].includes(whenIsolated),
-    'whenIsolated',
-    "'announce' or 'silent'",
-    whenIsolated,
-  )
+  checkSettings(options)
   expectDuration('failOverAfterMs', options.failOverAfterMs, 0)
   checkKey(options)
-  if (sticky && spread)
-    throw new TypeError('sticky and spread cannot be combined: spread moves addresses to a joining node')
   if (!source && standalone !== undefined) throw new TypeError('standalone needs the option source')
   for (const name of ['bind', 'advertise'] as const) {
     const endpoint = options[name] ?? {}

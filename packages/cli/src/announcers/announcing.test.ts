@@ -1,16 +1,18 @@
 import { expect, it } from 'vitest'
+import type { Flag } from '../command-line/flags/flag.ts'
+import { type AnnouncingOptions, announcingFlags } from '../command-line/flags/shared.ts'
 import { announcing } from './announcing.ts'
 
-const flags = {
-  probeAddresses: false,
-  avoidCordoned: false,
-  whenIsolated: 'announce',
-  ignoreExcludeLb: false,
-  checkOwners: 'on',
-  vrrpVersion: '3',
-  sticky: false,
-  spread: false,
-} as const
+const flags = Object.fromEntries(
+  Object.entries<Flag>(announcingFlags).map(([key, flag]) => [key, flag.default]),
+) as AnnouncingOptions
+
+it('passes on the settings under the names and with the types of the engine', () => {
+  const options = announcing({ ...flags, sticky: true, holdDown: 5, checkOwners: 'off' })
+  expect(options).toMatchObject({ sticky: true, spread: false, holdDownMs: 5, checkOwners: false })
+  expect(options).not.toHaveProperty('bgpDrainTimeMs')
+  expect(announcing(flags).checkOwners).toBe(true)
+})
 
 it('rejects --sticky together with --spread', () => {
   expect(announcing({ ...flags, sticky: false, spread: true })).toMatchObject({ whenIsolated: 'announce' })

@@ -1,65 +1,38 @@
-import { maxDrainTimeMs } from '@carillon/core/unstable'
 import { canonicalAddress, formatAddress, maskAddress, tryParseAddress } from '@carillon/runtime'
-import { assertNoFieldsLeft, definedFields } from '@carillon/runtime/unstable'
+import {
+  assertNoFieldsLeft,
+  definedFields,
+  findSettingConflict,
+  type SpeakerSettingName,
+  type SpeakerSettingValues,
+  speakerSettingRows,
+} from '@carillon/runtime/unstable'
+import type { NodeOptions } from '@carillon/speaker/unstable'
 import { nameOf as flagNameOf } from '../command-line/flags/flag.ts'
+import type { settingFlags } from '../command-line/flags/setting-flags.ts'
 import type { AnnouncingOptions } from '../command-line/flags/shared.ts'
 import type { ComposeOptions } from '../compose.ts'
 import { parseEndpoint } from '../endpoint.ts'
 import { repeatFlagHint } from '../repeat-flag-hint.ts'
 import { conflictError, settingError } from '../setting-error.ts'
 
+type NameOf = (key: keyof AnnouncingOptions) => string
+
 /**
- * Converts the announcement flags of `run` and `speaker` into options of `compose`. Throws `USAGE`.
+ * Converts the announcement flags of `run` and `speaker` into options of the node and its announcers.
+ * Throws `USAGE`.
  *
  * @param nameOf what the user calls each setting
  */
 export function announcing(
   options: AnnouncingOptions,
-  nameOf: (key: keyof AnnouncingOptions) => string = flagNameOf,
-): Pick<
-  ComposeOptions,
-  | 'whenIsolated'
-  | 'avoidCordoned'
-  | 'holdDownMs'
-  | 'checkOwners'
-  | 'ignoreExcludeLb'
-  | 'bgp'
-  | 'bgpDrainTimeMs'
-  | 'rankRoutes'
-  | 'layer2'
-  | 'vrrp'
-> {
-  const { whenIsolated, holdDown, ignoreExcludeLb, excludeInterfaces, sticky, spread, ...others } = options
-  const { avoidCordoned, vrrp, vrrpVersion, bgpListen, bgpImport, bgpImportTable, bgpDrainTime, ...more } =
-    others
-  const {
-    checkOwners,
-    garpCount,
-    garpInterval,
-    garpRefresh,
-    frameBudget,
-    probeAddresses,
-    rankRoutes,
-    ...rest
-  } = more
-  assertNoFieldsLeft(rest)
-  if (sticky && spread)
-    throw conflictError(
-      nameOf('sticky'),
-      `${nameOf('sticky')} and ${nameOf('spread')} cannot be combined: ${nameOf('sticky')} moves no addresses to a joining node, while ${nameOf('spread')} rebalances onto it`,
-    )
-  if (bgpDrainTime !== undefined && bgpDrainTime > maxDrainTimeMs)
-    throw settingError(
-      nameOf('bgpDrainTime'),
-      String(bgpDrainTime),
-      `expected at most ${maxDrainTimeMs} milliseconds`,
-    )
+  nameOf: NameOf = flagNameOf,
+): Pick<NodeOptions, SpeakerSettingName> & Pick<ComposeOptions, 'bgp' | 'layer2' | 'vrrp'> {
+  const { excludeInterfaces, vrrp, vrrpVersion, bgpListen, bgpImport, bgpImportTable, ...others } = options
+  const { garpCount, garpInterval, garpRefresh, frameBudget, probeAddresses, ...rest } = others
+  assertNoFieldsLeft<Omit<typeof rest, keyof typeof settingFlags>>(rest)
   return {
-    whenIsolated,
-    ignoreExcludeLb,
-    ...(avoidCordoned && { avoidCordoned }),
-    checkOwners: checkOwners === 'on',
-    ...definedFields({ holdDownMs: holdDown, bgpDrainTimeMs: bgpDrainTime, rankRoutes }),
+    ...checkedSettings(options, nameOf),
     ...(vrrp === undefined
       ? {}
       : {
@@ -88,6 +61,33 @@ export function announcing(
       probe: probeAddresses,
     }),
   }
+}
+
+/** Converts the flags of `speakerSettings` into options of the engine. */
+function checkedSettings(options: AnnouncingOptions, nameOf: NameOf): SpeakerSettingValues {
+  const values: Record<string, unknown> = {}
+  for (const { name, flag, type } of speakerSettingRows) {
+    const value = options[flag]
+    if (value === undefined) continue
+    const isOnOrOff = type === 'boolean' && typeof value === 'string'
+    values[name] = isOnOrOff ? value === 'on' : value
+  }
+
+  const conflict = findSettingConflict(values)
+  if (conflict) {
+    const own = nameOf(conflict.own.flag)
+    const other = nameOf(conflict.other.flag)
+    throw conflictError(own, `${own} and ${other} cannot be combined: ${conflict.programReason(own, other)}`)
+  }
+
+  // The parsers of the flags and the file have checked everything but the maximum.
+  for (const row of speakerSettingRows) {
+    if (row.type !== 'milliseconds' || row.max === undefined) continue
+    const value = values[row.name]
+    if (typeof value === 'number' && value > row.max)
+      throw settingError(nameOf(row.flag), String(value), `expected at most ${row.max} milliseconds`)
+  }
+  return values
 }
 
 /** Parses `--vrrp` here, because the VRRP package is loaded lazily. */

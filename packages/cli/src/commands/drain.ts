@@ -3,11 +3,10 @@ import { createInterface } from 'node:readline/promises'
 import { setTimeout as pause } from 'node:timers/promises'
 import type { ServiceStatus, SpeakerStatus } from '@carillon/core'
 import { locate } from '@carillon/core/internal'
-import { maxDrainTimeMs } from '@carillon/core/unstable'
 import { isDrained, setDrained } from '@carillon/host'
 import { missing } from '@carillon/model/unstable'
 import { CarillonError } from '@carillon/runtime'
-import { routeConvergenceMs } from '@carillon/runtime/unstable'
+import { routeConvergenceMs, speakerSettings } from '@carillon/runtime/unstable'
 import { abbreviate } from '../announcement-lines.ts'
 import type { GetStatus } from '../client.ts'
 import type { ValidateOptions } from '../command-line/flags/plan.ts'
@@ -128,7 +127,7 @@ const hasRoutes = ({ sessions }: SpeakerStatus): boolean =>
 
 /** Waits until the speaker has withdrawn its BGP routes and the routers have converged, so that the backends can be stopped. */
 async function untilWithdrawn(getStatus: GetStatus): Promise<void> {
-  const deadline = performance.now() + maxDrainTimeMs + applyTimeoutMs
+  const deadline = performance.now() + speakerSettings.bgpDrainTimeMs.max + applyTimeoutMs
   while (hasRoutes(await getStatus())) {
     if (performance.now() > deadline)
       throw new CarillonError(

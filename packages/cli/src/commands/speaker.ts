@@ -107,8 +107,6 @@ export async function speaker(options: SpeakerOptions): Promise<number> {
     log,
     metrics,
     version,
-    sticky: options.sticky,
-    spread: options.spread,
     health,
     knownOwners,
     hooks,

@@ -1,10 +1,16 @@
 // The fields of the configuration file that stand for a flag of `carillon run`.
-import { isRecord } from '@carillon/runtime/unstable'
+import {
+  isRecord,
+  type SpeakerSettingName,
+  speakerSettingRows,
+  speakerSettings,
+} from '@carillon/runtime/unstable'
 import { type Flag, nameOf } from '../command-line/flags/flag.ts'
 import { type RunOptions, runFlags } from '../command-line/flags/run.ts'
 import type { Shape, TextForm } from './shape.ts'
 
 type FlagKey = keyof RunOptions
+type SettingFlag<Name extends SpeakerSettingName> = (typeof speakerSettings)[Name]['flag']
 
 /** The flags that describe VIPs, or select what the command does. */
 type Unmapped =
@@ -21,7 +27,16 @@ type Unmapped =
 /** A setting that has both a flag and a field. */
 export type SettingKey = Exclude<FlagKey, Unmapped>
 
-/** The path of each flag's field. Where the library has the same option, the field has its name. */
+/** The fields of these rows of `speakerSettings`, by flag. */
+function fieldsOf<Name extends SpeakerSettingName>(...names: Name[]): Record<SettingFlag<Name>, string> {
+  const entries = names.map(name => [speakerSettings[name].flag, name])
+  return Object.fromEntries(entries)
+}
+
+/**
+ * The path of each flag's field, in the order of the schema and of `--print-config`. Where the library has
+ * the same option, the field has its name. A row of `speakerSettings` comes last unless it is placed by name.
+ */
 export const fieldOfFlag: Readonly<Record<SettingKey, string>> = {
   gossipJoin: 'peers',
   gossipKeyFile: 'keyFile',
@@ -31,11 +46,7 @@ export const fieldOfFlag: Readonly<Record<SettingKey, string>> = {
   gossipLabel: 'label',
   gossipProfile: 'profile',
   gossipConfig: 'gossipConfig',
-  sticky: 'sticky',
-  spread: 'spread',
-  holdDown: 'holdDownMs',
-  whenIsolated: 'whenIsolated',
-  checkOwners: 'checkOwners',
+  ...fieldsOf('sticky', 'spread', 'holdDownMs', 'whenIsolated', 'checkOwners'),
   check: 'healthCheck',
   checkStrict: 'strictHealthCheck',
   checkPeriod: 'checkPeriodMs',
@@ -57,19 +68,18 @@ export const fieldOfFlag: Readonly<Record<SettingKey, string>> = {
   bgpListen: 'bgp.listen',
   bgpImport: 'bgp.importRoutes.prefixes',
   bgpImportTable: 'bgp.importRoutes.table',
-  bgpDrainTime: 'bgpDrainTimeMs',
-  rankRoutes: 'rankRoutes',
+  ...fieldsOf('bgpDrainTimeMs', 'rankRoutes'),
   manifests: 'manifests',
   recursive: 'recursive',
   accept: 'accept',
   checkPorts: 'checkPorts',
   bgpPasswordFile: 'bgpPasswordFiles',
   lbClass: 'loadBalancerClass',
-  ignoreExcludeLb: 'ignoreExcludeLb',
-  avoidCordoned: 'avoidCordoned',
+  ...fieldsOf('ignoreExcludeLb', 'avoidCordoned'),
   http: 'http',
   logLevel: 'logLevel',
   logFormat: 'logFormat',
+  ...fieldsOf(...speakerSettingRows.map(({ name }) => name)),
 }
 
 /** The flags whose fields a reload applies. */

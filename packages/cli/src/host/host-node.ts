@@ -132,8 +132,6 @@ async function announce(
     metrics,
     version,
     gossip,
-    sticky: values.sticky,
-    spread: values.spread,
     health,
     barred: () => quorumLeases.barred,
     leasedVips: () => quorumLeases.state,

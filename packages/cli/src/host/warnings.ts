@@ -1,20 +1,22 @@
 // Finds the valid settings of a configuration file that probably do not do what their author expects.
+
 import { parseResource } from '@carillon/model'
 import { tryParseAddress } from '@carillon/runtime'
+import { speakerSettingRows } from '@carillon/runtime/unstable'
 import { bgpWarnings, noOwnerMessage } from '@carillon/speaker/unstable'
-import { fieldOfFlag } from '../config/flag-fields.ts'
+import { defaultOf, fieldOfFlag } from '../config/flag-fields.ts'
 import type { Mistake } from '../config/mistake.ts'
 import { type HostSettings, hostListsOf } from './settings.ts'
 import { isFromDhcp } from './vip-text.ts'
 
 /** The settings of an entry, and those of the whole file, that concern an elected owner. */
 const entryOwnerFields = ['preferredNodes', 'syncGroup', 'onMove', 'onRelease'] as const
-const fileOwnerKeys = ['sticky', 'spread', 'holdDown', 'whenIsolated', 'onMove', 'onRelease'] as const
+const ownerFlags = speakerSettingRows.filter(({ needsOwner }) => needsOwner).map(({ flag }) => flag)
+const fileOwnerKeys = [...ownerFlags, 'onMove', 'onRelease'] as const
 
 function isSet(value: unknown): boolean {
   if (Array.isArray(value)) return value.length > 0
-  // The default of `whenIsolated` does no harm if it is written out.
-  return Boolean(value) && value !== 'announce'
+  return Boolean(value)
 }
 
 function* ignoredByBgp(settings: HostSettings, hasManifests: boolean): Iterable<Mistake> {
@@ -31,9 +33,12 @@ function* ignoredByBgp(settings: HostSettings, hasManifests: boolean): Iterable<
 
   // Manifests may have VIPs with an owner.
   if (vips.length === 0 || vips.some(({ layer2 }) => layer2 !== 'off') || hasManifests) return
-  for (const key of fileOwnerKeys)
+  for (const key of fileOwnerKeys) {
+    // A default does no harm if it is written out.
+    if (values[key] === defaultOf(key)) continue
     if (origins[key] === 'file' && isSet(values[key]))
       yield { field: fieldOfFlag[key], message: noOwnerMessage }
+  }
 }
 
 function* addressesAsNames(settings: HostSettings): Iterable<Mistake> {

@@ -1,3 +1,8 @@
+import { type SpeakerSetting, speakerSettingRows } from '@carillon/runtime/unstable'
+
+const settingsUnder = (heading: SpeakerSetting['heading']): readonly string[] =>
+  speakerSettingRows.filter(row => row.heading === heading).map(({ flag }) => flag)
+
 /** Section headings of `--help`, with their flags. Flags that are not listed here come first. */
 const groups: Readonly<Record<string, readonly string[]>> = {
   'Options:': [
@@ -19,12 +24,7 @@ const groups: Readonly<Record<string, readonly string[]>> = {
     'hooksPerGroup',
     'hookRetries',
     'trackInterface',
-    'spread',
-    'sticky',
-    'holdDown',
-    'whenIsolated',
-    'avoidCordoned',
-    'ignoreExcludeLb',
+    ...settingsUnder('failover'),
     'lbClass',
     'checkStrict',
     'checkPeriod',
@@ -40,11 +40,11 @@ const groups: Readonly<Record<string, readonly string[]>> = {
     'garpRefresh',
     'frameBudget',
     'probeAddresses',
-    'checkOwners',
+    ...settingsUnder('layer2'),
     'vrrp',
     'vrrpVersion',
   ],
-  'BGP:': ['rankRoutes', 'bgpDrainTime', 'bgpImport', 'bgpImportTable', 'bgpListen', 'bgpPasswordFile'],
+  'BGP:': [...settingsUnder('bgp'), 'bgpImport', 'bgpImportTable', 'bgpListen', 'bgpPasswordFile'],
   'Gossip (failure detection):': [
     'gossipBind',
     'gossipAdvertise',

@@ -1,6 +1,6 @@
 import type { ProfileName } from '@carillon/gossip'
 import type { Options } from './flag.ts'
-import { announcingFlags, excludeLbFlag, gossipProfiles, healthFlags, logFlags } from './shared.ts'
+import { announcingFlags, gossipProfiles, healthFlags, logFlags } from './shared.ts'
 
 /** Names and environment variables of these flags are MetalLB's. */
 const podFlags = {
@@ -301,7 +301,6 @@ const ignoredBySpeaker = {
 
 type SpeakerFlags = ClusterFlags &
   typeof nodeFlag &
-  typeof excludeLbFlag &
   typeof announcingFlags &
   typeof healthFlags &
   typeof openElbFlag &
@@ -313,7 +312,6 @@ type SpeakerFlags = ClusterFlags &
 export const speakerFlags: SpeakerFlags = {
   ...clusterFlags,
   ...nodeFlag,
-  ...excludeLbFlag,
   ...announcingFlags,
   ...healthFlags,
   ...openElbFlag,

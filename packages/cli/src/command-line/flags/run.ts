@@ -2,7 +2,6 @@ import type { ProfileName } from '@carillon/gossip'
 import type { Options } from './flag.ts'
 import {
   announcingFlags,
-  excludeLbFlag,
   gossipProfiles,
   healthFlags,
   lbClassFlag,
@@ -118,7 +117,6 @@ const ownFlags = {
 } as const
 
 type RunFlags = typeof announcingFlags &
-  typeof excludeLbFlag &
   typeof pathFlags &
   typeof manifestsFlag &
   typeof ownFlags &
@@ -129,7 +127,6 @@ type RunFlags = typeof announcingFlags &
 
 export const runFlags: RunFlags = {
   ...announcingFlags,
-  ...excludeLbFlag,
   ...pathFlags,
   ...manifestsFlag,
   ...ownFlags,

@@ -1,6 +1,7 @@
 import type { ProfileName } from '@carillon/gossip'
 import { logLevels } from '../../log/log.ts'
 import type { Options } from './flag.ts'
+import { settingFlags } from './setting-flags.ts'
 
 export const jsonFlag = { json: { description: 'print JSON', default: false } } as const
 
@@ -41,12 +42,9 @@ export const passwordFlag = {
   },
 } as const
 
-export const excludeLbFlag = {
-  ignoreExcludeLb: {
-    description: 'also announce from nodes labelled exclude-from-external-load-balancers',
-    default: false,
-  },
-} as const
+export const excludeLbFlag: Pick<typeof settingFlags, 'ignoreExcludeLb'> = {
+  ignoreExcludeLb: settingFlags.ignoreExcludeLb,
+}
 
 export const logFlags = {
   logLevel: {
@@ -87,8 +85,7 @@ export const planningFlags = {
   },
 } as const
 
-/** For commands that announce. */
-export const announcingFlags = {
+const announcerFlags = {
   excludeInterfaces: {
     value: '<patterns>',
     description:
@@ -127,37 +124,6 @@ export const announcingFlags = {
     description: 'after announcing an IP, probe for a device outside the cluster that also uses it',
     default: false,
   },
-  whenIsolated: {
-    value: '<policy>',
-    description: 'whether to keep announcing while no other node is reachable',
-    choices: ['announce', 'silent'],
-    default: 'announce',
-  },
-  holdDown: {
-    value: '<ms>',
-    description: 'time before a node that rejoins takes VIPs from a healthy owner (default: 0)',
-    type: 'count',
-  },
-  sticky: {
-    description:
-      'disable preemption: a node keeps its IPs while it is alive, regardless of the election order',
-    default: false,
-  },
-  avoidCordoned: {
-    description: 'give this node the lowest priority for layer 2 IPs while its Node is cordoned',
-    default: false,
-  },
-  checkOwners: {
-    value: '<on|off>',
-    description:
-      'probe the IPs that other nodes announce, as a client would, and report nodes that do not reply',
-    choices: ['on', 'off'],
-    default: 'on',
-  },
-  spread: {
-    description: 'balance IPs evenly across the eligible nodes; takes effect once it is set on all speakers',
-    default: false,
-  },
   vrrp: {
     value: '<first-last>',
     description:
@@ -169,16 +135,6 @@ export const announcingFlags = {
       'initial VRRP version for IPv4; a node switches to the version that keepalived or a router uses',
     choices: ['2', '3'],
     default: '3',
-  },
-  bgpDrainTime: {
-    value: '<ms>',
-    description:
-      'on drain, exclusion or shutdown, announce routes with GRACEFUL_SHUTDOWN for this long before withdrawing them (default: 1500)',
-    type: 'count',
-  },
-  rankRoutes: {
-    description:
-      'fail over BGP routes in a fraction of a second without BFD: the survivors outrank a dead host by their MED; needed on every node',
   },
   bgpImport: {
     value: '<prefix>',
@@ -198,6 +154,12 @@ export const announcingFlags = {
       'accept connections from all BGP peers at this address, by default on port 179 (default: only from passive peers)',
   },
 } as const
+
+/** For commands that announce. */
+export const announcingFlags: typeof settingFlags & typeof announcerFlags = {
+  ...settingFlags,
+  ...announcerFlags,
+}
 
 /** Flags for health checks and failover hooks. */
 export const healthFlags = {
@@ -247,4 +209,4 @@ export const healthFlags = {
   },
 } as const
 
-export type AnnouncingOptions = Options<typeof announcingFlags & typeof excludeLbFlag>
+export type AnnouncingOptions = Options<typeof announcingFlags>

@@ -1,14 +1,8 @@
 import type { Advertisement, PeerRoute, SessionStatus, Shutdown } from '@carillon/model'
 import type { Clock, Logger } from '@carillon/runtime'
-import { routeConvergenceMs } from '@carillon/runtime/unstable'
+import { routeConvergenceMs, speakerSettings } from '@carillon/runtime/unstable'
 import type { Delivery } from './delivery.ts'
 import { hasStaleRoutes } from './retention-tracker.ts'
-
-/** With a handover, this fits the two seconds that MetalLB's DaemonSet grants a speaker to terminate. */
-const defaultDrainTimeMs = 1500
-
-/** The longest drain time, in milliseconds. */
-export const maxDrainTimeMs = 60_000
 
 interface RouteDrainContext {
   readonly clock: Clock
@@ -105,7 +99,7 @@ export class RouteDrain implements Disposable {
 
   /** Returns whether any peer has routes to drain. */
   #begin(): boolean {
-    const { log, delivery, sessions, drainTimeMs = defaultDrainTimeMs } = this.#context
+    const { log, delivery, sessions, drainTimeMs = speakerSettings.bgpDrainTimeMs.default } = this.#context
     const peers = sessions()
       .filter(session => hasRoutes(session) && !this.#retaining.has(session.peer))
       .map(({ peer }) => peer)

@@ -1,6 +1,7 @@
 import { channel } from 'node:diagnostics_channel'
 import type { ClassOptions, NodeConditions, Plan, PlanInputs, Problem, StandbyAddress } from '@carillon/model'
 import { Engine, type EngineInputs, isStandingBy, protocolVersions, roleOf } from '@carillon/model/unstable'
+import { findSettingConflict, speakerSettings } from '@carillon/runtime/unstable'
 import type { AnnouncerView, HeldVipsView } from '../feedback.ts'
 import { ConfigRollout } from '../inputs/config-rollout.ts'
 import type { NodeLiveness } from '../inputs/eligibility/alive-nodes.ts'
@@ -97,8 +98,8 @@ export class Reconciler implements Disposable {
     this.#context = context
     const { node, clock, log, membership, sticky, spread, standalone = false } = options
     const { classes, runners, peers, rejoin, report, prepare, changed, replan } = context
-    if (sticky && spread)
-      throw new TypeError('addresses are either sticky or spread: set only one of the options')
+    const conflict = findSettingConflict(options)
+    if (conflict) throw new TypeError(conflict.engineMessage)
     this.#rollout = new ConfigRollout(peers)
     this.#unreported = new UnreportedChecks(options.health, this.#rollout)
     this.#health = new LocalHealth({
@@ -229,7 +230,7 @@ export class Reconciler implements Disposable {
     { inHoldDown, ...liveness }: NodeLiveness,
     suppressed: ReadonlySet<string> = noNames,
   ): Plan {
-    const { standalone = false, ignoreExcludeLb = false } = this.#options
+    const { standalone = false, ignoreExcludeLb = speakerSettings.ignoreExcludeLb.default } = this.#options
     const { snapshot, specs, pools, nodeAddresses, electionConfig } = vips
 
     // 1. Publish what this node can announce.

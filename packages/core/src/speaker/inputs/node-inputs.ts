@@ -1,5 +1,6 @@
 import type { Plan } from '@carillon/model'
 import type { Link, Links } from '@carillon/runtime'
+import { speakerSettings } from '@carillon/runtime/unstable'
 import type { AnnouncersView } from '../feedback.ts'
 import type { SpeakerOptions } from '../options.ts'
 import type { SpeakerEvent } from '../speaker-event.ts'
@@ -39,7 +40,11 @@ export class NodeInputs implements AsyncDisposable {
 
   constructor(options: SpeakerOptions, context: NodeInputsContext) {
     const { node, clock, log, network, source, membership } = options
-    const { holdDownMs = 0, standalone = false, whenIsolated = 'announce' } = options
+    const {
+      holdDownMs = speakerSettings.holdDownMs.default,
+      standalone = false,
+      whenIsolated = speakerSettings.whenIsolated.default,
+    } = options
     const { announcers, plan, report, reclaim, reannounce, changed, replan } = context
     const { runners, vips } = announcers
     this.#options = options

@@ -20,7 +20,7 @@ import {
   type VipSpec,
   type VipSpecs,
 } from '@carillon/model/unstable'
-import { diffLists, sameList } from '@carillon/runtime/unstable'
+import { diffLists, sameList, speakerSettings } from '@carillon/runtime/unstable'
 import type { CompiledList } from '../../source/source.ts'
 import type { SpeakerOptions } from '../options.ts'
 import type { ElectionConfig } from './election-config/election-config.ts'
@@ -133,7 +133,8 @@ export class VipInputs implements Disposable {
   }
 
   update(): Vips {
-    const { node, source, standalone = false, ignoreExcludeLb = false } = this.#options
+    const { node, source, standalone = false } = this.#options
+    const { ignoreExcludeLb = speakerSettings.ignoreExcludeLb.default } = this.#options
     const snapshot = source.current()
     const parsed = this.#parser.parse(snapshot)
     const { config } = parsed

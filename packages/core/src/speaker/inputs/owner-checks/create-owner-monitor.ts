@@ -1,6 +1,7 @@
 import { type Plan, rangesHave } from '@carillon/model'
 import { segmentsOf } from '@carillon/model/unstable'
 import { isAliveMember, type Link, type Member } from '@carillon/runtime'
+import { speakerSettings } from '@carillon/runtime/unstable'
 import { type AnnouncerView, type Diagnoser, type FaultList, layer2Runner } from '../../feedback.ts'
 import type { SpeakerOptions } from '../../options.ts'
 import { LinkProber } from '../links/link-prober.ts'
@@ -24,7 +25,7 @@ export function createOwnerMonitor(
   options: SpeakerOptions,
   context: OwnerMonitorContext,
 ): OwnerMonitor | undefined {
-  const { node, clock, random, membership, checkOwners = true } = options
+  const { node, clock, random, membership, checkOwners = speakerSettings.checkOwners.default } = options
   if (!checkOwners || !membership?.send) return undefined
   const { runners, plan, links, responder, faults, diagnoser } = context
   const readers = (): readonly Member[] =>
