@@ -3,7 +3,7 @@ import { type Check, HostHealth, NodePortWatch } from '@carillon/host'
 import { httpProbe, tcpProbe } from '@carillon/host/unstable'
 import type { Client, KubernetesSource } from '@carillon/kubernetes'
 import { ForwardingMonitor, peerOwners, reachesPods } from '@carillon/kubernetes/unstable'
-import { type Membership, type Network, systemClock } from '@carillon/runtime'
+import { type Clock, type Membership, type Network, systemClock } from '@carillon/runtime'
 import { Debounce, sameMap, uptimeMsOf } from '@carillon/runtime/unstable'
 
 interface NodeHealthOptions {
@@ -13,6 +13,16 @@ interface NodeHealthOptions {
   readonly network: Network
   /** Those of `--check`. */
   readonly checks: readonly Check[]
+}
+
+/** The clock, random numbers and probes of a host. The simulator replaces them. */
+export interface HealthEnvironment {
+  readonly clock: Clock
+  readonly random: () => number
+  /** Resolves to whether a TCP connection succeeds. Never rejects. */
+  readonly connects: (address: string, port: number) => Promise<boolean>
+  /** Resolves to whether the local kube-proxy is healthy. Never rejects. */
+  readonly probeKubeProxy: () => Promise<boolean>
 }
 
 /** The health of a Kubernetes node. */
@@ -33,12 +43,19 @@ const collectMs = 50
 
 const kubeProxy = { scheme: 'HTTP', host: '127.0.0.1', port: 10_256, path: '/healthz', headers: {} } as const
 
+const thisHost: HealthEnvironment = {
+  clock: systemClock,
+  random: Math.random,
+  connects: async (address, port) => (await tcpProbe(address, port)(localTimeoutMs)) === undefined,
+  probeKubeProxy: async () => (await httpProbe(kubeProxy)(localTimeoutMs)) === undefined,
+}
+
 /** Combines the health checks of the flags and of the Services with the signs that this node cannot forward. */
-export function nodeHealth({ node, client, source, network, checks }: NodeHealthOptions): NodeHealth {
-  const clock = systemClock
+export function nodeHealth(
+  { node, client, source, network, checks }: NodeHealthOptions,
+  { clock, random, connects, probeKubeProxy }: HealthEnvironment = thisHost,
+): NodeHealth {
   const snapshot = (): ReturnType<typeof source.current> => source.current()
-  const connects = async (address: string, port: number): Promise<boolean> =>
-    (await tcpProbe(address, port)(localTimeoutMs)) === undefined
   let speaker: Speaker | undefined
   let owners: ReadonlyMap<string, string> | undefined
 
@@ -57,11 +74,11 @@ export function nodeHealth({ node, client, source, network, checks }: NodeHealth
   const forwarding: ForwardingMonitor = new ForwardingMonitor({
     node,
     clock,
-    random: Math.random,
+    random,
     source,
     probes: {
       apiServer: () => source.answers(apiServerTimeoutMs),
-      kubeProxy: async () => (await httpProbe(kubeProxy)(localTimeoutMs)) === undefined,
+      kubeProxy: probeKubeProxy,
     },
     reachesPods: () => reachesPods({ node, client, snapshot, connects }),
     hostUptimeMs: uptimeMsOf(network),
