@@ -7,6 +7,9 @@ import { isMainThread } from 'node:worker_threads'
 import { buildRelease, previousRelease } from '../previous-release.ts'
 import * as faults from './commands.ts'
 import { type FaultJob, generators, playFaultSeed } from './job.ts'
+import * as kubernetes from './kubernetes/commands.ts'
+import { generateKubernetes } from './kubernetes/generate.ts'
+import { type KubernetesJob, playKubernetesSeed } from './kubernetes/job.ts'
 import * as routine from './routine/commands.ts'
 import { generate as generateRoutine } from './routine/generate/generate.ts'
 import { playRoutineSeed, type RoutineJob } from './routine/job.ts'
@@ -25,6 +28,7 @@ npm run simulate -- shrink SCENARIO [INVARIANT]  print the simplest scenario tha
 npm run simulate -- compare [FIRST-LAST]       name the routine seeds that are worse than on the previous release
 
 A SCENARIO is a seed, JSON, or a JSON file. With --leased, seeds describe a group with a leased VIP.
+With --kubernetes, they describe the DaemonSet on nodes that lose the API server or cannot forward.
 With --routine, they describe routine work without faults:
     --cluster KIND         the speakers' version: current (default), previous or mixed
     --vip ADDRESS          replay the events of this VIP (default: the first three harmed VIPs)
@@ -66,6 +70,7 @@ const syntax = {
     logs: { type: 'boolean', default: false },
     leased: { type: 'boolean', default: false },
     routine: { type: 'boolean', default: false },
+    kubernetes: { type: 'boolean', default: false },
     cluster: { type: 'string' },
     vip: { type: 'string' },
     help: { type: 'boolean' },
@@ -120,6 +125,24 @@ async function simulateRoutine({ values, positionals }: CommandLine): Promise<bo
   return routine.run(rangeOf(command, values), options, cluster, values.json)
 }
 
+function simulateKubernetes({ values, positionals }: CommandLine): Promise<boolean> {
+  const [command, subject, invariant] = positionals
+  if (values.leased || values.routine || values.cluster || values.vip || command === 'compare')
+    throw new TypeError(
+      '--kubernetes cannot be combined with --leased, --routine, --cluster, --vip or compare',
+    )
+
+  if (command === 'replay') return kubernetes.replay(scenarioOf(subject, generateKubernetes), values.logs)
+  if (command === 'shrink') return kubernetes.printShrunk(scenarioOf(subject, generateKubernetes), invariant)
+
+  const job: KubernetesJob = {
+    kind: 'kubernetes',
+    scenario: values.scenario === undefined ? undefined : scenarioOf(values.scenario, generateKubernetes),
+    replayEvery: countOf('--replay-every', values['replay-every']),
+  }
+  return kubernetes.run(rangeOf(command, values), job, values.json)
+}
+
 async function main(): Promise<boolean> {
   const commandLine = parseArgs(syntax)
   const { values, positionals } = commandLine
@@ -127,15 +150,19 @@ async function main(): Promise<boolean> {
     console.log(usage)
     return true
   }
+  if (values.kubernetes) return simulateKubernetes(commandLine)
   if (values.routine || positionals[0] === 'compare') return simulateRoutine(commandLine)
   return simulateFaults(commandLine)
 }
 
-function playSeed(job: FaultJob | RoutineJob, seed: number): Promise<object> {
+function playSeed(job: FaultJob | RoutineJob | KubernetesJob, seed: number): Promise<object> {
+  if (job.kind === 'kubernetes') return playKubernetesSeed(job, seed)
   return job.kind === 'routine' ? playRoutineSeed(job, seed) : playFaultSeed(job, seed)
 }
 
-function hasBgp(job: FaultJob | RoutineJob, seed: number): boolean {
+function hasBgp(job: FaultJob | RoutineJob | KubernetesJob, seed: number): boolean {
+  if (job.kind === 'kubernetes')
+    return (job.scenario ?? generateKubernetes(seed)).services.some(({ bgp }) => bgp)
   const generator = job.kind === 'routine' ? generateRoutine : generators[job.family]
   return (job.scenario ?? generator(seed)).bgp === true
 }

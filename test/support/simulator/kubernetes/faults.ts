@@ -1,0 +1,59 @@
+import type { Cluster } from './cluster.ts'
+import type { KubernetesNode } from './node.ts'
+import { type Fault, nodeName } from './scenario.ts'
+
+type End = () => void
+
+function reboot({ site }: Cluster, node: KubernetesNode, withoutRoutesMs = 0): readonly End[] {
+  const boot = node.host.machine.crash()
+  node.host.kill()
+  node.proxyTargets = []
+  const addRoutes = node.begin('withoutRoutes')
+  return [node.begin('reboot'), boot, () => site.clock.after(withoutRoutesMs, addRoutes), node.host.inhibit()]
+}
+
+/** Starts a fault, and returns the steps that end it. */
+function inject(cluster: Cluster, fault: Fault): readonly End[] {
+  const node = cluster.node(nodeName(fault.node))
+  const { host } = node
+  switch (fault.kind) {
+    case 'apiOutage':
+      return cluster.nodes.map(each => each.begin('apiOutage'))
+    case 'reboot':
+      return reboot(cluster, node, fault.withoutRoutesMs)
+    case 'stop':
+      host.stop().catch((error: Error) => cluster.trace.violate('error', `${node.name}: ${error.message}`))
+      return [host.inhibit()]
+    case 'kill':
+      host.kill()
+      return [host.inhibit()]
+    case 'blockMainThread':
+      return host.process ? [host.process.mainThread.pause()] : []
+    case 'loseApiServer':
+    case 'deadKubeProxy':
+    case 'cordon':
+    case 'exclude':
+      return [node.begin(fault.kind)]
+    default:
+      throw new TypeError(`unknown fault ${fault.kind}`)
+  }
+}
+
+/** Schedules the start and the end of a fault, and calls `changed` after both. */
+export function schedule(cluster: Cluster, fault: Fault, changed: () => void): void {
+  const { site, trace, store } = cluster
+  const label = fault.kind === 'apiOutage' ? fault.kind : `${fault.kind} ${nodeName(fault.node)}`
+  let ends: readonly End[] = []
+
+  site.clock.after(fault.at, () => {
+    trace.add(`BEGIN ${label}`)
+    ends = inject(cluster, fault)
+    store.wakeWatches()
+    changed()
+  })
+  site.clock.after(fault.at + fault.ms, () => {
+    trace.add(`END ${label}`)
+    for (const end of ends) end()
+    changed()
+  })
+}

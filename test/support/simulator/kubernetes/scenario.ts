@@ -1,0 +1,58 @@
+/** A LoadBalancer Service. */
+export interface Service {
+  /** The last byte of its VIP and of its cluster IP. */
+  readonly id: number
+  /** The numbers of the nodes that run a replica, from 1. */
+  readonly pods: readonly number[]
+  readonly policy: 'Cluster' | 'Local'
+  /** Announces the VIP by BGP instead of layer 2. */
+  readonly bgp?: boolean
+}
+
+export type FaultKind =
+  | 'loseApiServer'
+  | 'apiOutage'
+  | 'deadKubeProxy'
+  | 'reboot'
+  | 'cordon'
+  | 'exclude'
+  | 'stop'
+  | 'kill'
+  | 'blockMainThread'
+
+/** A fault, or a step of routine work. */
+export interface Fault {
+  readonly kind: FaultKind
+  /** From 1. An `apiOutage` ignores it. */
+  readonly node: number
+  /** Milliseconds after the cluster has formed. */
+  readonly at: number
+  readonly ms: number
+  /** After a `reboot`: how long the node has no routes to the Pods of other nodes. */
+  readonly withoutRoutesMs?: number
+}
+
+export interface KubernetesScenario {
+  readonly kubernetes: true
+  readonly seed: number
+  readonly nodes: number
+  readonly services: readonly Service[]
+  readonly faults: readonly Fault[]
+  readonly sticky?: boolean
+  readonly spread?: boolean
+  readonly holdDownMs?: number
+  readonly avoidCordoned?: boolean
+  readonly ignoreExcludeLb?: boolean
+  /** Another service proxy forwards, so kube-proxy's health port is closed on all nodes. */
+  readonly withoutKubeProxy?: boolean
+  /** Packets to an unreachable API server are dropped instead of refused. */
+  readonly dropsApiPackets?: boolean
+}
+
+export const nodeName = (number: number): string => `n${number}`
+export const vipOf = ({ id, bgp }: Service): string => (bgp ? `10.7.0.${id}` : `10.9.1.${id}`)
+export const clusterIpOf = ({ id }: Service): string => `10.96.0.${id}`
+
+/** Omits the options that are off. */
+export const toJson = (scenario: KubernetesScenario): string =>
+  JSON.stringify(scenario, (key, value) => (value || key === 'at' || key === 'seed' ? value : undefined))
