@@ -1,6 +1,8 @@
 import type { ProfileName } from '@carillon/gossip'
 import type { Cluster } from '../cluster.ts'
-import { type Case, cases } from './exceptions.ts'
+import { vipStateOf } from './exceptions/case.ts'
+import { cases } from './exceptions.ts'
+import { Excuse } from './excuse.ts'
 import { recoveryMs } from './fault-time.ts'
 import type { Situation } from './situation.ts'
 
@@ -20,54 +22,68 @@ export class Deadlines {
   changedAt: number
   readonly #cluster: Cluster
   readonly #since = new Map<string, Map<string, number>>()
-  /** The latest period in which each case applied. It ends at infinity while the case still applies. */
-  readonly #periods = new Map<Case, { readonly from: number; readonly until: number }>()
+  /** By layer 2 VIP. */
+  readonly #excuses = new Map<string, readonly Excuse[]>()
+  #situation: Situation | undefined
+  #observedAt: number | undefined
 
   constructor(cluster: Cluster) {
     this.#cluster = cluster
     this.boundMs = boundsMs[cluster.scenario.profile ?? 'fast']
     this.changedAt = cluster.site.clock.now()
-  }
-
-  setSituation(situation: Situation): void {
-    const now = this.#cluster.site.clock.now()
-    for (const each of cases) {
-      const before = this.#periods.get(each)
-      if (each.applies(situation, this.#cluster)) {
-        const continues = before !== undefined && before.until + this.boundMs > now
-        this.#periods.set(each, { from: continues ? before.from : now, until: Number.POSITIVE_INFINITY })
-      } else if (before) this.#periods.set(each, { ...before, until: Math.min(now, before.until) })
+    const reactionMs = cluster.scenario.profile ? this.boundMs : recoveryMs
+    for (const address of cluster.scenario.vips) {
+      const excuses = cases.map(each => new Excuse(each, reactionMs))
+      this.#excuses.set(address, excuses)
     }
   }
 
-  /** Reports a condition that has held `since` then, as a violation or as a documented exception. */
+  setSituation(situation: Situation): void {
+    this.#situation = situation
+    this.#observe()
+  }
+
+  /** The cases depend on who holds each VIP, so they can begin and end while the situation stays the same. */
+  #observe(): void {
+    if (!this.#situation) return
+    const now = this.#cluster.site.clock.now()
+    this.#observedAt = now
+    for (const [address, excuses] of this.#excuses) {
+      const vip = vipStateOf(this.#cluster, this.#situation, address)
+      for (const excuse of excuses) excuse.observe(vip, now)
+    }
+  }
+
+  /**
+   * Reports a condition that has held `since` then, as a violation or as a documented exception.
+   *
+   * @param message must name the VIP, or else no exception applies
+   */
   violate(invariant: string, message: string, since: number, causedAt: number = since): void {
-    const { trace } = this.#cluster
-    const excuse = cases.find(each => this.#excuses(each, invariant, since, causedAt))
-    if (excuse) trace.except(excuse.name, `${invariant}: ${message}`)
+    const { trace, site, scenario } = this.#cluster
+    this.#observe()
+    const lastedMs = site.clock.now() - Math.max(since, this.changedAt)
+    const excuse = this.#excusesFor(message).find(each => {
+      const limitMs = each.case.limitMs?.(scenario) ?? Number.POSITIVE_INFINITY
+      return lastedMs <= limitMs && each.covers(invariant, since, causedAt)
+    })
+    if (excuse) trace.except(excuse.case.name, `${invariant}: ${message}`)
     else trace.violate(invariant, message)
   }
 
-  #excuses(each: Case, invariant: string, since: number, causedAt: number): boolean {
-    const period = this.#periods.get(each)
-    if (!period) return false
-    const lastedMs = this.#cluster.site.clock.now() - Math.max(since, this.changedAt)
-    if (lastedMs > (each.limitMs ?? Number.POSITIVE_INFINITY)) return false
-    if (!each.after?.includes(invariant))
-      return each.during?.includes(invariant) === true && period.until === Number.POSITIVE_INFINITY
-    // The nodes may still have been reacting to an earlier fault when the case began.
-    const reactionMs = this.#cluster.scenario.profile ? this.boundMs : recoveryMs
-    return since >= period.from - reactionMs && causedAt < period.until + this.boundMs
+  #excusesFor(message: string): readonly Excuse[] {
+    const address = message.split(/:? /).find(word => this.#excuses.has(word))
+    if (!address) return []
+    // A sync group moves as a unit, so a case of one VIP affects all.
+    if (this.#cluster.scenario.syncGroup) return [...this.#excuses.values()].flat()
+    return this.#excuses.get(address) ?? []
   }
 
-  /** The exceptions that would excuse some violation that begins now. */
+  /** The exceptions that would excuse some violation that begins now, for any VIP. */
   get excusing(): ReadonlySet<string> {
     const now = this.#cluster.site.clock.now()
-    return new Set(
-      [...this.#periods].flatMap(([{ name, after }, { until }]) =>
-        until + (after ? this.boundMs : 0) > now ? name : [],
-      ),
-    )
+    const excuses = [...this.#excuses.values()].flat().filter(each => each.coversAny(now))
+    return new Set(excuses.map(each => each.case.name))
   }
 
   /** Whether a condition holds that may yet become a violation, or is one. */
@@ -87,11 +103,12 @@ export class Deadlines {
     const open = new Map<string, number>()
     this.#since.set(subject, open)
     return (invariant, isViolated, limitMs = this.boundMs, key = invariant, causedAt = undefined) => {
+      const now = site.clock.now()
+      if (now !== this.#observedAt) this.#observe()
       if (!isViolated) {
         if (open.size > 0) open.delete(key)
         return
       }
-      const now = site.clock.now()
       const since = open.get(key) ?? now
       open.set(key, since)
       if (now - Math.max(since, this.changedAt) >= limitMs)
