@@ -4,13 +4,21 @@ import { generate } from '../../support/simulator/generate.ts'
 import { play } from '../../support/simulator/play.ts'
 
 // The part `load` runs 300 seeds, and pins their exceptions.
-it('25 seeds violate no invariant, replay identically, and need only the pinned exception', {
+it('11 seeds violate no invariant, replay identically, and need only the pinned exception', {
   timeout: 600_000,
 }, () => {
-  const { stdout, stderr } = simulate('1-25', '--json', '--jobs=1')
+  const { stdout, stderr } = simulate('15-25', '--json', '--jobs=1')
   expect(stdout).toBe('')
-  expect(stderr).toMatch(/^0 of 25 seeds failed/m)
+  expect(stderr).toMatch(/^0 of 11 seeds failed/m)
   expect(stderr.match(/(?<=^Exception +)\S.*/gm)).toEqual(['blockedThread: 21'])
+})
+
+// The part `simulation` runs more of both.
+it.each([
+  ['--settings', '1-6'],
+  ['--kubernetes', '1-3'],
+])('the seeds %s %s violate no invariant', (family, seeds) => {
+  expect(simulate(seeds, family, '--json', '--jobs=1')).toMatchObject({ stdout: '', status: 0 })
 })
 
 it.each([931_809, 1_151_052, 1_420_248, 1_430_275])(

@@ -37,6 +37,7 @@ export class VipChecker {
   /** The node in the client's cache. */
   #cached: ClusterNode | undefined
   #cachedAt = 0
+  #lastServer: ClusterNode | undefined
   #totalMoves = 0
   #moves: number[] = []
   /** Since when the client's entry has been wrong, also while no node was eligible. A moment with two holders does not end that. */
@@ -140,14 +141,12 @@ export class VipChecker {
       'outage',
       holders.length === 0 ? undefined : this.#unservedAt,
     )
-    // The client still sends to a node that has no fault, and that the user has not excluded.
-    const isAbandoned =
-      cached !== undefined && eligible.includes(cached) && !this.#accepts(cached) && holders.length === 0
-    lasting(
-      'abandoned',
-      isAbandoned && isPrompt && !situation.affects(cached, situation.recent),
-      abandonedMs + eligibleAfterMs,
-    )
+    // A node has served the client, has had no fault since, and is not excluded by the user.
+    const last = server ?? this.#lastServer
+    this.#lastServer = last && !situation.affects(last, situation.recent) ? last : undefined
+    const couldServe = this.#lastServer !== undefined && eligible.includes(this.#lastServer)
+    const isAbandoned = couldServe && cached === last && isLost && holders.length === 0
+    lasting('abandoned', isAbandoned && isPrompt, abandonedMs + eligibleAfterMs)
     lasting('twoOwners', isMeshed && holders.length > 1, limitMs)
     lasting(
       'unhealthyOwner',
