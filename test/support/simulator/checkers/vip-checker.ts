@@ -145,7 +145,7 @@ export class VipChecker {
     const last = server ?? this.#lastServer
     this.#lastServer = last && !situation.affects(last, situation.recent) ? last : undefined
     const couldServe = this.#lastServer !== undefined && eligible.includes(this.#lastServer)
-    const isAbandoned = couldServe && cached === last && isLost && holders.length === 0
+    const isAbandoned = couldServe && cached === last && isLost && !this.#cluster.nodes.some(holds)
     lasting('abandoned', isAbandoned && isPrompt, abandonedMs + eligibleAfterMs)
     lasting('twoOwners', isMeshed && holders.length > 1, limitMs)
     lasting(
