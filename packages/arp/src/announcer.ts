@@ -63,6 +63,10 @@ export class Layer2Announcer implements ClosableAnnouncer {
   readonly events: EventEmitter<AnnouncerEvents> = new EventEmitter<AnnouncerEvents>()
   /** Called when another host claims an address that this node announces without probes. */
   onForeignClaim: (address: string) => void = () => {}
+  /** Called when another host claims an address for which this node only probes. */
+  onDeferral: (address: string, mac: string) => void = () => {}
+  /** Called when another host claims or probes for an address after `prepareShutdown`. */
+  onTakenOver: (address: string) => void = () => {}
   readonly #protocol: Protocol
   readonly #subnets: Subnets
   readonly #segments: SharedSegments
@@ -196,6 +200,8 @@ export class Layer2Announcer implements ClosableAnnouncer {
     const isFromDeafHost = hasIgnoredReplies && holds
     if (entry && !isFromDeafHost)
       this.#machines?.handle(entry, isMac(frame, 0, responder.link.mac) ? 'claim' : 'broadcastClaim')
+    if (entry && !holds) this.onDeferral(owned.text, formatMac(frame.subarray(at, at + 6)))
+    if (this.#isShuttingDown) this.onTakenOver(owned.text)
 
     // After `prepareShutdown`, a claim comes from the next owner and is not a conflict.
     if (this.#isShuttingDown || this.#isLateReply(responder, owned, frame)) return
@@ -208,6 +214,8 @@ export class Layer2Announcer implements ClosableAnnouncer {
 
   /** Handles another host's probe for one of this node's addresses. Its MAC address starts at `at`. */
   #onProbe(entry: InterfaceAddress, frame: Uint8Array, at: number): void {
+    // An isolated successor defers for as long as this node replies.
+    if (this.#isShuttingDown) this.onTakenOver(entry.owned.text)
     // A host that only probes after its claim has released the address, but clients may still map it to that host.
     const mayMisleadClients = this.#ignoredReplies.onProbe(entry, frame, at)
     if (mayMisleadClients && this.#settings.defend && this.#responderContext.isCurrent(entry))
@@ -375,13 +383,23 @@ export class Layer2Announcer implements ClosableAnnouncer {
       if (addresses.length === maxEarlyProbes) break
     }
 
-    const context = { ...this.#probeContext(), changed: () => {} }
+    const context = { ...this.#probeContext(), changed: () => {}, claimed: this.onDeferral }
     for (const responder of this.#responders.values()) {
       const own = addresses.filter(owned => responder.ready && this.#shouldAnnounce(owned, responder))
       if (own.length > 0) this.#earlyProbes.set(responder, new EarlyProbes(context, responder, own))
     }
     if (this.#earlyProbes.size > 0)
       this.#cancelEarlyProbes = this.#context.clock.after(timeouts.burstMs, () => this.#endEarlyProbes())
+  }
+
+  /** Treats these addresses as claimed by another host, unless this node already holds them. */
+  defer(addresses: readonly string[]): void {
+    for (const probes of this.#earlyProbes.values()) probes.discard(addresses)
+    for (const owned of addresses.flatMap(address => this.#desired.get(address)?.owned ?? []))
+      for (const { entries } of this.#responders.values()) {
+        const entry = entries.get(owned)
+        if (entry && !this.#holds(entry)) this.#machines?.handle(entry, 'claim')
+      }
   }
 
   #endEarlyProbes(): void {

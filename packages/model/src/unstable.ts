@@ -14,10 +14,13 @@ export { notOurs } from './allocation/service-request.ts'
 export {
   type AcceptsInThread,
   answersLocally,
+  type GroupDeferral,
   isForThisNode,
   isStandingBy,
   roleOf,
   type StatusLookup,
+  type WatchesSegment,
+  watchesSegment,
 } from './announcer.ts'
 export { collectFromFiles, identityOf, keyOf, listOf } from './collect.ts'
 export {

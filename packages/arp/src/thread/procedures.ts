@@ -5,6 +5,7 @@ import type {
   AnnouncementStatus,
   AnnouncerCapability,
 } from '@carillon/model'
+import type { WatchesSegment } from '@carillon/model/unstable'
 import type { SerializedError, Telemetry } from '@carillon/runtime/unstable'
 import type { Layer2Options } from '../options.ts'
 
@@ -44,7 +45,7 @@ export interface SerializedStatus extends Pick<AnnouncementStatus, 'state' | 'vi
 }
 
 /** Procedures that the main thread calls on the worker. */
-export interface AnnouncerProcedures {
+export interface AnnouncerProcedures extends WatchesSegment {
   /** Starts the announcer. Resolves when the addresses sent before this call are announced or have failed. */
   open(settings: WorkerSettings): Promise<void>
   announce(change: SerializedChange): void

@@ -9,7 +9,7 @@ import type {
   ClosableAnnouncer,
   StandbyAddress,
 } from '@carillon/model'
-import type { AcceptsInThread, StatusLookup } from '@carillon/model/unstable'
+import type { AcceptsInThread, GroupDeferral, StatusLookup, WatchesSegment } from '@carillon/model/unstable'
 import type { CarillonError, Family } from '@carillon/runtime'
 import {
   type Channel,
@@ -48,7 +48,7 @@ type ForwardedAnnouncer = Required<
  * Main-thread proxy for an announcer in the network worker. Caches its status, and restarts the worker and
  * resends the state if it exits.
  */
-export class RemoteAnnouncer implements ForwardedAnnouncer, StatusLookup, AcceptsInThread {
+export class RemoteAnnouncer implements ForwardedAnnouncer, StatusLookup, AcceptsInThread, WatchesSegment {
   readonly name: 'arp' | 'ndp'
   readonly speakers = 'one' as const
   readonly families: readonly Family[]
@@ -251,6 +251,19 @@ export class RemoteAnnouncer implements ForwardedAnnouncer, StatusLookup, Accept
 
   prepareShutdown(): void {
     this.#channel?.tell('prepareShutdown')
+  }
+
+  async ping(): Promise<void> {
+    await this.#channel?.ask('ping').catch(() => {})
+  }
+
+  async untilTakenOver(addresses: readonly string[]): Promise<void> {
+    const own = addresses.filter(address => this.statusOf(address)?.state === 'announced')
+    if (own.length > 0) await this.#channel?.ask('untilTakenOver', own).catch(() => {})
+  }
+
+  setGroupDeferrals(deferrals: readonly GroupDeferral[]): void {
+    this.#channel?.tell('setGroupDeferrals', deferrals)
   }
 
   close(): Promise<void> {

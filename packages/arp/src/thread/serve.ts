@@ -1,5 +1,6 @@
 // Worker-thread side of the announcer. Loaded by `RemoteAnnouncer`.
 import type { Advertisement, AnnouncementStatus } from '@carillon/model'
+import type { GroupDeferral } from '@carillon/model/unstable'
 import {
   Channel,
   coalesce,
@@ -20,6 +21,7 @@ import type {
   SerializedAddresses,
   SerializedStatus,
 } from './procedures.ts'
+import { Takeovers } from './takeovers.ts'
 
 const noServices: readonly string[] = []
 
@@ -34,6 +36,8 @@ function* advertisementsOf({ interfaces, addresses }: SerializedAddresses): Gene
 export function serve(port: ThreadPort, host: NetworkThreadHost): void {
   const { clock, random } = host
   const failover = new FastFailover()
+  const takeovers = new Takeovers()
+  let deferrals: ReadonlyMap<string, GroupDeferral> = new Map()
   let announcer: Layer2Announcer | undefined
   /** Undefined if another program makes this host accept the VIPs. */
   let acceptance: AcceptanceRequests | undefined
@@ -101,6 +105,12 @@ export function serve(port: ThreadPort, host: NetworkThreadHost): void {
       )
       announcer = opened
       opened.onForeignClaim = onForeignClaim
+      opened.onTakenOver = address => takeovers.record(address)
+      opened.onDeferral = (address, mac) => {
+        const deferral = deferrals.get(address)
+        // A foreign device that uses one member is no reason to withhold the others.
+        if (deferral?.mac === mac) host.groupDeferrals.emit(node, deferral.others)
+      }
       isIsolated = () => host.standings.get(node)?.() === 'isolated'
       updateProbing()
       opened.events.on('announcement:changed', statusChanged)
@@ -109,10 +119,12 @@ export function serve(port: ThreadPort, host: NetworkThreadHost): void {
       opened.events.on('ability:changed', () => mainThread.tell('abilityChanged', opened.ability()))
       await opened.start()
       await queue.open()
-      const { livingMembers, silentPeers } = host
+      const { livingMembers, silentPeers, groupDeferrals } = host
       const unwatchAlive = livingMembers.watch(node, onMembersChanged)
       silentPeers.on(node, onPeerSilent)
+      groupDeferrals.on(node, opened.defer, opened)
       unwatchMembers = () => {
+        groupDeferrals.off(node, opened.defer, opened)
         unwatchAlive()
         silentPeers.off(node, onPeerSilent)
       }
@@ -140,6 +152,11 @@ export function serve(port: ThreadPort, host: NetworkThreadHost): void {
     prepareShutdown: () => {
       unwatchMembers()
       announcer?.prepareShutdown()
+    },
+    async ping() {},
+    untilTakenOver: addresses => takeovers.until(addresses),
+    setGroupDeferrals: all => {
+      deferrals = new Map(all.map(deferral => [deferral.address, deferral]))
     },
     prepare: async () => announcer?.prepare(),
     // Pending withdrawals come first, so that those addresses are not announced.

@@ -1,3 +1,4 @@
+import { formatMac } from '@carillon/runtime'
 import { InterfaceResponder, type InterfaceResponderContext } from '../interface-responder.ts'
 import type { OwnedAddress } from '../owned.ts'
 import { LinkMonitor, type LinkMonitorContext, type Reception } from './link-monitor.ts'
@@ -11,7 +12,10 @@ export interface ProbeProgress {
 }
 
 type EarlyProbesContext = InterfaceResponderContext &
-  LinkMonitorContext & { readonly roundTripMs: () => number }
+  LinkMonitorContext & {
+    readonly roundTripMs: () => number
+    readonly claimed: (address: string, mac: string) => void
+  }
 
 /**
  * Probes on one interface for the VIPs of a pair's other node, while gossip still waits for that node. If gossip then declares it
@@ -50,7 +54,10 @@ export class EarlyProbes {
       {
         ...context,
         maySend: () => false,
-        foreignClaim: (_, { text }) => this.#unanswered.delete(text),
+        foreignClaim: (_, { text }, frame, at) => {
+          this.#unanswered.delete(text)
+          context.claimed(text, formatMac(frame.subarray(at, at + 6)))
+        },
         probed: ({ owned }) => this.#unanswered.delete(owned.text),
         changed: () => this.#prober.ready && this.#sent === 0 && !this.#isLinkTaken && this.#probe(),
       },
@@ -85,6 +92,11 @@ export class EarlyProbes {
     this.#isLinkTaken = true
     this.#receptionAtEnd = this.#link.reception
     return this.#link
+  }
+
+  /** Makes these VIPs need a whole series. */
+  discard(addresses: readonly string[]): void {
+    for (const address of addresses) this.#unanswered.delete(address)
   }
 
   /** Undefined if the VIP needs a whole series. */

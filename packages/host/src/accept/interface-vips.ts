@@ -1,11 +1,13 @@
 import type { Speaker } from '@carillon/core'
+import { watchesSegment } from '@carillon/model/unstable'
 import type { Clock } from '@carillon/runtime'
 import { type InterfaceVip, interfaceVipSeconds, setInterfaceVip } from '@carillon/sockets/unstable'
 import type { KernelRefusal, ReportRefusals } from '../refusals/kernel-refusal.ts'
+import { type DeferringSpeaker, GroupDeferrals } from './group-deferrals.ts'
 
 interface InterfaceVipsOptions {
   readonly clock: Clock
-  readonly speaker: Pick<Speaker, 'events' | 'links' | 'announcers' | 'announcementFinder'>
+  readonly speaker: DeferringSpeaker & Pick<Speaker, 'events' | 'links' | 'announcementFinder'>
   readonly gossipPort: number
   readonly report: ReportRefusals
   /** @default the kernel of this host */
@@ -26,6 +28,7 @@ const keyOf = (vip: Wanted): string => `${vip.address}%${vip.interface}`
  */
 export class InterfaceVips implements AsyncDisposable {
   readonly #options: InterfaceVipsOptions
+  readonly #deferrals: GroupDeferrals
   #vips: readonly Wanted[] = []
   #added: ReadonlyMap<string, InterfaceVip> = new Map()
   #passes: Promise<void> = Promise.resolve()
@@ -35,6 +38,7 @@ export class InterfaceVips implements AsyncDisposable {
 
   constructor(options: InterfaceVipsOptions) {
     this.#options = options
+    this.#deferrals = new GroupDeferrals(options.clock, options.speaker)
     const changed = (): void => {
       if (this.#vips.length > 0) this.#queuePass()
     }
@@ -44,6 +48,7 @@ export class InterfaceVips implements AsyncDisposable {
 
   set(vips: readonly Wanted[]): void {
     this.#vips = vips
+    this.#deferrals.set(vips)
     this.#queuePass()
   }
 
@@ -82,8 +87,14 @@ export class InterfaceVips implements AsyncDisposable {
         refusals.push({ feature: 'onInterface', cause: message, addresses: [vip.address] }),
       )
     report(refusals)
-    if (wanted.size > 0) this.#cancelRenewal = clock.after(lifetimeMs / 3, () => this.#queuePass())
+    if (wanted.size > 0) this.#cancelRenewal = clock.after(lifetimeMs / 3, () => void this.#renew())
     else this.#cancelRepeat?.()
+  }
+
+  /** Without the network thread, the VIPs leave lo. They must then expire here too, or a standby would defer for ever. */
+  async #renew(): Promise<void> {
+    await this.#options.speaker.announcers.find(watchesSegment)?.ping()
+    this.#queuePass()
   }
 
   /** If the previous owner's process was killed, its kernel answers until the address expires, and so wins some clients back. */

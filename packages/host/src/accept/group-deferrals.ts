@@ -1,0 +1,95 @@
+import type { Speaker } from '@carillon/core'
+import type { Plan } from '@carillon/model'
+import { type GroupDeferral, watchesSegment } from '@carillon/model/unstable'
+import { type Clock, familyOf } from '@carillon/runtime'
+import type { InterfaceVip } from '@carillon/sockets/unstable'
+
+export type DeferringSpeaker = Pick<Speaker, 'node' | 'plan' | 'announcers' | 'withholds'>
+type Vip = Pick<InterfaceVip, 'address' | 'interface'>
+
+const intervalMs = 500
+const replyMs = 100
+/** A probe without a clear result is repeated after a back-off of up to this. */
+const maxRetryMs = 30_000
+
+interface Owner {
+  readonly node: string
+  mac?: string | undefined
+  probes: number
+  probeAt: number
+}
+
+/** The other VIPs of the sync group of a VIP. */
+function othersInGroup(plan: Plan, address: string): readonly string[] {
+  const [key = ''] = plan.addresses.get(address)?.services ?? []
+  const group = plan.services.get(key)?.syncGroup
+  if (group === undefined) return []
+  const members = [...plan.services.values()].filter(({ syncGroup }) => syncGroup === group)
+  return members.flatMap(({ addresses }) => addresses).filter(member => member !== address)
+}
+
+/**
+ * Keeps a standby from splitting a sync group. If the owner's speaker hangs, its kernel still answers for the
+ * members with `onInterface`, and an isolated standby defers to it. So the standby learns the owner's MAC
+ * address in advance, by which ARP and NDP tell that kernel from a foreign device, and defer for all members.
+ */
+export class GroupDeferrals {
+  readonly #clock: Clock
+  readonly #speaker: DeferringSpeaker
+  readonly #owners = new Map<string, Owner>()
+  #vips: readonly Vip[] = []
+  #groups: { readonly plan: Plan; readonly others: Map<string, readonly string[]> } | undefined
+  #cancel: (() => void) | undefined
+
+  constructor(clock: Clock, speaker: DeferringSpeaker) {
+    this.#clock = clock
+    this.#speaker = speaker
+  }
+
+  /** @param vips those with `onInterface`. An empty list stops the timer. */
+  set(vips: readonly Vip[]): void {
+    if (vips.length + this.#vips.length === 0) return
+    this.#vips = vips
+    this.#update()
+  }
+
+  /** Repeats, which also informs a network thread that has restarted. */
+  #update(): void {
+    const { plan, announcers } = this.#speaker
+    const deferrals = plan ? this.#vips.flatMap(vip => this.#deferralOf(vip, plan) ?? []) : []
+    for (const announcer of announcers.filter(watchesSegment)) announcer.setGroupDeferrals(deferrals)
+    this.#cancel?.()
+    if (this.#vips.length > 0) this.#cancel = this.#clock.after(intervalMs, () => this.#update())
+  }
+
+  #deferralOf(vip: Vip, plan: Plan): GroupDeferral | undefined {
+    const { address } = vip
+    if (this.#groups?.plan !== plan) this.#groups = { plan, others: new Map() }
+    const others = this.#groups.others.get(address) ?? othersInGroup(plan, address)
+    this.#groups.others.set(address, others)
+    if (others.length === 0) return undefined
+
+    // While this node is elected, the entry stays that of the previous owner.
+    const node = plan.addresses.get(address)?.node
+    if (node !== undefined && node !== this.#speaker.node) void this.#learn(vip, node)
+    else if (!this.#speaker.withholds(address)) this.#owners.delete(address)
+    const mac = this.#owners.get(address)?.mac
+    return mac === undefined ? undefined : { address, mac, others }
+  }
+
+  async #learn({ address, interface: name }: Vip, node: string): Promise<void> {
+    const known = this.#owners.get(address)
+    const owner = known?.node === node ? known : { node, probes: 0, probeAt: this.#clock.now() + intervalMs }
+    this.#owners.set(address, owner)
+    if (owner.mac !== undefined || this.#clock.now() < owner.probeAt) return
+
+    owner.probeAt = this.#clock.now() + Math.min(maxRetryMs, intervalMs * 2 ** owner.probes)
+    owner.probes++
+    const prober = this.#speaker.announcers.find(
+      each => each.resolve && each.families.includes(familyOf(address)),
+    )
+    const answers = await prober?.resolve?.({ address, interfaces: [name], waitMs: replyMs })
+    // With several replies, one is from a foreign device, or from an earlier owner.
+    if (answers?.length === 1) owner.mac = answers[0]?.mac
+  }
+}
