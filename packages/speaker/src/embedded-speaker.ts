@@ -1,4 +1,5 @@
 import type { SpeakerStatus } from '@carillon/core'
+import { handoversBySpeaker } from '@carillon/core/unstable'
 import { canonicalAddress, type Logger } from '@carillon/runtime'
 import { ListInput } from './addresses/list-input.ts'
 import type { ListWarnings } from './addresses/list-warnings.ts'
@@ -64,6 +65,11 @@ export class EmbeddedSpeaker extends SpeakerEmitter implements VipSpeaker {
       log,
     })
     speaker.events.on('plan:changed', () => this.#checkDrains())
+    const handovers = handoversBySpeaker.get(speaker)
+    handovers?.events.on('updated', ended => {
+      // A plan follows the end of a slow handover, and starts the releases.
+      if (ended.length > 0 && !handovers.areSlow) queueMicrotask(() => this.#checkDrains())
+    })
     this.#started = node.start()
     this.ready = this.#started.then(
       () => void cluster?.failed.catch(error => log.error({ err: error }, 'this node announces nothing')),
@@ -205,8 +211,8 @@ export class EmbeddedSpeaker extends SpeakerEmitter implements VipSpeaker {
 
   #checkDrains(): void {
     const { speaker } = this.#parts.node
-    if (this.#drains.length > 0 && this.held.length + speaker.announcements('bgp').length === 0)
-      this.#resolveDrains()
+    if (this.#drains.length === 0 || !handoversBySpeaker.get(speaker)?.isIdle) return
+    if (this.held.length + speaker.announcements('bgp').length === 0) this.#resolveDrains()
   }
 
   #resolveDrains(): void {

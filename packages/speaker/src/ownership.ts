@@ -45,9 +45,14 @@ export class Ownership {
   readonly #emit: Emit
   /** The keys of each address that this node announces. */
   readonly #held = new Map<string, readonly string[]>()
+  readonly #isHandedOver: (address: string) => boolean
+  /** The part of `#held` whose release waits for the end of a handover. */
+  readonly #leaving = new Set<string>()
   #plan: Plan | undefined
 
-  constructor(emit: Emit) {
+  /** @param isHandedOver whether clients may still reach this node, so that its server must keep running */
+  constructor(emit: Emit, isHandedOver: (address: string) => boolean = () => false) {
+    this.#isHandedOver = isHandedOver
     this.#emit = emit
   }
 
@@ -75,6 +80,17 @@ export class Ownership {
 
   /** @param changes the keys for which this node now announces each address, which may be none */
   updateHeld(changes: ReadonlyMap<string, readonly string[]>): void {
+    for (const address of changes.keys()) if (this.#isHandedOver(address)) this.#leaving.add(address)
+    this.#apply([...changes].filter(([address]) => !this.#leaving.has(address)))
+  }
+
+  endHandovers(addresses: readonly string[]): void {
+    const ended = addresses.filter(address => this.#leaving.has(address))
+    for (const address of ended) this.#leaving.delete(address)
+    this.#apply(ended.map(address => [address, none]))
+  }
+
+  #apply(changes: readonly (readonly [address: string, keys: readonly string[]])[]): void {
     // Releases come first, so that a key that moves to another address is never held twice.
     for (const [address, keys] of changes)
       for (const key of this.#held.get(address) ?? none)
@@ -89,12 +105,13 @@ export class Ownership {
   }
 
   releaseAll(): void {
-    this.updateHeld(new Map(Array.from(this.#held.keys(), address => [address, none])))
+    this.#apply(Array.from(this.#held.keys(), address => [address, none]))
   }
 
   /** Emits `acquired` again for these held addresses, or for all. */
   repeat(addresses: ReadonlySet<string> | undefined): void {
     for (const event of this.held)
-      if (addresses?.has(event.address) !== false) this.#emit('acquired', { ...event, again: true })
+      if (addresses?.has(event.address) !== false && !this.#leaving.has(event.address))
+        this.#emit('acquired', { ...event, again: true })
   }
 }

@@ -74,7 +74,7 @@ export interface VipSpeaker<Data = unknown> extends AsyncDisposable, NodeEventEm
   status(): SpeakerStatus
   /** The VIPs that would go down with `drain`. Empty if another node can serve each VIP of this node. */
   previewDrain(): readonly DrainOutage[]
-  /** Makes this node ineligible, even for addresses that no other node can take. Resolves once it announces nothing, or is undrained. */
+  /** Makes this node ineligible, even for addresses that no other node can take. Resolves once it has handed everything over, or is undrained. */
   drain(): Promise<void>
   /** Makes a drained node eligible again. */
   undrain(): void

@@ -10,9 +10,7 @@ it('of 200 seeds with all settings, only those with a known failure fail', { tim
   expect(stderr).toContain('of 200 seeds')
   expect(failures.map(({ scenario, violations }) => `${scenario.seed} ${violations[0].invariant}`)).toEqual([
     '65 unowned',
-    '88 abandoned',
     '117 interruptedRoute',
-    '147 abandoned',
     '159 announcedFirst',
     '168 interruptedRoute',
     '178 deadNextHop',

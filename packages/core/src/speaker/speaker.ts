@@ -15,6 +15,7 @@ import { EventEmitter } from 'eventemitter3'
 import { type Announcement, announcementFinder, announcementsOf } from './announcers/announcement.ts'
 import { AnnouncerSet } from './announcers/announcer-set.ts'
 import { ExternalClaimOrder, runIdOf } from './announcers/external-claim-order.ts'
+import { handoversBySpeaker } from './announcers/handovers.ts'
 import { Overlaps } from './announcers/overlaps.ts'
 import { StandbyNotifier } from './announcers/standby-notifier.ts'
 import { Reconciler } from './election/reconciler.ts'
@@ -116,12 +117,15 @@ export class Speaker implements AsyncDisposable {
         this.#reports.outcomes.invalidate(addresses)
         events.emit('announcements:changed', addresses)
       },
+      reports: () => this.#reports.outcomes,
       replan,
       schedule: () => {
         if (!this.#closed) this.#plans.within(0)
       },
     })
-    const { runners } = announcers
+    const { runners, handovers } = announcers
+    handoversBySpeaker.set(this, handovers)
+    events.on('outcomes:changed', handovers.onReports)
     const inputs = new NodeInputs(options, {
       announcers,
       plan,

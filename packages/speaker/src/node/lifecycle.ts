@@ -48,7 +48,7 @@ export function lifecycleOf(
 
   /** Resolves to whether routers keep the routes for a restart. */
   function drain({ restart = false }: CloseOptions = {}): Promise<boolean> {
-    drained ??= drainRoutes(speaker, isHostStopping, restart)
+    drained ??= drainRoutes(speaker, isHostStopping, restart, clock)
     return drained
   }
 

@@ -1,4 +1,4 @@
-import type { LocalOutcome, Messages } from '@carillon/core/unstable'
+import { handoversBySpeaker, type LocalOutcome, type Messages } from '@carillon/core/unstable'
 import type { Clock } from '@carillon/runtime'
 import { changedKeys, coalesce, cooldownFactor, Debounce } from '@carillon/runtime/unstable'
 import type { AddressHealth } from '../address-health.ts'
@@ -50,11 +50,13 @@ export class Observer {
     this.#parts = parts
     this.#adopt = adopt
     this.#updates = new Debounce(clock, () => this.#update())
+    const handovers = handoversBySpeaker.get(speaker)
+    const isHandedOver = (address: string): boolean => handovers?.areSlow === true && handovers.has(address)
     this.#ownership = new Ownership((name, event) => {
       // The listeners may write the owner into an external system. That claim ends at once, as far as this node can know.
       if (name === 'acquired') speaker.claims.begin(event.address)()
       emit(name, event)
-    })
+    }, isHandedOver)
     this.#failures =
       failOverAfterMs === undefined
         ? undefined
@@ -82,6 +84,7 @@ export class Observer {
       this.#states.invalidate(addresses)
       this.invalidate()
     })
+    handovers?.events.on('updated', ended => this.#ownership.endHandovers(ended))
     speaker.events.on('faults:changed', this.invalidate)
     speaker.events.on('addresses:contested', addresses => this.#ownership.repeat(addresses))
   }

@@ -65,8 +65,11 @@ export class RouteRank {
 
   #observe(): Rank {
     const { phase, isRestarting, drained, unhealthy } = this.#node
+    const { noDelivery, gracefulRestart } = this.#cluster.scenario
+    // Without a delivery, every stop keeps the routes for a graceful restart.
+    const keepsRoutes = isRestarting || (noDelivery && gracefulRestart)
     // A speaker that has stopped stays drained until its next start.
-    if (phase !== 'down') this.#isStopped = phase === 'closing' && !isRestarting
+    if (phase !== 'down') this.#isStopped = phase === 'closing' && !keepsRoutes
     if (unhealthy > 0 && !this.#wasUnhealthy) this.#failures++
     this.#wasUnhealthy = unhealthy > 0
 

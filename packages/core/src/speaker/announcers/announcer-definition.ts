@@ -1,4 +1,10 @@
-import type { Advertisement, AnnouncerRole, BuiltInFactory, StandaloneAnnouncer } from '@carillon/model'
+import type {
+  Advertisement,
+  Announcer,
+  AnnouncerRole,
+  BuiltInFactory,
+  StandaloneAnnouncer,
+} from '@carillon/model'
 import { nearest } from '@carillon/model/unstable'
 import { CarillonError, type Family } from '@carillon/runtime'
 
@@ -53,7 +59,8 @@ export interface AnnouncerDefinition<Data = unknown> extends Partial<AnnouncerRo
    */
   readonly families?: readonly Family[]
   /**
-   * Timeout of each call, in milliseconds. Closing also waits at most this long for all releases together.
+   * Timeout of each call, in milliseconds. A handover waits at most this long for the next owner, and closing
+   * for all releases together.
    * @default 10000
    */
   readonly timeoutMs?: number
@@ -69,6 +76,20 @@ export interface AnnouncerDefinition<Data = unknown> extends Partial<AnnouncerRo
    */
   readonly refreshMs?: number | false
 }
+
+export const defaultCallTimeoutMs = 10_000
+
+/** How `Handovers` controls an announcer from `defineAnnouncer`. */
+export interface PostponesRelease {
+  readonly timeoutMs: number
+  /** While this is true for an address that is no longer desired, it is neither claimed nor released. */
+  isReleasePostponed: (address: string) => boolean
+  /** Starts the releases that are no longer postponed. */
+  releaseDue(): void
+}
+
+export const postponesRelease = (announcer: Announcer): announcer is Announcer & PostponesRelease =>
+  'releaseDue' in announcer
 
 const isDuration = (value: unknown): boolean => typeof value === 'number' && value > 0 && value < 2 ** 31
 const isFunction = (value: unknown): boolean => typeof value === 'function'

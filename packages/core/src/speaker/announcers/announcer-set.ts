@@ -25,6 +25,7 @@ import type { SpeakerEvent } from '../speaker-event.ts'
 import { AcceptanceGate } from './acceptance-gate.ts'
 import { addressesBehind, withoutHostPrefix } from './announcement.ts'
 import { AnnouncerRunner } from './announcer-runner.ts'
+import { Handovers, type PeerReports } from './handovers.ts'
 import { HeldVips } from './held-vips.ts'
 import { LastResortGate } from './last-resort-gate.ts'
 import { Layer2Acceptance, runsInThread } from './layer2-acceptance.ts'
@@ -38,6 +39,7 @@ interface AnnouncerSetContext {
   readonly report: (event: Omit<SpeakerEvent, 'at'>) => void
   /** Called with the VIPs whose desired advertisements or states have changed. */
   readonly changed: (addresses: readonly string[]) => void
+  readonly reports: () => PeerReports
   /** Applies a new plan now. */
   readonly replan: () => void
   /** Schedules a new plan. */
@@ -89,6 +91,7 @@ function createAll(factories: readonly AnnouncerFactory[], context: AnnouncerCon
 export class AnnouncerSet implements AsyncDisposable {
   readonly runners: readonly AnnouncerRunner[]
   readonly vips: HeldVips
+  readonly handovers: Handovers
   /** Undefined if this host accepts every VIP, or another program sees to that. */
   readonly acceptance: Layer2Acceptance | undefined
   readonly #delivering: readonly AnnouncerRunner[]
@@ -138,6 +141,16 @@ export class AnnouncerSet implements AsyncDisposable {
     const layer2 = this.runners.filter(
       runner => answersLocally(runner.announcer) && !delivering.includes(runner),
     )
+    const custom = layer2
+      .filter(runner => !this.vips.probers.includes(runner))
+      .map(({ announcer }) => announcer)
+    this.handovers = new Handovers({
+      node,
+      clock,
+      custom,
+      reports: context.reports,
+      changed: context.schedule,
+    })
     this.acceptance =
       delivery?.acceptsOnStandby === false
         ? new Layer2Acceptance(delivery, layer2, context.schedule)
@@ -200,6 +213,7 @@ export class AnnouncerSet implements AsyncDisposable {
     const affected = new Set(
       this.vips.update(plan.advertisementsFor(this.#options.node, 'one'), { isPaused, probesFirst, barred }),
     )
+    this.handovers.update(plan, this.vips.held)
     let isChanged = affected.size > 0
     // Order matters: enable conflict detection before adding addresses, and disable it only after withdrawing
     // the addresses that peers own.
@@ -233,6 +247,7 @@ export class AnnouncerSet implements AsyncDisposable {
         for (const address of addressesBehind(advertisement, plan)) affected.add(address)
     }
     if (!probesFirst) for (const runner of this.runners) runner.setProbesFirst(false)
+    this.handovers.releaseDue()
     // The configuration may have added or removed peers.
     this.#retention?.update()
     if (isChanged) changed([...affected])
@@ -254,7 +269,7 @@ export class AnnouncerSet implements AsyncDisposable {
   #plannedFor(runner: AnnouncerRunner, plan: Plan, barred: ReadonlySet<string>): readonly Advertisement[] {
     const { vips } = this
     if (answersLocally(runner.announcer) && !vips.probers.includes(runner))
-      return this.#delivering.includes(runner) ? vips.accepted : vips.held
+      return this.#delivering.includes(runner) ? this.handovers.withPending(vips.accepted) : vips.held
     const planned = plan.advertisementsFor(this.#options.node, roleOf(runner.announcer))
     return barred.size > 0 ? planned.filter(({ address }) => !barred.has(address)) : planned
   }
@@ -303,6 +318,7 @@ export class AnnouncerSet implements AsyncDisposable {
   /** Withdraws everything, except what peers keep for a graceful restart. */
   async [Symbol.asyncDispose](): Promise<void> {
     const { delivery } = this.#options
+    this.handovers[Symbol.dispose]()
     this.#drain[Symbol.dispose]()
     this.#retention?.[Symbol.dispose]()
     const hasUnreachedRouter = this.#routers.some(runner => runner.sessions().some(hasStaleRoutes))

@@ -11,7 +11,13 @@ import { roleOf } from '@carillon/model/unstable'
 import { CarillonError, canonicalAddress, type Family } from '@carillon/runtime'
 import { backOffMs, copyPlain, redactUrlsIn, retryBackOff, toAdvertisement } from '@carillon/runtime/unstable'
 import { EventEmitter } from 'eventemitter3'
-import { type AnnouncerDefinition, checkDefinition, type DefinedFactory } from './announcer-definition.ts'
+import {
+  type AnnouncerDefinition,
+  checkDefinition,
+  type DefinedFactory,
+  defaultCallTimeoutMs,
+  type PostponesRelease,
+} from './announcer-definition.ts'
 
 const firstRefreshMs = 2000
 const refreshFactor = 4
@@ -41,24 +47,26 @@ interface Entry {
 /**
  * Reconciles each address with calls to `claim` and `release`.
  *
- * A valid entry is either queued, in a call, waiting for its timer, or idle, so its calls never overlap. The
+ * A valid entry is either queued, in a call, waiting for its timer or a handover, or idle, so its calls never overlap. The
  * kind of call is chosen when the call starts: `claim` if the address is desired, and otherwise `release`. An
  * entry is deleted once it is released.
  */
-class DefinedAnnouncer implements StandaloneAnnouncer {
+class DefinedAnnouncer implements StandaloneAnnouncer, PostponesRelease {
   readonly name: string
   readonly speakers: AnnouncerRole['speakers']
   readonly advertises: 'layer2' | 'bgp'
   readonly families: readonly Family[]
   readonly events: EventEmitter<AnnouncerEvents> = new EventEmitter()
+  readonly timeoutMs: number
+  isReleasePostponed = (_address: string): boolean => false
   readonly #definition: AnnouncerDefinition
   readonly #context: AnnouncerContext
-  readonly #timeoutMs: number
   readonly #entries = new Map<string, Entry>()
   #desired: ReadonlySet<Entry> = new Set()
   /** Addresses that this node has just acquired. They precede `#queue`, because clients wait for them. */
   readonly #urgent = new Set<Entry>()
   readonly #queue = new Set<Entry>()
+  readonly #postponed = new Set<Entry>()
   /** The calls that count towards `concurrency`, each with the function that cancels its timeout. */
   readonly #active = new Map<AbortController, () => void>()
   #started = false
@@ -67,12 +75,12 @@ class DefinedAnnouncer implements StandaloneAnnouncer {
   #finishClosing: (() => void) | undefined
 
   constructor(definition: AnnouncerDefinition, context: AnnouncerContext) {
-    const { name, speakers = 'one', families = [4, 6], timeoutMs = 10_000 } = definition
+    const { name, speakers = 'one', families = [4, 6], timeoutMs = defaultCallTimeoutMs } = definition
     this.name = name
     this.speakers = speakers
     this.advertises = roleOf({ ...definition, speakers }).advertises
     this.families = families
-    this.#timeoutMs = timeoutMs
+    this.timeoutMs = timeoutMs
     this.#definition = definition
     this.#context = context
   }
@@ -103,6 +111,11 @@ class DefinedAnnouncer implements StandaloneAnnouncer {
       entry.call?.abort()
     }
     for (const { status } of added) this.#emit(status)
+    this.#dispatch()
+  }
+
+  releaseDue(): void {
+    for (const entry of [...this.#postponed]) this.#restart(entry)
     this.#dispatch()
   }
 
@@ -144,7 +157,7 @@ class DefinedAnnouncer implements StandaloneAnnouncer {
         }
         resolve()
       }
-      const cancelDeadline = clock.after(this.#timeoutMs, finish)
+      const cancelDeadline = clock.after(this.timeoutMs, finish)
       this.#finishClosing = finish
     })
     this.prepareShutdown()
@@ -183,6 +196,7 @@ class DefinedAnnouncer implements StandaloneAnnouncer {
     entry.cancelTimer?.()
     this.#urgent.delete(entry)
     this.#queue.delete(entry)
+    this.#postponed.delete(entry)
   }
 
   /** Resets the back-off of an entry, and queues its next call if one is needed. */
@@ -195,8 +209,9 @@ class DefinedAnnouncer implements StandaloneAnnouncer {
     if (this.#desired.has(entry)) {
       const queue = entry.status.state === 'pending' ? this.#urgent : this.#queue
       if (entry.isValid && !this.#isShuttingDown) queue.add(entry)
-    } else if (entry.claimed && this.#definition.release) this.#queue.add(entry)
-    else this.#entries.delete(entry.status.address)
+    } else if (!entry.claimed || !this.#definition.release) this.#entries.delete(entry.status.address)
+    else if (this.isReleasePostponed(entry.status.address)) this.#postponed.add(entry)
+    else this.#queue.add(entry)
   }
 
   #queueAfter(ms: number, entry: Entry): void {
@@ -229,8 +244,8 @@ class DefinedAnnouncer implements StandaloneAnnouncer {
     const call = new AbortController()
     const { signal } = call
     entry.call = call
-    const cancelTimeout = clock.after(this.#timeoutMs, () => {
-      const error = new DOMException(`timed out after ${this.#timeoutMs} ms`, 'TimeoutError')
+    const cancelTimeout = clock.after(this.timeoutMs, () => {
+      const error = new DOMException(`timed out after ${this.timeoutMs} ms`, 'TimeoutError')
       call.abort(error)
       // A call that ignores its signal blocks only its own address.
       this.#active.delete(call)
@@ -323,6 +338,7 @@ function failed(address: string, error: CarillonError): AnnouncementStatus {
  *
  * - `claim` is called when this node acquires an address, when its Services, options or data change, after a
  *   partition or a pause, and when a peer joins. `release` is called when this node loses the address or closes.
+ *   In a handover, that waits until the next owner's `claim` has succeeded or failed, for at most `timeoutMs`.
  * - Failed calls are retried with exponential back-off of up to 30 seconds. On one node, calls for one address
  *   never overlap.
  * - Calls of different nodes are not ordered, so the owner repeats its claim after 2, 8 and 32 seconds, and

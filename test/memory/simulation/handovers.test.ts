@@ -1,0 +1,158 @@
+import { type CreateSpeakerOptions, defineAnnouncer, type VirtualAddress } from '@carillon/speaker'
+import { describe, expect, it } from 'vitest'
+import { Cluster } from '../../support/simulator/cluster.ts'
+import { play } from '../../support/simulator/play.ts'
+import { embedded } from '../../support/simulator/site/programs.ts'
+import { Site } from '../../support/simulator/site/site.ts'
+
+const vip = '10.9.1.1'
+
+async function siteWith(
+  names: string[],
+  options: CreateSpeakerOptions = {},
+  entry = (_: string): Partial<VirtualAddress> => ({}),
+) {
+  const site = new Site(1, async environment => {
+    const instance = await embedded(environment, options)
+    instance.speaker.setAddresses([{ address: vip, preferredNodes: names, ...entry(environment.name) }])
+    return instance
+  })
+  await site.form(names, 8000)
+  /** Runs until a call has resolved, and returns its duration. */
+  const time = (call: Promise<void>) => {
+    let isDone = false
+    void call.then(() => (isDone = true))
+    return site.until('the call resolves', 30_000, () => isDone)
+  }
+  return { site, time, accepts: (name: string) => site.node(name).machine.accepts(vip) }
+}
+
+describe('with a custom announcer', () => {
+  /** The claims of b end only when the test settles them. */
+  async function withProvider(names = ['a', 'b'], entry?: (name: string) => Partial<VirtualAddress>) {
+    const calls: string[] = []
+    const claim = { succeed() {}, fail() {} }
+    const provider = defineAnnouncer({
+      name: 'provider',
+      refreshMs: 2000,
+      claim(_, { node, signal }) {
+        if (node === 'a') return calls.push('claim')
+        return new Promise<void>((succeed, fail) => {
+          Object.assign(claim, { succeed, fail })
+          signal.addEventListener('abort', fail)
+        })
+      },
+      release: (_, { node }) => node === 'a' && calls.push('release'),
+    })
+    const formed = await siteWith(names, { announcers: [provider] }, entry)
+    calls.length = 0
+    return { ...formed, calls, claim, owner: formed.site.on('a').speaker }
+  }
+
+  it.each(['drain', 'close'] as const)(
+    '%s serves, and calls nothing, until the successor has claimed',
+    async step => {
+      const { site, time, accepts, calls, claim, owner } = await withProvider()
+      const done = owner[step]().then(() => void calls.push('resolved'))
+      await site.run(7000)
+      expect([accepts('a'), site.on('a').holds(vip), calls]).toEqual([true, true, []])
+      claim.succeed()
+      expect(await time(done)).toBeLessThan(1000)
+      await site.run(400)
+      expect([accepts('a'), site.on('a').holds(vip), calls]).toEqual([false, false, ['release', 'resolved']])
+    },
+  )
+
+  it("releases at once when the successor's claim fails, and keeps accepting", async () => {
+    const { site, accepts, calls, claim, owner } = await withProvider()
+    void owner.drain()
+    await site.run(4000)
+    claim.fail()
+    await site.run(100)
+    expect([accepts('a'), calls]).toEqual([true, ['release']])
+  })
+
+  it('ends with the timeout', async () => {
+    const { time, calls, owner } = await withProvider()
+    expect([Math.floor((await time(owner.close())) / 1000), calls]).toEqual([10, ['release']])
+  })
+
+  it('stops promptly when the successor crashes', async () => {
+    const { site, time, owner } = await withProvider()
+    const closed = owner.close()
+    await site.run(1000)
+    site.crash('b')
+    expect(await time(closed)).toBeLessThan(1000)
+  })
+
+  it('stops the last node promptly', async () => {
+    const { time, owner } = await withProvider(['a'])
+    expect(await time(owner.close())).toBeLessThan(400)
+  })
+
+  it('does not release a VIP that returns during its handover', async () => {
+    const { site, calls, owner } = await withProvider()
+    void owner.drain()
+    await site.run(1000)
+    owner.undrain()
+    await site.run(1000)
+    expect([site.on('a').holds(vip), calls]).toEqual([true, ['claim']])
+  })
+
+  it('releases at once when a strict check fails', async () => {
+    let failing = ''
+    const { site, calls } = await withProvider(['a', 'b'], name => ({
+      healthCheck: () => name !== failing,
+      strictHealthCheck: true,
+    }))
+    failing = 'a'
+    await site.run(2100)
+    expect(calls.at(-1)).toBe('release')
+  })
+})
+
+describe('with ARP', () => {
+  it.each([
+    [0, 450],
+    [600, 950],
+    [5000, 1350],
+  ])('a stop beside a successor that is paused for %i ms serves for %i ms', async (pauseMs, stopMs) => {
+    const { site, accepts } = await siteWith(['a', 'b'])
+    site.clock.after(pauseMs, site.node('b').process?.pause() ?? expect.unreachable())
+    void site.on('a').speaker.close()
+    const servedMs = await site.until('the VIP has left', 5000, () => !accepts('a'))
+    expect(Math.abs(servedMs - stopMs)).toBeLessThanOrEqual(100)
+  })
+})
+
+describe('a sync group with onInterface on one member', () => {
+  const pair = {
+    seed: 1,
+    nodes: 2,
+    syncGroup: true,
+    onInterface: 1,
+    preferredNode: 1,
+    gateway: true,
+    faults: [],
+  }
+
+  it.each([
+    ['pause', ['10.8.1.1', 'fd09::1:1']],
+    ['kill', ['fd08::1:1', '10.9.1.1']],
+  ] as const)('moves as a whole after %s: %s', async (kind, vips) => {
+    const { timeline } = await play({ ...pair, vips, faults: [{ kind, node: 1, at: 0, ms: 12_000 }] })
+    const [first = 0, second = 0] = vips.map(address =>
+      Number.parseFloat(timeline.find(line => line.endsWith(`${address} is at n2`)) ?? ''),
+    )
+    expect(Math.abs(first - second)).toBeLessThan(0.5)
+  })
+
+  it('does not wait for a member that a foreign device uses', async () => {
+    const cluster = new Cluster({ ...pair, vips: ['10.9.1.2', vip] }, false)
+    await cluster.form()
+    cluster.site.addMachine('foreign').connect('eth0', 'lan', '10.9.1.2/16')
+    cluster.site.crash('n1')
+    await cluster.site.run(500)
+    expect(cluster.client.cache.get(vip)).toBe('n2')
+  })
+})
