@@ -1,11 +1,12 @@
 import { type Candidate, familyOf, type RankedCandidate, rank } from '@carillon/runtime'
 import type { Cluster } from './cluster.ts'
 import { candidatesFor } from './layer2/candidate-set.ts'
-import { type Election, type ElectionOverrides, electionFor } from './layer2/elect-owner.ts'
+import { type Election, type ElectionOverrides, electionFor, electSuccessor } from './layer2/elect-owner.ts'
 import { layer2IneligibleReason } from './layer2/intent.ts'
 import { preferenceOf } from './layer2/node-matcher.ts'
 import type { PreferredOwners } from './layer2/preferred-owner.ts'
 import { preferenceLevels } from './layer2/ranking.ts'
+import { rivalWithout } from './layer2/rival.ts'
 import { heldBy, ownerOf, type ServiceRecord } from './record.ts'
 
 /** The parts of a plan that determine the candidates and their order. */
@@ -17,12 +18,6 @@ interface Nodes {
 
 /** The candidates in failover order, grouped into tiers whose ranks differ only by preferences. */
 type Tiers = readonly (readonly RankedCandidate[])[]
-
-/** The node with another configuration that would hold an address without its owner, as during a rolling reload. */
-export function rivalOf({ rivals }: Nodes, address: string, owner: string): string | undefined {
-  const rival = rivals?.get(address)?.node
-  return rival === owner ? undefined : rival
-}
 
 /** The addresses of a Service that share one election, and their owner. */
 export class Placement {
@@ -37,13 +32,21 @@ export class Placement {
   readonly #nodes: Nodes
   readonly #layer2: ServiceRecord['layer2']
   readonly #syncElection: Election | undefined
+  /** The first address that `owner` holds, and its election. */
+  readonly #address: string
+  readonly #election: Election | undefined
 
   constructor(
     addresses: readonly string[],
     owner: string | undefined,
     electedBy: string | undefined,
     nodes: Nodes,
-    { layer2, elections }: Pick<ServiceRecord, 'layer2'> & Partial<Pick<ServiceRecord, 'elections'>>,
+    {
+      layer2,
+      elections,
+      assignment,
+      owners,
+    }: Pick<ServiceRecord, 'layer2'> & Partial<Pick<ServiceRecord, 'elections' | 'assignment' | 'owners'>>,
   ) {
     this.addresses = addresses
     this.owner = owner
@@ -51,6 +54,10 @@ export class Placement {
     this.#nodes = nodes
     this.#layer2 = layer2
     this.#syncElection = elections?.find(({ sync }) => sync)
+    const isOwned = (address: string, i: number): boolean =>
+      owners?.[i] === owner && addresses.includes(address)
+    this.#address = assignment?.addresses.find(isOwned) ?? addresses[0] ?? ''
+    this.#election = elections && assignment && electionFor(this.#address, elections, assignment)
   }
 
   /** The candidates with score and digest, in the order of their ranks. Sticky owners and spreading can override that: see `succession`. Empty if no election is held. */
@@ -106,29 +113,22 @@ export class Placement {
     return [...tiers].sort(([a], [b]) => b - a).map(([, candidates]) => rank(first, candidates))
   }
 
-  /** The failover order, which all reports use: the owner, the other candidates, and then a node with another configuration. */
+  /**
+   * The failover order, which all reports use: the owner, its successor, the other candidates, and then the
+   * best node with another configuration.
+   */
   succession(): readonly string[] {
-    const tiers = this.#tiers()
-    const names = tiers.flat().map(({ node }) => node)
+    const names = this.standings().map(({ node }) => node)
     const { owner } = this
     if (owner === undefined) return names
 
-    // As in `electOwner`, a preferred owner beats the hash, but not a higher score.
-    const { claimants } = this.#nodes
-    const afterFailure = claimants?.without ? claimants.without(owner) : claimants
-    const preferred = afterFailure?.get(this.electedBy ?? '')
-    const standbys = topCandidatesWithout(owner, tiers)
-    const next = [preferred?.node, preferred?.backup].find(node => node && standbys.includes(node))
-    const rival = rivalOf(this.#nodes, this.addresses[0] ?? '', owner)
-    return [...new Set([owner, next, ...names, rival])].filter(node => node !== undefined)
+    const election = this.#election
+    // This plan may be older than the candidates that the group has now.
+    const electorate = election?.group.electorateAmong(this.#nodes.cluster)
+    const successor = election && electSuccessor(this.#address, election, owner, this.#nodes, electorate)
+    const rival = rivalWithout(this.#nodes.rivals?.get(this.#address), owner)
+    return [...new Set([owner, successor?.node, ...names, rival?.node])].filter(node => node !== undefined)
   }
-}
-
-/** The candidates that have the highest score once the owner has failed. */
-function topCandidatesWithout(owner: string, tiers: Tiers): readonly string[] {
-  const remaining = tiers.map(tier => tier.filter(({ node }) => node !== owner))
-  const best = remaining.find(tier => tier.length > 0) ?? []
-  return best.filter(({ score }) => score === best[0]?.score).map(({ node }) => node)
 }
 
 /**

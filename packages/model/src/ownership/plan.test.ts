@@ -25,6 +25,7 @@ import { bgpOracle } from '../test-support/reference-bgp-plan.ts'
 import { referencePlan } from '../test-support/reference-planner.ts'
 import { describeInvalid, describePlan, type ServiceDocument } from './describe.ts'
 import { explain } from './explain.ts'
+import { bestRivals } from './layer2/rival.ts'
 import type { NodeConditions } from './node-conditions.ts'
 import type { Layer2Announcement, Plan, PlannedAnnouncement } from './plan.ts'
 import type { PlanInputs } from './plan-inputs.ts'
@@ -1008,6 +1009,74 @@ describe('over any sequence of edits', () => {
         }
       }),
       { numRuns: 100 },
+    )
+  })
+
+  it('names the real successor on every node while their lists differ', () => {
+    const anyList = fc.record({ missing: some(serviceNames), preferred: some(nodeNames) })
+    const anyRollout = fc.record({
+      edits: fc.array(anyEdit, { maxLength: 4 }),
+      lists: fc.tuple(anyList, anyList, anyList),
+      listOfNode: fc.tuple(...nodeNames.map(() => fc.nat(2))),
+      spread: flags,
+      stickyOwner: fc.option(fc.constantFrom(...nodeNames), { freq: 2 }),
+    })
+    fc.assert(
+      fc.property(anyRollout, ({ edits, lists, listOfNode, spread, stickyOwner }) => {
+        const preferring = { ...initial, config: config({ first: [ad({ prefer: [[10, 'disk=fast']] })] }) }
+        const { incumbents: _, ...world } = edits.reduce<PlanInputs>((so, edit) => edit(so), preferring)
+        const alive = [...(world.alive ?? nodeNames)]
+        const views = lists.map(({ missing, preferred }, list) => ({
+          ...world,
+          spread,
+          apart: new Set(nodeNames.filter((_, i) => listOfNode[i] !== list)),
+          snapshot: {
+            ...world.snapshot,
+            services: world.snapshot.services.filter(({ metadata }) => metadata.name !== missing[0]),
+            nodes: nodeNames.map(name =>
+              node(name, { zone: 'x', disk: preferred.includes(name) ? 'fast' : 'slow' }),
+            ),
+          },
+        }))
+        // As in a speaker, each group of nodes replays the elections of the other groups.
+        const electAll = (shared: Partial<PlanInputs>) => {
+          const winners = views.map(view => {
+            const planner = new Planner()
+            planner.update({ ...view, ...shared })
+            return planner.winners()
+          })
+          return views.map((view, list) => {
+            const planner = new Planner()
+            const rivals = bestRivals(winners.toSpliced(list, 1))
+            return { planner, planned: planner.update({ ...view, ...shared, rivals }) }
+          })
+        }
+        const incumbents = new Map(stickyOwner && !spread ? vips.map(vip => [vip, stickyOwner]) : [])
+        const before = electAll({ alive: new Set(alive), incumbents })
+        const complete = plan(world)
+
+        for (const owner of alive) {
+          const after = electAll({ alive: new Set(alive.filter(name => name !== owner)) })
+          for (const [list, { planner, planned }] of before.entries())
+            for (const { address, node, decidedBy = '' } of planned.addresses.values()) {
+              // For a shared address, another Service may decide after the failure.
+              if (node !== owner || complete.addresses.get(address)?.services.length !== 1) continue
+              const service = planned.services.get(decidedBy)
+              const successor = after[list]?.planned.addresses.get(address)?.node
+              expect(planned.standbyFor(address)).toBe(successor)
+              if (successor && service?.addresses.length === 1)
+                expect(service.succession()[1]).toBe(successor)
+
+              // A sync group waits for a new plan on a node that may have a link down.
+              if (service?.syncGroup && world.inabilities) continue
+              const group = nodeNames.filter((_, i) => listOfNode[i] === list)
+              const standsBy = (name: string): boolean =>
+                planner.successions(name).some(({ advertisement }) => advertisement.address === address)
+              expect(group.filter(standsBy)).toEqual(group.filter(name => name === successor))
+            }
+        }
+      }),
+      { numRuns: 200 },
     )
   })
 

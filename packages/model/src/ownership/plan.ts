@@ -1,4 +1,4 @@
-import { elect, type RankedCandidate } from '@carillon/runtime'
+import { elect, type RankedCandidate, type Winner } from '@carillon/runtime'
 import { type ChangeTracking, changedKeys } from '@carillon/runtime/unstable'
 import type { Allocation, Assignment } from '../allocation/index.ts'
 import { type Advertisement, type AnnouncerRole, roleOf } from '../announcer.ts'
@@ -9,7 +9,7 @@ import { bgpChecks, bgpIneligibleReason, canServeFrom, prefixesWith } from './bg
 import type { BgpAdvertisement, RoutePlan } from './bgp/route-plan.ts'
 import type { Cluster, NodeFacts } from './cluster.ts'
 import type { AddressPlan, Layer2Advertisement } from './layer2/address-plan.ts'
-import { canHold, type ElectionOverrides, electionFor } from './layer2/elect-owner.ts'
+import { type ElectionOverrides, electionFor, electSuccessor } from './layer2/elect-owner.ts'
 import { type Interfaces, layer2Checks, layer2IneligibleReason, layer2Interfaces } from './layer2/intent.ts'
 import type { PreferredOwners } from './layer2/preferred-owner.ts'
 import { isInSubnet } from './layer2/subnet-index.ts'
@@ -21,7 +21,7 @@ import {
   type SilenceReason,
   type Verdict,
 } from './node-verdict.ts'
-import { type Placement, placementsOf, rivalOf } from './placement.ts'
+import { type Placement, placementsOf } from './placement.ts'
 import type { Protocol } from './protocol.ts'
 import { heldBy, isSynced, ownerOf, type ServiceRecord } from './record.ts'
 
@@ -383,6 +383,18 @@ class ServicePlans implements ReadonlyMap<string, ServicePlan>, ChangeTracking {
   }
 }
 
+/** Lets unstable functions read a plan, whose public members are all stable API. */
+const states = new WeakMap<Plan, PlanState>()
+
+/** `Plan.standbyFor` as a winner, which costs no hashes until its name is read. */
+export function successorOf(plan: Plan, address: string): Winner | undefined {
+  const state = states.get(plan) as PlanState
+  const { node: owner = '', decidedBy = '' } = plan.addresses.get(address) ?? {}
+  const record = state.records.get(decidedBy)
+  const election = record && electionFor(address, record.elections, record.assignment)
+  return election && electSuccessor(address, election, owner, state)
+}
+
 /** An immutable snapshot of all owners and announcements. */
 export class Plan {
   /** By `namespace/name`, in no particular order. */
@@ -405,6 +417,7 @@ export class Plan {
     this.addresses = state.addresses
     this.changed = changed
     this.#state = state
+    states.set(this, state)
   }
 
   /** Every known node: Node objects and members. */
@@ -433,17 +446,9 @@ export class Plan {
     return speakers === 'each' ? prefixes : prefixes.filter(({ address }) => this.#ownerOf(address) === node)
   }
 
-  /**
-   * One of the candidates with the highest score after the owner of an address. Unlike the failover order, this costs no hashes.
-   * Undefined if no other node could take over.
-   */
+  /** The node that takes over an address if its owner fails. Undefined if no other node could. */
   standbyFor(address: string): string | undefined {
-    const planned = this.addresses.get(address)
-    const record = this.#state.records.get(planned?.decidedBy ?? '')
-    const election = record && electionFor(address, record.elections, record.assignment)
-    const owner = planned?.node ?? ''
-    const local = election?.group.electorate.bestWithout(owner).find(node => canHold(election, node))
-    return local ?? rivalOf(this.#state, address, owner)
+    return successorOf(this, address)?.node
   }
 
   #ownedAddresses(node: string): readonly Layer2Advertisement[] {

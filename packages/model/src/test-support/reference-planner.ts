@@ -16,6 +16,7 @@ import {
   type Election,
   type ElectionOverrides,
   electionFor,
+  electSuccessor,
 } from '../ownership/layer2/elect-owner.ts'
 import { Elections } from '../ownership/layer2/elections.ts'
 import { layer2Intent, layer2Interfaces, nodesServingAll } from '../ownership/layer2/intent.ts'
@@ -263,13 +264,7 @@ function standbyAddresses(state: PlanState, node: NodeFacts): readonly StandbyAd
     if (group.needsReplan(node)) continue
     const afterFailure = claimants?.without ? claimants.without(owner) : claimants
     if (claimants && !afterFailure) continue
-    const preferred = afterFailure?.get(election.address)
-    const nextOwner = preferred && preferredWinner(preferred, group.electorate, owner)
-    const elected = nextOwner ?? (election.node === owner ? undefined : election)
-    const isNext = elected
-      ? elected.node === node.name
-      : group.isNext(node.name, election.address, election.node)
-    if (!isNext) continue
+    if (electSuccessor(address, election, owner, state)?.node !== node.name) continue
     const intents = services.flatMap(key => records.get(key)?.layer2 ?? [])
     const options = optionsFor(layer2Interfaces(intents, node))
     found.push({ after: owner, advertisement: { address, services, options } })

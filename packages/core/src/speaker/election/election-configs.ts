@@ -1,6 +1,6 @@
 import type { ClassOptions, NodeMetadata } from '@carillon/model'
-import { protocolVersions, type VipSpecs } from '@carillon/model/unstable'
-import { better, type Clock, type Logger, type Winner } from '@carillon/runtime'
+import { bestRivals, protocolVersions, type VipSpecs } from '@carillon/model/unstable'
+import type { Clock, Logger, Winner } from '@carillon/runtime'
 import { Debounce, sameList, sameSet, type UnknownRecord } from '@carillon/runtime/unstable'
 import { decodeRevision, type EncodedRevision } from '../../source/list-revision.ts'
 import type { ElectionConfig } from '../inputs/election-config/election-config.ts'
@@ -149,7 +149,7 @@ export class ElectionConfigs {
       this.#divergence = {
         divergentNodes,
         waiting,
-        rivals: sameList(winners, this.#winners) ? before.rivals : best(winners),
+        rivals: sameList(winners, this.#winners) ? before.rivals : bestRivals(winners),
       }
     this.#winners = winners
     return this.#divergence
@@ -310,11 +310,4 @@ export class ElectionConfigs {
   [Symbol.dispose](): void {
     this.#updates.cancel()
   }
-}
-
-function best(winners: readonly ReadonlyMap<string, Winner>[]): ReadonlyMap<string, Winner> {
-  const found = new Map<string, Winner>()
-  for (const [address, winner] of winners.flatMap(map => [...map]))
-    found.set(address, better(found.get(address), winner))
-  return found
 }

@@ -5,8 +5,9 @@ import { AdvertisementLists } from '../advertisement-lists.ts'
 import type { RoutePlan } from '../bgp/route-plan.ts'
 import { type Cluster, cluster, type NodeChange, nodeChanges } from '../cluster.ts'
 import { type AddressPlan, planAddress, sameInterfaces } from '../layer2/address-plan.ts'
-import { type ElectionOverrides, electOwner, ownersOf } from '../layer2/elect-owner.ts'
+import { type ElectionOverrides, electOwner, electSuccessor, ownersOf } from '../layer2/elect-owner.ts'
 import { Elections, hasNewCandidates, repeated } from '../layer2/elections.ts'
+import { Rival } from '../layer2/rival.ts'
 import type { Spread } from '../layer2/spread.ts'
 import { decidingElection, StandbyAddresses } from '../layer2/standby-addresses.ts'
 import { Plan, type PlanState } from '../plan.ts'
@@ -211,7 +212,13 @@ export class Engine {
     for (const planned of this.#state.addresses.values()) {
       const election = decidingElection(this.#state, planned)
       const winner = election && electOwner(planned.address, election, overrides)
-      if (winner && winner.node === planned.node) winners.set(planned.address, winner)
+      if (!winner || winner.node !== planned.node) continue
+
+      // The next plan revises the group, so the rival keeps the current candidates.
+      const { electorate } = election.group
+      const without = (failed: string): Winner | undefined =>
+        electSuccessor(planned.address, election, failed, overrides, electorate)
+      winners.set(planned.address, new Rival(winner, without))
     }
     return winners
   }

@@ -3,8 +3,11 @@ import { digestOf, headOf, Interner } from '@carillon/runtime/unstable'
 import { type Assignment, heldOf } from '../../allocation/assignment.ts'
 import type { NodeAddresses } from '../../node-addresses.ts'
 import type { ElectionGroup } from './election-group.ts'
+import { HashWinner, lazyBetter } from './hash-winner.ts'
 import { type PreferredOwners, preferredWinner } from './preferred-owner.ts'
+import { rivalWithout } from './rival.ts'
 import type { SyncGroup } from './sync-groups.ts'
+import type { TopCandidates } from './top-candidates.ts'
 
 /** Inputs that override the result of an election. */
 export interface ElectionOverrides {
@@ -81,6 +84,34 @@ export function electOwner(
   if (winner && !canHold(election, winner.node)) winner = undefined
   // Nodes with a divergent election config have elected their own winner. The better of the two owns the address.
   return better(winner, rivals?.get(address))
+}
+
+/**
+ * The node that `electOwner` chooses once `owner` has failed. All nodes get the same result, also while their
+ * election configs differ. The rule for sticky owners does not apply, because only `owner` holds the address.
+ *
+ * @param electorate the top candidates before the failure. The default is those of the engine's latest plan.
+ */
+export function electSuccessor(
+  address: string,
+  election: Election,
+  owner: string,
+  { claimants, rivals }: { readonly [Key in 'claimants' | 'rivals']?: ElectionOverrides[Key] | undefined },
+  electorate: TopCandidates = election.group.electorate,
+): Winner | undefined {
+  const { address: key, sync } = election
+  const candidates = electorate.without(owner)
+  // Spreading precomputes failovers only up to a limit. Above it, the winner of the hash is an estimate.
+  const afterFailure = claimants?.without ? claimants.without(owner) : claimants
+  const preferred = afterFailure?.get(key)
+
+  let winner = preferred && preferredWinner(preferred, candidates)
+  if (candidates.best.length > 0) winner ??= new HashWinner(candidates.best, candidates.score, key)
+
+  // The winner's name costs hashes, so it is read only if a candidate cannot announce this group member.
+  const mayBeUnable = sync && !candidates.best.every(node => canHold(election, node))
+  if (winner && mayBeUnable && !canHold(election, winner.node)) winner = undefined
+  return lazyBetter(winner, rivalWithout(rivals?.get(address), owner))
 }
 
 /** Whether a node that wins the election can announce the address. */

@@ -23,7 +23,7 @@ export function electionGroupKey(scope: ElectionScope): string {
 }
 
 /** The node with the smallest digest for an address. */
-function smallestDigestNode(address: string, nodes: readonly string[]): string | undefined {
+export function smallestDigestNode(address: string, nodes: readonly string[]): string | undefined {
   let [winner] = nodes
   if (nodes.length < 2) return winner
   let smallest: string | undefined
@@ -147,14 +147,5 @@ export class ElectionGroup {
       { ...this.#scope, locals: undefined, terminating: undefined, servingAll: undefined },
       nodes,
     ).top
-  }
-
-  /** Whether `node` wins the address if `winner` fails. `node` must be a top candidate without `winner`. */
-  isNext(node: string, address: string, winner = ''): boolean {
-    const others = this.#topCandidates.bestWithout(winner)
-    if (others.every(other => other === node)) return true
-    const digest = digestOf(node, address)
-    // Usually exits after a few hashes, because most nodes are not next.
-    return !others.some(other => other !== node && digestOf(other, address) < digest)
   }
 }

@@ -24,19 +24,14 @@ export interface PreferredOwners {
 const preferredBonus = 0.5
 const backupBonus = 0.25
 
-/**
- * Returns the preferred owner if it is a top candidate, otherwise its backup if that is a top candidate.
- *
- * @param without a node to exclude from the candidates
- */
+/** Returns the preferred owner if it is a top candidate, otherwise its backup if that is a top candidate. */
 export function preferredWinner(
   { node, backup }: PreferredOwner,
   candidates: TopCandidates,
-  without?: string,
 ): Winner | undefined {
   const { score } = candidates
-  if (candidates.has(node, without)) return { node, score: score + preferredBonus, head: 0 }
-  if (backup !== undefined && candidates.has(backup, without))
+  if (candidates.has(node)) return { node, score: score + preferredBonus, head: 0 }
+  if (backup !== undefined && candidates.has(backup))
     return { node: backup, score: score + backupBonus, head: 0 }
   return undefined
 }

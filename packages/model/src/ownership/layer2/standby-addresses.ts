@@ -4,11 +4,11 @@ import type { NodeFacts } from '../cluster.ts'
 import type { PlanState } from '../plan.ts'
 import { heldBy } from '../record.ts'
 import { type AddressPlan, optionsFor } from './address-plan.ts'
-import { canHold, type Election, electionFor } from './elect-owner.ts'
+import { type Election, electionFor, electSuccessor } from './elect-owner.ts'
+import { isWinner } from './hash-winner.ts'
 import { layer2Interfaces } from './intent.ts'
-import { type PreferredOwners, preferredWinner } from './preferred-owner.ts'
 
-type State = Pick<PlanState, 'addresses' | 'records' | 'claimants'>
+type State = Pick<PlanState, 'addresses' | 'records' | 'claimants' | 'rivals'>
 
 /** The election that has decided the owner of an address. */
 export function decidingElection(
@@ -19,25 +19,15 @@ export function decidingElection(
   return record && electionFor(address, record.elections, record.assignment)
 }
 
-/** Whether the address of an election fails over to `node` if `owner` fails, and no new plan is needed to know that. */
-function isStandby(
-  node: NodeFacts,
-  owner: string,
-  election: Election,
-  claimants: PreferredOwners | undefined,
-): boolean {
-  const { group, address } = election
-  if (!group.electorate.has(node.name, owner) || !canHold(election, node.name)) return false
-  if (group.needsReplan(node)) return false
-  const afterFailure = claimants?.without ? claimants.without(owner) : claimants
-  // Spreading precomputes failovers only up to a limit.
-  if (claimants && !afterFailure) return false
-  const preferred = afterFailure?.get(address)
-  const nextOwner = preferred && preferredWinner(preferred, group.electorate, owner)
-  if (nextOwner) return nextOwner.node === node.name
-  // If the owner is sticky or has a divergent config, the elected node is not the owner, and is next in line.
-  if (election.node !== owner) return election.node === node.name
-  return group.isNext(node.name, address, owner)
+/** Whether an address fails over to `node` if `owner` fails, and no new plan is needed to know that. */
+function isStandby(state: State, planned: AddressPlan, node: NodeFacts, owner: string): boolean {
+  const election = decidingElection(state, planned)
+  if (!election?.group.electorate.has(node.name, owner) || election.group.needsReplan(node)) return false
+  // Spreading precomputes failovers only up to a limit, and a standby must not act on an estimate.
+  if (state.claimants?.without && !state.claimants.without(owner)) return false
+
+  const successor = electSuccessor(planned.address, election, owner, state)
+  return successor !== undefined && isWinner(node.name, successor)
 }
 
 /** Computes the addresses that fail over to a node if their owner fails, sorted. Unchanged lists and entries keep their identity. */
@@ -67,7 +57,8 @@ export class StandbyAddresses {
     const isComparable =
       last?.node === node &&
       last.candidatesVersion === candidatesVersion &&
-      last.state.claimants === state.claimants
+      last.state.claimants === state.claimants &&
+      last.state.rivals === state.rivals
     if (!isComparable) {
       for (const address of state.addresses.keys()) stale.add(address)
       return stale
@@ -87,8 +78,7 @@ function standbyAddress(
 ): StandbyAddress | undefined {
   const { address, services, node: owner } = planned
   if (owner === undefined || owner === node.name) return undefined
-  const election = decidingElection(state, planned)
-  if (!election || !isStandby(node, owner, election, state.claimants)) return undefined
+  if (!isStandby(state, planned, node, owner)) return undefined
   const intents = services.map(key => state.records.get(key)?.layer2).filter(intent => intent !== undefined)
   const options = optionsFor(layer2Interfaces(intents, node))
   const known = before?.advertisement

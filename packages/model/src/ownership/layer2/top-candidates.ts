@@ -3,7 +3,7 @@ import { type CandidateSet, candidatesWithout } from './candidate-set.ts'
 /** The candidates with the highest score. Only these nodes can own the address. */
 export class TopCandidates {
   readonly #candidates: CandidateSet
-  readonly #without = new Map<string, readonly string[]>()
+  readonly #without = new Map<string, TopCandidates>()
 
   constructor(candidates: CandidateSet) {
     this.#candidates = candidates
@@ -18,14 +18,18 @@ export class TopCandidates {
   }
 
   /** The top candidates if `node` failed. */
-  bestWithout(node: string): readonly string[] {
-    if (!this.has(node)) return this.best
-    let best = this.#without.get(node)
-    if (!best) {
-      best = candidatesWithout(this.#candidates, node).top
-      this.#without.set(node, best)
+  without(node: string): TopCandidates {
+    if (!this.has(node)) return this
+    let remaining = this.#without.get(node)
+    if (!remaining) {
+      remaining = new TopCandidates(candidatesWithout(this.#candidates, node))
+      this.#without.set(node, remaining)
     }
-    return best
+    return remaining
+  }
+
+  bestWithout(node: string): readonly string[] {
+    return this.without(node).best
   }
 
   /** Whether `node` is a top candidate, optionally assuming that the node `without` failed. */

@@ -1,5 +1,6 @@
 import type { Plan, ServicePlan } from '@carillon/model'
-import { describeUnannounced, HealthCheckFailures } from '@carillon/model/unstable'
+import { anyTiedWith, describeUnannounced, HealthCheckFailures, successorOf } from '@carillon/model/unstable'
+import type { Winner } from '@carillon/runtime'
 import { describeVip, type VipStatus } from '@carillon/runtime/unstable'
 import type { AddressFault } from '../../fault-message.ts'
 import type { Messages } from '../../messages.ts'
@@ -49,7 +50,7 @@ export function findingsFor(address: string, observations: Observations): VipFin
     outcome: outcomeOf(node),
   })
   const names = owner === undefined ? routersOf(address, services, observations) : [owner]
-  const standby = owner === undefined ? undefined : plan.standbyFor(address)
+  const standby = owner === undefined ? undefined : successorOf(plan, address)
   const announcers = names.map(findingsOf)
   // A peer keeps a VIP until it has received the change that this node already has.
   const isUnannounced = names.length === 0 && !isAnnouncedByPeer(outcomeOf, observations)
@@ -60,7 +61,7 @@ export function findingsFor(address: string, observations: Observations): VipFin
     !protocols.includes('layer2') && outcomeOf(observations.node)?.state === 'announced'
   return {
     announcers,
-    standby: standby === undefined ? undefined : findingsOf(standby),
+    standby: standby && standbyFindings(standby, findingsOf),
     unhealthy: checks.filter(({ node }) => !names.includes(node)).map(({ node }) => findingsOf(node)),
     unannounced: isUnannounced
       ? describeUnannounced(plan, first, address, messages.unannounced, protocols)
@@ -70,6 +71,16 @@ export function findingsFor(address: string, observations: Observations): VipFin
     isolation: isolationFor(address, owner, isAnnouncedByBgp, observations),
     advice: messages.advice,
   }
+}
+
+/**
+ * A verdict names the standby only if it is impaired, and that name costs a hash for each node. Nodes with the
+ * same score are equally healthy, so any of them can stand in for a healthy standby.
+ */
+function standbyFindings(standby: Winner, findingsOf: (node: string) => NodeFindings): NodeFindings {
+  const findings = findingsOf(anyTiedWith(standby))
+  const isImpaired = findings.failingCheck !== undefined || findings.hasLinkProblem
+  return isImpaired ? findingsOf(standby.node) : findings
 }
 
 type OutcomeOf = (node: string) => Outcome | undefined
