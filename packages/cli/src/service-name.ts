@@ -1,4 +1,5 @@
-import { isGeneratedPool } from '@carillon/model/unstable'
+/** Guesses whether a pool of a speaker's status stands for the VIPs of a host. The status has no origin. */
+export const isGeneratedPool = (pool: string | null): boolean => /^host-addresses(-|$)/.test(pool ?? '')
 
 /** `namespace/name`, or the key of an embedded speaker's address, which has no namespace. */
 export const serviceName = ({

@@ -1,12 +1,12 @@
 import type { ReadsData, Source } from '@carillon/core'
 import { type ProfileName, profiles } from '@carillon/gossip'
 import type { AnnouncerFactory } from '@carillon/model'
-import { canonicalAddress, familyOf } from '@carillon/runtime'
+import { canonicalAddress } from '@carillon/runtime'
 import { checkKnownOptions, definedFields } from '@carillon/runtime/unstable'
 import { AddressHealth } from './address-health.ts'
 import { AddressList } from './addresses/address-list.ts'
 import { AddressSource } from './addresses/address-source.ts'
-import { impliesLayer2, ListWarnings } from './addresses/list-warnings.ts'
+import { ListWarnings } from './addresses/list-warnings.ts'
 import { peerResourcesOf, withPeers } from './bgp.ts'
 import { EmbeddedSpeaker } from './embedded-speaker.ts'
 import {
@@ -135,17 +135,6 @@ export async function createSpeaker<Data = unknown>(
   const gate = new GatedSource(source ?? (addresses as AddressSource))
   const health = new AddressHealth(clock, healthCheckIntervalMs)
   const key = options.key === undefined ? undefined : Buffer.from(options.key)
-  let list: AddressList | undefined
-  const impliedLayer2 = {
-    has(address: string): boolean {
-      const entry = list?.entries.get(list.keyOf(address) ?? '')
-      return entry !== undefined && impliesLayer2(entry)
-    },
-  }
-  const singleOwners = {
-    has: (address: string): boolean =>
-      list?.entries.get(list.keyOf(address) ?? '')?.policies[familyOf(address)].bgp?.singleOwner === true,
-  }
   const node = await openGuestNode({
     ...environment,
     ...settingsOf(options),
@@ -165,11 +154,9 @@ export async function createSpeaker<Data = unknown>(
     assignments: standalone ? 'allocate' : 'adopt',
     health,
     barred: () => health.barred,
-    impliedLayer2: () => impliedLayer2,
-    singleOwners: () => singleOwners,
   })
   const own = announcersOf(node.speaker, environment)
-  list = addresses && new AddressList({ ...protocolsOf(own), ranksRoutes: options.rankRoutes === true })
+  const list = addresses && new AddressList({ ...protocolsOf(own), ranksRoutes: options.rankRoutes === true })
   const embedded = new EmbeddedSpeaker({
     node,
     clock,

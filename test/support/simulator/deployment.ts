@@ -199,7 +199,7 @@ function manifestsOf(context: Context, node: NodeInputs): readonly object[] {
   const addresses = [...vipsOf(scenario, node), ...(scenario.bgp ? [routedVip] : [])]
   const names = addressNames(addresses)
   const policyOf = (address: string) => {
-    const bgp = scenario.attributes ?? {}
+    const bgp = { ...scenario.attributes, ...(hasSingleOwner(scenario, address) && { singleOwner: true }) }
     if (address === routedVip) return hasSingleOwner(scenario, address) ? { bgp, layer2: {} } : { bgp }
     const layer2 = { layer2: layer2Of(scenario, address) ?? {}, preferredNodes: preferredOf(scenario) }
     return isRouted(scenario, address) ? { ...layer2, bgp } : layer2
@@ -209,6 +209,7 @@ function manifestsOf(context: Context, node: NodeInputs): readonly object[] {
       address,
       name: names[i] ?? '',
       policy: policyOf(address),
+      impliedLayer2: hasSingleOwner(scenario, address),
       ...(scenario.syncGroup && scenario.vips.includes(address) && { syncGroup: 'all' }),
     })),
   )
@@ -226,7 +227,6 @@ function daemonOptions(context: Context, node: NodeInputs, environment: Environm
   const { scenario, trace, external } = context
   if (node.isWitness)
     return { isWitness: true, rankRoutes: scenario.rankRoutes === true, log: trace.logger(name) }
-  const singleOwners = { has: (address: string): boolean => hasSingleOwner(scenario, address) }
   // The script of a sync group handles all its VIPs.
   const isPerGroup = scenario.hooksPerGroup && scenario.syncGroup
   const membersOf = (address: string): readonly string[] =>
@@ -241,8 +241,6 @@ function daemonOptions(context: Context, node: NodeInputs, environment: Environm
     ...(!scenario.noDelivery && { accept: { how: 'local' } }),
     health: new HostHealth({ clock, checks: scenario.healthChecks ? [check] : [] }),
     checkOwners: !scenario.trustsOwners,
-    singleOwners: () => singleOwners,
-    impliedLayer2: () => singleOwners,
     isDrained: () => node.drained > 0,
     roles: {
       earlier: node.roles,

@@ -1,6 +1,6 @@
 import type { VipVerdict } from '@carillon/core'
 import type { Plan, ServicePlan, SilenceReason } from '@carillon/model'
-import { isGeneratedPool } from '@carillon/model/unstable'
+import { isHostVip } from '@carillon/model/unstable'
 import type { Link } from '@carillon/runtime'
 import { localAddressFor, sameList } from '@carillon/runtime/unstable'
 import type { AddressRow, RowsEvent, Totals } from '@carillon/web'
@@ -114,7 +114,7 @@ export class AddressTable {
         ...(verdict && { verdict }),
         pool: service?.pool ?? '',
         ...(service?.syncGroup !== undefined && { syncGroup: groupName(service.syncGroup) }),
-        ...(isGeneratedPool(service?.pool) && {
+        ...(isHostVip(service) && {
           interfaces: interfacesOf(address, advertisement?.options.interfaces, links),
         }),
         protocols: service?.protocols ?? [],

@@ -1,6 +1,5 @@
 import type { Speaker } from '@carillon/core'
 import type { Plan } from '@carillon/model'
-import { isGeneratedPool } from '@carillon/model/unstable'
 import type { Clock } from '@carillon/runtime'
 import type { GossipHealth, Reports } from '@carillon/speaker/unstable'
 import type {
@@ -30,6 +29,8 @@ export interface FeedOptions {
   readonly timeline: Timeline
   /** Why the source is out of date; undefined while it is not. */
   readonly trouble?: () => SourceFailure | undefined
+  /** Whether all pools stand for the VIPs of a host. */
+  readonly arePoolsGenerated?: () => boolean
   readonly clock: Clock
   /** Distinguishes the event ids of this process. */
   readonly epoch: string
@@ -179,7 +180,7 @@ export class Feed implements Disposable {
       sessions,
       pools,
     })
-    const areGenerated = pools.length > 0 && pools.every(({ name }) => isGeneratedPool(name))
+    const areGenerated = pools.length > 0 && this.#options.arePoolsGenerated?.()
     return {
       seen: { node, version, startedAt, configuration, standing, plan: this.#plans },
       totals: { ...totals, ...(areGenerated && { areGenerated }) },

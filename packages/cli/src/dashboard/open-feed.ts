@@ -1,15 +1,14 @@
 import { randomBytes } from 'node:crypto'
 import { systemClock } from '@carillon/runtime'
 import type { SpeakerNode } from '@carillon/speaker/unstable'
-import type { SourceFailure } from '../source-failure.ts'
-import { Feed } from './feed.ts'
+import { Feed, type FeedOptions } from './feed.ts'
 import type { Timeline } from './timeline.ts'
 
 /** Makes the dashboard's feed for a node. */
 export function openFeed(
   { speaker, reports, cluster }: SpeakerNode,
   timeline: Timeline,
-  trouble?: () => SourceFailure | undefined,
+  source: Pick<FeedOptions, 'trouble' | 'arePoolsGenerated'>,
 ): Feed {
   return new Feed({
     speaker,
@@ -18,6 +17,6 @@ export function openFeed(
     clock: systemClock,
     epoch: randomBytes(6).toString('hex'),
     ...(cluster && { gossip: cluster }),
-    ...(trouble && { trouble }),
+    ...source,
   })
 }

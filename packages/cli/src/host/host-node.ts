@@ -3,6 +3,7 @@ import { isMemberMac } from '@carillon/core/unstable'
 import { HostHealth, isDrained, PortWatch } from '@carillon/host'
 import { DhcpAddresses, openRoleFile, openTermFile, usualGossipPort } from '@carillon/host/unstable'
 import type { AnnouncerContext } from '@carillon/model'
+import { isGenerated } from '@carillon/model/unstable'
 import { formatEndpoint, type Logger, type Member, systemClock } from '@carillon/runtime'
 import { definedFields } from '@carillon/runtime/unstable'
 import { systemNetwork } from '@carillon/sockets'
@@ -135,8 +136,6 @@ async function announce(
     health,
     barred: () => quorumLeases.barred,
     leasedVips: () => quorumLeases.state,
-    impliedLayer2: () => running.impliedLayer2,
-    singleOwners: () => running.singleOwners,
     namedHosts: () => running.namedHosts,
     messages: hostMessages(() => running.settings, isListed),
     hooks,
@@ -158,7 +157,9 @@ async function announce(
     if (voters && quorum) quorumLeases.follow({ ...quorum, node: local, health, group: voters })
     running.follow(local, source)
     // Announcing comes first: HTTP is loaded and served afterwards.
-    feed = (await import('../dashboard/open-feed.ts')).openFeed(local, timeline)
+    feed = (await import('../dashboard/open-feed.ts')).openFeed(local, timeline, {
+      arePoolsGenerated: () => source.current().pools.every(isGenerated),
+    })
     const served = servedBy(speaker, undefined, feed, local.routeFailures, () => ({
       losses: local.reconciler.losses(),
       onInterface: running.settings.vips?.flatMap(vip => (vip.onInterface ? vip.address : [])) ?? [],

@@ -18,14 +18,8 @@ interface Followed {
   readonly source: Source
 }
 
-const impliedLayer2Of = ({ vips = [] }: RunSettings): ReadonlySet<string> =>
-  new Set(vips.flatMap(({ address, layer2 }) => (layer2 === 'implied' ? address : [])))
-
 const allLeasedOf = ({ vips = [] }: RunSettings): readonly string[] =>
   vips.flatMap(({ address, lease }) => (lease ? address : []))
-
-const singleOwnersOf = ({ vips = [] }: RunSettings): ReadonlySet<string> =>
-  new Set(vips.flatMap(({ address, bgp }) => (bgp?.singleOwner ? address : [])))
 
 const namedHostsOf = (settings: RunSettings): readonly string[] =>
   hostListsOf(settings).flatMap(({ names }) => names)
@@ -37,9 +31,7 @@ export class RunningSettings implements ChangingObjects {
   readonly #followed: Promise<Followed>
   readonly #quorumLeases: QuorumLeases
   /** See `SpeakerOptions`. */
-  impliedLayer2: ReadonlySet<string>
   namedHosts: readonly string[]
-  singleOwners: ReadonlySet<string>
   #settings: RunSettings
   #objects: readonly object[] = []
   #onInterfaces: InterfaceVips | undefined
@@ -56,9 +48,7 @@ export class RunningSettings implements ChangingObjects {
     this.#quorumLeases = quorumLeases
     quorumLeases.replace(settings.leased, allLeasedOf(settings))
     this.#settings = settings
-    this.impliedLayer2 = impliedLayer2Of(settings)
     this.namedHosts = namedHostsOf(settings)
-    this.singleOwners = singleOwnersOf(settings)
     this.#health = health
     this.#dhcp = dhcp
     this.#followed = new Promise(resolve => {
@@ -142,9 +132,7 @@ export class RunningSettings implements ChangingObjects {
     const endOldQuorumLeases = this.#quorumLeases.replace(next.leased, allLeasedOf(next))
     const before = this.read()
     this.#settings = next
-    this.impliedLayer2 = impliedLayer2Of(next)
     this.namedHosts = namedHostsOf(next)
-    this.singleOwners = singleOwnersOf(next)
     let isRead: Promise<unknown> = Promise.resolve()
     if (this.read() !== before) {
       isRead = new Promise(resolve => source.events.once('snapshot:changed', resolve))

@@ -50,7 +50,14 @@ export function objectsOf(
     })
     const first = firstAddresses.get(syncGroup)
     const syncGroupName = syncGroup === first ? undefined : syncGroup
-    return { address, name: names.get(vip.address) ?? '', policy, syncGroup: first, syncGroupName }
+    return {
+      address,
+      name: names.get(vip.address) ?? '',
+      policy,
+      syncGroup: first,
+      syncGroupName,
+      impliedLayer2: layer2 === 'implied',
+    }
   })
   return [...addressResources(present), ...routerObjects]
 }

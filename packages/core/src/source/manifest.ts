@@ -1,4 +1,5 @@
 import { type Problem, parseResource, type Resource } from '@carillon/model'
+import { attachedFacts } from '@carillon/model/unstable'
 import type { UnknownRecord } from '@carillon/runtime/unstable'
 import { fileProblem } from './file-problem.ts'
 import type { ManifestFile } from './files.ts'
@@ -93,7 +94,7 @@ export class ManifestReader {
   }
 
   #readGenerated(object: object, path: string, next: Map<string, CachedDocument>): ManifestDocument {
-    const key = `\0${JSON.stringify(object)}`
+    const key = `\0${JSON.stringify([object, attachedFacts(object)])}`
     const known = this.#documents.get(key) ?? { document: documentOf(object), path, firstLine: 0 }
     next.set(key, known)
     return known.document

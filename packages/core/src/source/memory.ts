@@ -5,7 +5,7 @@ import {
   type Resource,
   type Snapshot,
 } from '@carillon/model'
-import { isResource, keyOf, sameJson } from '@carillon/model/unstable'
+import { attachedFacts, isResource, keyOf, sameFacts, sameJson } from '@carillon/model/unstable'
 import { EventEmitter } from 'eventemitter3'
 import { snapshotOf, unread } from './parsed-objects.ts'
 import type { Source, SourceEvents } from './source.ts'
@@ -62,7 +62,11 @@ export class MemorySource implements Source {
     if (!parsed.resource) return parsed
     const key = keyOf(parsed.resource)
     const previous = before.get(key)
-    const resource = previous && sameJson(previous, parsed.resource) ? previous : parsed.resource
+    const isSame =
+      previous &&
+      sameJson(previous, parsed.resource) &&
+      sameFacts(attachedFacts(previous), attachedFacts(parsed.resource))
+    const resource = isSame ? previous : parsed.resource
     this.#parsed.set(key, resource)
     return { ...parsed, resource }
   }

@@ -1,6 +1,6 @@
 import type { Config, Problem, Protocol, ReasonText, ServicePlan, SilenceReason } from '@carillon/model'
 import { reasonText } from '@carillon/model'
-import { causeText, isGeneratedPool, type UnannouncedCause } from '@carillon/model/unstable'
+import { causeText, isHostVip, type UnannouncedCause } from '@carillon/model/unstable'
 
 /** A preferred host that has never been a member. */
 export interface UnknownHost {
@@ -30,8 +30,16 @@ export interface Messages {
   readonly configNoun: string
   /** Where the user has configured the address of a Service. */
   originOf(service: ServicePlan | undefined): string
-  /** The history event and the log fields for a new configuration. */
-  configApplied(config: Config, vips: number): { readonly message: string; readonly fields: object }
+  /**
+   * The history event and the log fields for a new configuration.
+   *
+   * @param isGenerated all pools stand for the VIPs of a host
+   */
+  configApplied(
+    config: Config,
+    vips: number,
+    isGenerated?: boolean,
+  ): { readonly message: string; readonly fields: object }
   unknownPreferredHost(host: UnknownHost): Omit<Problem, 'severity'>
   /** Every node has the exclusion label. */
   readonly allExcluded: string
@@ -69,9 +77,9 @@ export const operatorMessages = (standalone: boolean): Messages => ({
   unannounced: causeText,
   option: name => flags[name],
   configNoun: standalone ? 'manifests' : 'object versions',
-  originOf: service => (isGeneratedPool(service?.pool) ? '--address' : 'the pool'),
-  configApplied({ pools }, vips) {
-    const hasOnlyFlags = pools.length > 0 && pools.every(({ name }) => isGeneratedPool(name))
+  originOf: service => (isHostVip(service) ? '--address' : 'the pool'),
+  configApplied({ pools }, vips, isGenerated) {
+    const hasOnlyFlags = pools.length > 0 && isGenerated
     const what = hasOnlyFlags ? counted(vips, 'address', 'addresses') : counted(pools.length, 'pool', 'pools')
     return {
       message: `configuration with ${what} applied`,

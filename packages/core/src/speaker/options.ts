@@ -118,7 +118,10 @@ export interface SpeakerOptions {
   readonly bgpDrainTimeMs?: number
   /** Gives BGP routes a MED by which the survivors outrank a dead host, without BFD. Takes effect once every node has it. @default false */
   readonly rankRoutes?: boolean
-  /** Unstable: with `rankRoutes`, the VIPs whose layer 2 owner gets all routed traffic. */
+  /**
+   * With `rankRoutes`, further VIPs whose layer 2 owner gets all routed traffic.
+   * @deprecated Set `bgp.singleOwner` on the entry of an address list.
+   */
   readonly singleOwners?: () => Pick<ReadonlySet<string>, 'has'>
   /**
    * The words of logs, faults and the status.
@@ -139,7 +142,10 @@ export interface SpeakerOptions {
   readonly knownOwners?: () => ReadonlyMap<string, string> | undefined
   /** Unstable: further host names from the settings, which are reported while they match no member. Another array means a change. */
   readonly namedHosts?: () => readonly string[]
-  /** Unstable: the VIPs that use layer 2 only by default. Outside the nodes' subnets, they are judged by their BGP routes. */
+  /**
+   * Further VIPs that use layer 2 only by default. Outside the nodes' subnets, their BGP routes count.
+   * @deprecated Omit `layer2` from the entry of an address list.
+   */
   readonly impliedLayer2?: () => ImpliedLayer2
   /** Unstable: decides when `addresses:affirmed` is emitted. */
   readonly claims?: ExternalClaimSettings

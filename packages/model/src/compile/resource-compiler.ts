@@ -9,6 +9,7 @@ import { decidingAnnotationOf } from '../resources/annotation.ts'
 import type { Service } from '../resources/index.ts'
 import { syncGroupOf } from '../resources/service.ts'
 import type { Snapshot } from '../snapshot.ts'
+import { attachedFacts } from '../vip-facts.ts'
 import { type BgpPool, BgpPools } from './bgp-pools.ts'
 import { EndpointIndex, type Endpoints } from './endpoints.ts'
 import { Layer2Pools } from './layer2-pools.ts'
@@ -113,6 +114,7 @@ export class ResourceCompiler {
       layer2: endpoints && ads?.length ? layer2Spec(service, ads, endpoints) : undefined,
       bgp: endpoints && bgpPool && bgpSpec(service, bgpPool, endpoints),
       syncGroup: syncGroupOf(service),
+      ...attachedFacts(service),
     }
   }
 }

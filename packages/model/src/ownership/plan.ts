@@ -2,7 +2,7 @@ import { elect, type RankedCandidate, type Winner } from '@carillon/runtime'
 import { type ChangeTracking, changedKeys } from '@carillon/runtime/unstable'
 import type { Allocation, Assignment } from '../allocation/index.ts'
 import { type Advertisement, type AnnouncerRole, roleOf } from '../announcer.ts'
-import { isGeneratedPool } from '../config/pools/generated-pool.ts'
+import { noFacts, type VipFacts } from '../vip-facts.ts'
 import { advertisementOf } from './advertisement.ts'
 import type { AdvertisementLists } from './advertisement-lists.ts'
 import { bgpChecks, bgpIneligibleReason, canServeFrom, prefixesWith } from './bgp/intent.ts'
@@ -77,10 +77,22 @@ function withoutAddress({ state, reason }: Assignment): SilenceReason {
   return state === 'ignored' ? 'notLoadBalancer' : 'noIPAllocated'
 }
 
+// The public members of both plan classes are stable API, so unstable functions use these accessors instead.
+let recordOf: (service: ServicePlan) => ServiceRecord
+let stateOf: (plan: Plan) => PlanState
+
+/** Whether the Service stands for a VIP from `--address` or the configuration file. */
+export const isHostVip = (service: ServicePlan | undefined): boolean =>
+  service !== undefined && recordOf(service).origin === 'host'
+
 /** The plan for one Service. Per-node results are computed on demand. */
 export class ServicePlan {
   readonly #state: PlanState
   readonly #record: ServiceRecord
+
+  static {
+    recordOf = service => service.#record
+  }
 
   constructor(state: PlanState, record: ServiceRecord) {
     this.#state = state
@@ -107,17 +119,16 @@ export class ServicePlan {
 
   /** What the user calls the Service: the key of a list's entry, the IP of an `--address`, or else `key`. */
   get displayName(): string {
-    const { key, entry, assignment } = this.#record
+    const { key, entry, origin, assignment } = this.#record
     if (entry) return entry.key
-    return (isGeneratedPool(assignment.pool) && assignment.addresses[0]) || this.refusedVip || key
+    return (origin === 'host' && assignment.addresses[0]) || this.refusedVip || key
   }
 
-  /** Unstable: the IP of a host's VIP that could not be assigned. Its Service then has no pool, but is named after that IP. */
+  /** Unstable: the IP of a host's VIP that could not be assigned. */
   get refusedVip(): string | undefined {
-    const { service, assignment } = this.#record
-    if (!service || assignment.pool !== undefined) return undefined
-    const address = service.metadata.annotations['metallb.io/loadBalancerIPs']
-    return service.metadata.name === `address-${address?.replace(/[.:]+/g, '-')}` ? address : undefined
+    const { service, origin, assignment } = this.#record
+    if (origin !== 'host' || assignment.pool !== undefined) return undefined
+    return service?.metadata.annotations['metallb.io/loadBalancerIPs']
   }
 
   /** The prefixes in which nodes announce an address of the Service by BGP. */
@@ -383,12 +394,15 @@ class ServicePlans implements ReadonlyMap<string, ServicePlan>, ChangeTracking {
   }
 }
 
-/** Lets unstable functions read a plan, whose public members are all stable API. */
-const states = new WeakMap<Plan, PlanState>()
+/** The facts of an assigned address. Only a user's Services can share an address, and those have no facts. */
+export function factsOf(plan: Plan, address: string): VipFacts {
+  const id = plan.addresses.get(address)?.services[0] ?? ''
+  return stateOf(plan).records.get(id) ?? noFacts
+}
 
 /** `Plan.standbyFor` as a winner, which costs no hashes until its name is read. */
 export function successorOf(plan: Plan, address: string): Winner | undefined {
-  const state = states.get(plan) as PlanState
+  const state = stateOf(plan)
   const { node: owner = '', decidedBy = '' } = plan.addresses.get(address) ?? {}
   const record = state.records.get(decidedBy)
   const election = record && electionFor(address, record.elections, record.assignment)
@@ -412,12 +426,15 @@ export class Plan {
   readonly #addressesByNode = new Map<string, readonly Layer2Advertisement[]>()
   readonly #prefixesByNode = new Map<string, readonly BgpAdvertisement[]>()
 
+  static {
+    stateOf = plan => plan.#state
+  }
+
   constructor(state: PlanState, changed: readonly string[]) {
     this.services = new ServicePlans(state)
     this.addresses = state.addresses
     this.changed = changed
     this.#state = state
-    states.set(this, state)
   }
 
   /** Every known node: Node objects and members. */

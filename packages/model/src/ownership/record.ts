@@ -1,13 +1,14 @@
 import { sameList } from '@carillon/runtime/unstable'
 import type { Assignment } from '../allocation/index.ts'
 import type { Service } from '../resources/index.ts'
+import { sameFacts, type VipFacts } from '../vip-facts.ts'
 import type { BgpIntent } from './bgp/intent.ts'
 import type { Election } from './layer2/elect-owner.ts'
 import type { Layer2Intent } from './layer2/intent.ts'
 import type { VipEntry } from './vip-spec.ts'
 
 /** The engine's record of a `VipSpec`. Immutable. */
-export interface ServiceRecord {
+export interface ServiceRecord extends VipFacts {
   readonly key: string
   /** See `VipSpec`. */
   readonly service: Service | undefined
@@ -47,6 +48,7 @@ export function sameRecord(a: ServiceRecord | undefined, b: ServiceRecord | unde
   return (
     a.service === b.service &&
     a.entry === b.entry &&
+    sameFacts(a, b) &&
     a.assignment === b.assignment &&
     a.pooled === b.pooled &&
     a.layer2 === b.layer2 &&

@@ -1,10 +1,10 @@
 import { type Family, familyOf } from '@carillon/runtime'
-import { isGeneratedPool } from '../config/pools/generated-pool.ts'
 import { HealthCheckFailures } from './bgp/health-check-failures.ts'
 import type { Cluster } from './cluster.ts'
 import { dutyOf } from './node-conditions.ts'
 import type { SilenceReason } from './node-verdict.ts'
 import type { Plan, ServicePlan } from './plan.ts'
+import { isHostVip } from './plan.ts'
 import type { Protocol } from './protocol.ts'
 
 /** Why no node announces an address, as a code with fields. */
@@ -110,7 +110,7 @@ export function unannouncedCause(
   for (const node of nodes) {
     const limitation = layer2Limitation(plan, service, node, address)
     if (limitation !== undefined)
-      return { code: 'cannotAnnounce', node, limitation, isGenerated: isGeneratedPool(pool) }
+      return { code: 'cannotAnnounce', node, limitation, isGenerated: isHostVip(service) }
   }
   return undefined
 }

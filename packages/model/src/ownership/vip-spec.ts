@@ -1,5 +1,6 @@
 import type { Assignment } from '../allocation/index.ts'
 import type { Service } from '../resources/index.ts'
+import type { VipFacts } from '../vip-facts.ts'
 import type { BgpPolicy } from './bgp/policy.ts'
 import type { Layer2Ad } from './layer2/node-matcher.ts'
 import type { SilenceReason } from './node-verdict.ts'
@@ -37,7 +38,7 @@ export interface BgpSpec extends Backends {
  * The input of the engine for one Service, or for one address of a list. MetalLB's resources and address lists both compile to it.
  * Immutable: a change replaces it.
  */
-export interface VipSpec {
+export interface VipSpec extends VipFacts {
   /** `namespace/name`. It breaks ties, and is the same on all nodes and in all versions. */
   readonly id: string
   /** Absent for an address of a list. */

@@ -1,5 +1,6 @@
 import { isRecord } from '@carillon/runtime/unstable'
 import type { Problem } from '../problem.ts'
+import { attachedFacts, isGenerated, withFacts } from '../vip-facts.ts'
 import { checkKeys } from './advice/known-keys.ts'
 import { checkOldFormats, explainAddressPool } from './advice/old-configuration.ts'
 import { explainKind } from './advice/unknown-kind.ts'
@@ -125,6 +126,7 @@ export function parseResource(given: unknown): ParsedResource | undefined {
   if (path.errorScope !== 'none') return { problems }
   const resource = read ? read(meant) : readOwn(apiVersion, kind, structure, meant)
   checkKeys(resource, path)
+  if (isGenerated(given)) return { resource: withFacts(resource, attachedFacts(given)), problems }
   return { resource, problems }
 }
 

@@ -91,11 +91,22 @@ function evaluate({ specs, nodeAddresses }: EngineInputs, nodes: Cluster): Recor
   const failures = new HealthCheckFailures(nodes)
   const records: Records = new Map()
   for (const [key, spec] of specs) {
-    const { service, entry, assignment, pooled } = spec
+    const { service, entry, origin, assignment, pooled } = spec
     const addresses = heldBy(spec)
     const layer2 = spec.layer2 && layer2Intent(spec.layer2, addresses, subnets, nodeAddresses)
     const bgp = spec.bgp && failures.applyTo(bgpIntent(spec.bgp, addresses, nodes, nodeAddresses), addresses)
-    records.set(key, { key, service, entry, assignment, pooled, layer2, bgp, elections: [], owners: [] })
+    records.set(key, {
+      key,
+      service,
+      entry,
+      origin,
+      assignment,
+      pooled,
+      layer2,
+      bgp,
+      elections: [],
+      owners: [],
+    })
   }
   return records
 }

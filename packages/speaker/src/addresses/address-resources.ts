@@ -1,6 +1,6 @@
 import { createHash } from 'node:crypto'
 import type { LabelMap } from '@carillon/model'
-import { entryLabel } from '@carillon/model/unstable'
+import { entryLabel, withFacts } from '@carillon/model/unstable'
 import { formatAddress, maskAddress, parseAddress } from '@carillon/runtime'
 import type { BgpAnnouncing, Layer2Announcing, NodeSelector } from '../virtual-address.ts'
 
@@ -23,6 +23,8 @@ export interface NamedAddress {
   readonly syncGroup?: string | undefined
   /** Replaces `syncGroup` once all speakers support it. */
   readonly syncGroupName?: string | undefined
+  /** See `VipFacts`. */
+  readonly impliedLayer2?: boolean | undefined
   /** See `entryLabel`. */
   readonly entryHash?: string | undefined
 }
@@ -70,16 +72,21 @@ export function nameOf(address: string, isAmbiguous: boolean): string {
  * Speakers compare a hash of these objects, so their names and layer 2 fields must stay the same across versions.
  */
 export function addressResources(addresses: readonly NamedAddress[]): readonly object[] {
-  return [
-    ...[...poolsOf(addresses)].flatMap(([name, members]) =>
-      poolResources(
-        name,
-        members.map(({ address }) => address),
-        members[0].policy,
-      ),
+  const pools = [...poolsOf(addresses)].flatMap(([name, members]) =>
+    poolResources(
+      name,
+      members.map(({ address }) => address),
+      members[0].policy,
     ),
-    ...addresses.map(serviceResource),
-  ]
+  )
+  const services = addresses.map(named =>
+    withFacts(serviceResource(named), {
+      origin: 'host',
+      singleOwner: named.policy.bgp?.singleOwner,
+      impliedLayer2: named.impliedLayer2,
+    }),
+  )
+  return [...pools.map(object => withFacts(object, { origin: 'host' })), ...services]
 }
 
 /** The Service that stands for an address, as a manifest has it. */

@@ -11,6 +11,7 @@ import type {
 } from '@carillon/model'
 import {
   answersLocally,
+  factsOf,
   isForThisNode,
   isStandingBy,
   medOf,
@@ -292,7 +293,7 @@ export class AnnouncerSet implements AsyncDisposable {
     const elected = singleOwners?.()
     return this.#ranked.rank(routes, route => {
       const address = withoutHostPrefix(route.address)
-      if (!elected?.has(address)) return medOf(rank, 'anycast')
+      if (!factsOf(plan, address).singleOwner && !elected?.has(address)) return medOf(rank, 'anycast')
       const isOwner = plan.addresses.get(address)?.node === node && !this.vips.withholds(address)
       return medOf(rank, isOwner ? 'owner' : 'standby')
     })

@@ -1,5 +1,5 @@
 import type { Problem, Snapshot } from '@carillon/model'
-import { isGeneratedPool } from '@carillon/model/unstable'
+import { isGenerated } from '@carillon/model/unstable'
 import type { Clock, Logger } from '@carillon/runtime'
 import { Debounce, listed, nearest, sameList } from '@carillon/runtime/unstable'
 import type { Vips } from '../inputs/vip-inputs.ts'
@@ -74,7 +74,7 @@ export class PreferredHosts implements Disposable {
     for (const host of named ?? []) preferred.set(host, undefined)
     for (const ad of l2Advertisements) {
       const { name } = ad.metadata
-      for (const host of preferredBy(ad)) preferred.set(host, isGeneratedPool(name) ? undefined : name)
+      for (const host of preferredBy(ad)) preferred.set(host, isGenerated(ad) ? undefined : name)
     }
     for (const host of this.#seen) preferred.delete(host)
     for (const { metadata } of nodes) preferred.delete(metadata.labels[hostnameLabel] ?? '')

@@ -1,4 +1,5 @@
 import type { ClassOptions, Plan, Problem, Reason, SessionStatus } from '@carillon/model'
+import { isGenerated } from '@carillon/model/unstable'
 import { Debounce } from '@carillon/runtime/unstable'
 import type { EventEmitter } from 'eventemitter3'
 import type { AnnouncerSet } from '../announcers/announcer-set.ts'
@@ -17,6 +18,7 @@ import { HealthReport } from './health-report.ts'
 import type { Journal } from './journal.ts'
 import { NodeReport } from './node-report.ts'
 import { ClusterOutcomes, type ClusterOutcomesOptions } from './outcomes/cluster-outcomes.ts'
+import { type ImpliedLayer2, noAddresses } from './outcomes/routed-only.ts'
 import { OwnerTracker } from './owner-tracker.ts'
 import { pendingReason } from './pending-reason.ts'
 import { PreferredHosts } from './preferred-hosts.ts'
@@ -151,7 +153,11 @@ export class Reports implements Disposable {
     const { conditions: own, divergentNodes } = this.#context.reconciler
     this.#active = { vips, plan }
     this.#reportConfiguration(vips)
-    this.eligibility.update({ plan, ownConfig: vips.ownConfig, configOn: vips.configOn, own, divergentNodes })
+
+    const { ownConfig, configOn, list, snapshot } = vips
+    const isGeneratedAd = (name: string): boolean =>
+      list !== undefined || snapshot.l2Advertisements.some(ad => ad.metadata.name === name && isGenerated(ad))
+    this.eligibility.update({ plan, ownConfig, configOn, own, divergentNodes, isGeneratedAd })
   }
 
   /** Call once the announcers have the plan. */
@@ -162,7 +168,7 @@ export class Reports implements Disposable {
     this.#health.update(plan, alive)
     this.owners.update(plan)
     journal.flush()
-    this.outcomes.setPlan(plan, vips.config.peers.length > 0 ? this.#options.impliedLayer2?.() : undefined)
+    this.outcomes.setPlan(plan, this.#impliedLayer2(vips))
     this.verdicts.setPlan(plan)
     journal.failoverMetrics.endPlan()
     this.#preferredHosts?.update(vips, alive ?? [this.#options.node], this.#options.namedHosts?.())
@@ -172,10 +178,18 @@ export class Reports implements Disposable {
     this.metrics.update(plan.pools, announcers)
   }
 
-  #reportConfiguration({ config, problems, specs }: Vips): void {
+  /** See `RoutedOnly.update`. A Service of Kubernetes never has an implied layer 2. */
+  #impliedLayer2({ config }: Vips): ImpliedLayer2 | undefined {
+    if (config.peers.length === 0) return undefined
+    const { impliedLayer2, standalone } = this.#options
+    return impliedLayer2?.() ?? (standalone ? noAddresses : undefined)
+  }
+
+  #reportConfiguration({ config, problems, specs, snapshot }: Vips): void {
     const { journal, messages, events } = this.#context
     const before = this.configuration.problems
-    const describe = (): ReturnType<Messages['configApplied']> => messages.configApplied(config, specs.size)
+    const describe = (): ReturnType<Messages['configApplied']> =>
+      messages.configApplied(config, specs.size, snapshot.pools.every(isGenerated))
     const fields = (): object => ({ takeover: journal.failoverLog.takeover, ...describe().fields })
     const { applied, refused } = this.configuration.update(config, problems, fields)
     if (applied) journal.report({ type: 'configurationApplied', message: describe().message })

@@ -77,7 +77,7 @@ export class Evaluation {
     const together = syncGroup && elections.holdTogether(syncGroup, this.#isIsolated)
     const perAddress = this.#supports(protocolVersions.distinctNodes)
     return members.map(({ spec, layer2: intent }) => {
-      const { id, service, entry, assignment, pooled } = spec
+      const { id, service, entry, assignment, pooled, origin, singleOwner, impliedLayer2 } = spec
       const before = records.get(id)
       const layer2 = sameLayer2Intent(before?.layer2, intent) ? before?.layer2 : intent
       const bgp = this.#bgpOf(spec)
@@ -85,6 +85,9 @@ export class Evaluation {
         key: id,
         service,
         entry,
+        origin,
+        singleOwner,
+        impliedLayer2,
         assignment,
         pooled,
         layer2,

@@ -5,6 +5,7 @@ import { familyOf, parseAddress } from '@carillon/runtime'
 import { changedKeys, compareText, sameList, VersionedMap } from '@carillon/runtime/unstable'
 import { parseGenerated } from '../../config-errors.ts'
 import { type AddressPolicy, digestOf, poolResources, poolsOf } from '../address-resources.ts'
+import { impliesLayer2 } from '../list-warnings.ts'
 import type { ListedAddress, ListedAddresses } from '../listed-addresses.ts'
 import {
   type CompiledPolicy,
@@ -177,6 +178,9 @@ export class ListCompiler {
     return {
       id,
       entry,
+      origin: 'list',
+      singleOwner: source.bgp?.singleOwner,
+      impliedLayer2: impliesLayer2(entry),
       entryHash: isHashed ? digestOf(rules) : undefined,
       assignment: isAssigned ? assignmentOf(listed) : refusal(address, node),
       pooled: true,

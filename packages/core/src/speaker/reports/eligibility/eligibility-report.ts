@@ -1,5 +1,4 @@
 import type { LabelMap, NodeConditions, Plan, SpeakerRole } from '@carillon/model'
-import { isGeneratedPool } from '@carillon/model/unstable'
 import type { Clock, Gauge, Link, Logger, Member, Membership, Metrics } from '@carillon/runtime'
 import { Debounce, listed } from '@carillon/runtime/unstable'
 import { isEmptyConfig } from '../../inputs/election-config/election-config.ts'
@@ -11,7 +10,7 @@ import type { Messages } from '../../messages.ts'
 import type { SpeakerEvent } from '../../speaker-event.ts'
 import { rolloutMs } from '../../timeouts.ts'
 import { formatRange } from './format-range.ts'
-import { type IneligibleReason, ineligibleReasonsOf } from './ineligible-reason.ts'
+import { type EligibilityFacts, type IneligibleReason, ineligibleReasonsOf } from './ineligible-reason.ts'
 import { hasNoAvailableRole, type NodeRoles, nodeRolesOf } from './node-roles.ts'
 
 export interface EligibilityReportOptions {
@@ -28,7 +27,9 @@ export interface EligibilityReportOptions {
 }
 
 /** The active plan and its inputs. */
-export interface PlanContext extends Pick<Vips, 'ownConfig' | 'configOn'> {
+export interface PlanContext
+  extends Pick<Vips, 'ownConfig' | 'configOn'>,
+    Pick<EligibilityFacts, 'isGeneratedAd'> {
   readonly plan: Pick<Plan, 'nodes'> & Partial<Pick<Plan, 'addresses'>>
   /** The conditions of this node. */
   readonly own: NodeConditions
@@ -62,6 +63,8 @@ export class EligibilityReport {
   #context: PlanContext | undefined
   #roles = noRoles
   #reported: ReadonlyMap<string, IneligibleReason> = new Map()
+  /** For `#reported`, whose advertisements a reload may have removed since. */
+  #wasGeneratedAd: PlanContext['isGeneratedAd']
   readonly #configReport: Debounce
   #differing = false
   readonly #spans = new WeakMap<
@@ -110,6 +113,7 @@ export class EligibilityReport {
       ...(localLinks && { links: localLinks }),
       duplicateNameAt: self ? membership?.namesake : undefined,
       sameAddress: self ? membership?.sameAddress : undefined,
+      isGeneratedAd: context.isGeneratedAd,
       comparedTo: node,
       messages,
       lacksConfig: self ? lacksConfig : divergentNodes.has(name) && hasEmptyConfig,
@@ -164,7 +168,9 @@ export class EligibilityReport {
     if (drained) return
     const own = new Map(reasons.map(reason => [keyOf(reason), reason]))
     const before = this.#reported
+    const wasGeneratedAd = this.#wasGeneratedAd
     this.#reported = own
+    this.#wasGeneratedAd = this.#context?.isGeneratedAd
     for (const [key, { duty, message, advice }] of own) {
       if (before.has(key)) continue
       log.warn({ duty, advice }, `this node ${message}`)
@@ -173,7 +179,7 @@ export class EligibilityReport {
     for (const [key, { duty, advertisement, addresses }] of before) {
       if (own.has(key) || (duty && !this.#roles.has(duty))) continue
       const part =
-        advertisement === undefined || isGeneratedPool(advertisement)
+        advertisement === undefined || wasGeneratedAd?.(advertisement)
           ? ''
           : ` of L2Advertisement ${advertisement}`
       const what =

@@ -1,5 +1,5 @@
 import type { LabelMap, NodeConditions, NodeFacts, Plan, SilenceReason, SpeakerRole } from '@carillon/model'
-import { dutyOf, everyAddress, isGeneratedPool } from '@carillon/model/unstable'
+import { dutyOf, everyAddress } from '@carillon/model/unstable'
 import type { Link } from '@carillon/runtime'
 import { listed } from '@carillon/runtime/unstable'
 import { isolatedReasonPrefix } from '../../inputs/rejoin/policy.ts'
@@ -32,6 +32,8 @@ export interface EligibilityFacts {
   readonly conditions: NodeConditions | undefined
   /** Returns the roles of a node with these labels. */
   readonly roles: (labels: LabelMap) => NodeRoles
+  /** Whether an L2Advertisement is generated, so that messages must not name it. */
+  readonly isGeneratedAd?: ((name: string) => boolean) | undefined
   /** The node's interfaces. Known only for the local node. */
   readonly links?: readonly Link[]
   /** The IP of another host that uses the same node name and won the conflict. */
@@ -87,6 +89,7 @@ function* conditionReasons({
   conditions,
   roles,
   links,
+  isGeneratedAd,
   isWitness,
   messages,
 }: EligibilityFacts): Iterable<IneligibleReason> {
@@ -153,7 +156,7 @@ function* conditionReasons({
       continue
     }
     for (const { name, interfaces } of unusableAds(nodeRoles, duty, conditions)) {
-      const isGenerated = isGeneratedPool(name)
+      const isGenerated = isGeneratedAd?.(name)
       const scope = isGenerated ? `on ${interfaces.join(' or ')}` : `of L2Advertisement ${name}`
       const remedy = isGenerated
         ? 'correct its name'

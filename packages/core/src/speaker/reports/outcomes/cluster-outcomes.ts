@@ -1,4 +1,5 @@
 import type { Plan, SessionStatus } from '@carillon/model'
+import { factsOf } from '@carillon/model/unstable'
 import type { Clock, Membership } from '@carillon/runtime'
 import { cooldownFactor, Debounce, sameList, sameMap, VersionedMap } from '@carillon/runtime/unstable'
 import { replannedAddresses } from '../replanned-addresses.ts'
@@ -119,12 +120,17 @@ export class ClusterOutcomes implements SpeakerOutcomes, Disposable {
     const mayAllHaveChanged = this.#routedOnly.update(plan, impliedLayer2)
     if (mayAllHaveChanged) this.invalidate([...plan.addresses.keys()])
 
+    const wasImplied = (address: string): boolean =>
+      before !== undefined &&
+      factsOf(before, address).impliedLayer2 === true &&
+      !factsOf(plan, address).impliedLayer2
     // Which routes count for an address, and under which key, follows from the plan.
     const mayBeAnnounced = (address: string): boolean =>
       this.#own.has(address) ||
       this.#reported.has(routeKeyOf(address)) ||
       plan.addresses.get(address)?.node === undefined ||
-      this.isRoutedOnly(address)
+      this.isRoutedOnly(address) ||
+      wasImplied(address)
     this.invalidate([...replannedAddresses(before, plan)].filter(mayBeAnnounced))
   }
 

@@ -1,9 +1,11 @@
 import type { Plan } from '@carillon/model'
-import { SegmentIndex } from '@carillon/model/unstable'
+import { factsOf, SegmentIndex } from '@carillon/model/unstable'
 import { sameSet } from '@carillon/runtime/unstable'
 
-/** The VIPs that use layer 2 only by default, because their entries do not mention it. Compared by identity. */
+/** The VIPs that a program names in the deprecated option `impliedLayer2`. Compared by identity. */
 export type ImpliedLayer2 = Pick<ReadonlySet<string>, 'has'>
+
+export const noAddresses: ImpliedLayer2 = new Set()
 
 /** Finds the VIPs that clients reach only by their BGP routes, although they have a layer 2 owner: no client is in their subnet. */
 export class RoutedOnly {
@@ -15,7 +17,8 @@ export class RoutedOnly {
   /**
    * Returns whether `has` may have changed for addresses that the plan has left unchanged.
    *
-   * @param implied undefined if this node has no BGP peers
+   * @param implied adds to the VIPs that have `impliedLayer2`. Undefined if no VIP can be routed only, as
+   * without BGP peers.
    */
   update(plan: Plan, implied: ImpliedLayer2 | undefined): boolean {
     const hasOtherNodes = plan.nodes !== this.#plan?.nodes
@@ -35,7 +38,8 @@ export class RoutedOnly {
 
   has(address: string): boolean {
     const plan = this.#plan
-    if (!plan || !this.#implied?.has(address)) return false
+    if (!plan || !this.#implied) return false
+    if (!factsOf(plan, address).impliedLayer2 && !this.#implied.has(address)) return false
 
     const { node = '', services = [] } = plan.addresses.get(address) ?? {}
     // Alongside a speaker that publishes no subnets, the plan has none for any node.

@@ -1,0 +1,127 @@
+// `singleOwner`, `impliedLayer2` and the origin of a VIP, from each front end to their effect.
+import { ManifestSource } from '@carillon/core'
+import { FakeClock } from '@carillon/core/testing'
+import { attachedFacts } from '@carillon/model/unstable'
+import { arp, bgp } from '@carillon/speaker'
+import { addressResources, routerResources } from '@carillon/speaker/unstable'
+import { expect, it } from 'vitest'
+import { type DaemonOptions, daemon, embedded } from '../../support/simulator/site/programs.ts'
+import { Router, routerAs } from '../../support/simulator/site/router.ts'
+import { Site } from '../../support/simulator/site/site.ts'
+
+const vip = '192.0.2.53'
+const names = ['a', 'b', 'c']
+const asn = 65_001
+
+const objectsWith = ({ singleOwner = false, impliedLayer2 = false }) =>
+  addressResources([
+    { address: vip, name: 'dns', policy: { layer2: {}, bgp: { singleOwner } }, impliedLayer2 },
+  ])
+
+/** Without a route, a VIP is down only if its layer 2 is implied. */
+async function cutRouter(site: Pick<Site, 'network' | 'run'>): Promise<void> {
+  site.network.impair({ cut: true }, ({ from, to }) => from === 'router' || to === 'router')
+  await site.run(15_000)
+}
+
+async function hosts(objects: readonly object[], options: DaemonOptions = {}) {
+  const peers = (): readonly object[] => routerResources(asn, [{ address: router.address, asn: routerAs }])
+  const site = new Site(1, environment =>
+    daemon(environment, [...objects, ...peers()], {
+      announcers: [arp(), bgp()],
+      rankRoutes: true,
+      ...options,
+    }),
+  )
+  const router: Router = new Router(site.addMachine('router'), site.clock, { holdTimeMs: 9000 })
+  await site.form(names, 5000)
+  const { speaker } = site.on('a')
+  return {
+    nextHops: () => router.nextHops(vip).length,
+    displayName: () => speaker.plan?.services.get('default/address-dns')?.displayName,
+    isDown: () => speaker.verdicts.get(vip)?.state === 'down',
+    cutRouter: () => cutRouter(site),
+    async reload(next: readonly object[]) {
+      for (const name of names) site.on(name).source.set([...next, ...peers()])
+      await site.run(5000)
+    },
+  }
+}
+
+it('applies a reload that changes only singleOwner', async () => {
+  const site = await hosts(objectsWith({}))
+  expect([site.nextHops(), site.displayName()]).toEqual([3, vip])
+  await site.reload(objectsWith({ singleOwner: true }))
+  expect(site.nextHops()).toBe(1)
+  await site.reload(objectsWith({}))
+  expect(site.nextHops()).toBe(3)
+})
+
+it('applies a reload that changes only impliedLayer2', async () => {
+  const site = await hosts(objectsWith({}))
+  await site.cutRouter()
+  expect(site.isDown()).toBe(false)
+  await site.reload(objectsWith({ impliedLayer2: true }))
+  expect(site.isDown()).toBe(true)
+  await site.reload(objectsWith({}))
+  expect(site.isDown()).toBe(false)
+})
+
+it('keeps the deprecated options working', async () => {
+  const vips = new Set([vip])
+  const site = await hosts(objectsWith({}), { singleOwners: () => vips, impliedLayer2: () => vips })
+  expect(site.nextHops()).toBe(1)
+  await site.cutRouter()
+  expect(site.isDown()).toBe(true)
+})
+
+it("keeps the facts out of manifests, and does not guess them from a user's names", async () => {
+  const text = JSON.stringify(objectsWith({ singleOwner: true, impliedLayer2: true }))
+  expect(text).toBe(JSON.stringify(objectsWith({})))
+  const site = await hosts(JSON.parse(text))
+  expect([site.nextHops(), site.displayName()]).toEqual([3, 'default/address-dns'])
+})
+
+it('passes a changed fact through the cache of a manifest source', async () => {
+  const clock = new FakeClock()
+  let objects = objectsWith({})
+  const files = {
+    read: async () => [{ path: 'addresses', text: '', objects }],
+    watch: async () => async () => {},
+  }
+  const source = new ManifestSource({ files, clock, rereadMs: 1000 })
+  await source.start()
+  objects = objectsWith({ impliedLayer2: true })
+  await clock.run(2000)
+  const { pools, services } = source.current()
+  expect([...pools, ...services].map(attachedFacts)).toMatchObject([
+    { origin: 'host' },
+    { impliedLayer2: true },
+  ])
+  await source.close()
+})
+
+it('applies an address list that changes only singleOwner or the mention of layer 2', async () => {
+  const site = new Site(1, async environment => {
+    const announcers = [arp(), bgp({ asn, peers: [{ address: router.address, asn: routerAs }] })]
+    const instance = await embedded(environment, { announcers, rankRoutes: true })
+    instance.speaker.setAddresses([{ address: vip }])
+    return instance
+  })
+  const router: Router = new Router(site.addMachine('router'), site.clock, { holdTimeMs: 9000 })
+  await site.form(names, 5000)
+  const set = async (entry: object) => {
+    for (const name of names) site.on(name).speaker.setAddresses([{ address: vip, ...entry }])
+    await site.run(5000)
+    return {
+      nextHops: router.nextHops(vip).length,
+      verdict: site.on('a').speaker.state(vip)?.verdict.state,
+    }
+  }
+  expect((await set({ bgp: { singleOwner: true } })).nextHops).toBe(1)
+  expect((await set({})).nextHops).toBe(3)
+
+  await cutRouter(site)
+  expect((await set({ layer2: {} })).verdict).not.toBe('down')
+  expect((await set({})).verdict).toBe('down')
+})
