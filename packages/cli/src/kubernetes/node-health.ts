@@ -2,7 +2,7 @@ import type { Speaker } from '@carillon/core'
 import { type Check, HostHealth, NodePortWatch } from '@carillon/host'
 import { httpProbe, tcpProbe } from '@carillon/host/unstable'
 import type { Client, KubernetesSource } from '@carillon/kubernetes'
-import { ForwardingMonitor, peerOwners, reachesPods } from '@carillon/kubernetes/unstable'
+import { ForwardingMonitor, podNetworkProbe, ReportedOwners } from '@carillon/kubernetes/unstable'
 import { type Clock, type Membership, type Network, systemClock } from '@carillon/runtime'
 import { Debounce, sameMap, uptimeMsOf } from '@carillon/runtime/unstable'
 
@@ -40,6 +40,8 @@ const localTimeoutMs = 1000
 
 /** Peers report their VIPs in batches, and each reading covers all VIPs. */
 const collectMs = 50
+/** `ReportedOwners` also depends on the time. */
+const pollMs = 1000
 
 const kubeProxy = { scheme: 'HTTP', host: '127.0.0.1', port: 10_256, path: '/healthz', headers: {} } as const
 
@@ -57,13 +59,28 @@ export function nodeHealth(
 ): NodeHealth {
   const snapshot = (): ReturnType<typeof source.current> => source.current()
   let speaker: Speaker | undefined
+  /** Set while this node has a sign. */
+  let reported: ReportedOwners | undefined
   let owners: ReadonlyMap<string, string> | undefined
 
   /** Returns whether `owners` has changed. */
   function readOwners(): boolean {
-    const before = owners
-    owners = speaker && forwarding.isStale ? peerOwners(speaker) : undefined
-    return !sameMap(before, owners)
+    if (speaker && forwarding.failure !== undefined) {
+      reported ??= new ReportedOwners(speaker, clock)
+      ownerUpdates.within(pollMs)
+    } else reported = undefined
+
+    const read = reported?.read(forwarding.isStale)
+    // Even an empty map would replace the speaker's own corrections, which are valid unless it is stale.
+    const next = forwarding.isStale || read?.size ? read : undefined
+    if (sameMap(owners, next)) return false
+    owners = next
+    return true
+  }
+
+  function isAlone(): boolean {
+    const nodes = speaker?.plan?.nodes
+    return nodes !== undefined && ![...nodes.values()].some(({ name, alive }) => alive && name !== node)
   }
 
   const ownerUpdates = new Debounce(clock, () => {
@@ -80,7 +97,7 @@ export function nodeHealth(
       apiServer: () => source.answers(apiServerTimeoutMs),
       kubeProxy: probeKubeProxy,
     },
-    reachesPods: () => reachesPods({ node, client, snapshot, connects }),
+    reachesPods: podNetworkProbe({ node, client, snapshot, connects, isAlone }),
     hostUptimeMs: uptimeMsOf(network),
     changed() {
       readOwners()
@@ -98,6 +115,7 @@ export function nodeHealth(
         start: () => nodePorts.start(),
         failureOf: service => forwarding.failure ?? nodePorts.failureOf(service),
         [Symbol.dispose]() {
+          reported = undefined
           ownerUpdates.cancel()
           nodePorts[Symbol.dispose]()
           forwarding[Symbol.dispose]()
@@ -113,7 +131,11 @@ export function nodeHealth(
       if (!membership) return
       speaker = started
       started.events.on('outcomes:changed', () => {
-        if (forwarding.isStale) ownerUpdates.within(collectMs)
+        if (reported) ownerUpdates.within(collectMs)
+      })
+      // A node that has become ineligible must release its VIPs at once.
+      started.events.on('plan:changed', () => {
+        if (reported) ownerUpdates.within(0)
       })
       await forwarding.start(membership)
     },

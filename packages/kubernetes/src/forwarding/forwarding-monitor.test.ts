@@ -44,6 +44,7 @@ async function cluster({ hasKubeProxy = true, booted = '' } = {}) {
       changed: () => history.push(`${node}: ${monitor.failure ?? 'forwards'}`),
     })
     await monitor.start({
+      events: new EventEmitter(),
       alive: () => new Set(names),
       receive: handle => void receivers.set(node, handle),
       async send(to, message) {

@@ -1,0 +1,17 @@
+/**
+ * The signs that a Kubernetes node cannot forward, root causes first. A node publishes a sign as the reason
+ * of a failing health check, and its peers recognize the text, so the texts must not change.
+ */
+export const forwardingSigns = {
+  apiServer: 'it has lost the API server, which its peers still reach',
+  notReady: 'its Node is not Ready',
+  kubeProxy: 'its kube-proxy has stopped answering on port 10256',
+  booting: 'its Pod network does not work yet after the boot',
+} as const
+
+/** Peers may get only the first 30 characters of a reason. */
+const prefixes = Object.values(forwardingSigns).map(reason => reason.slice(0, 30))
+
+/** Whether the reason of a failing check is only a suspicion, so that the node may well serve its VIPs. */
+export const isForwardingSign = (why: string | undefined): boolean =>
+  prefixes.some(prefix => why?.startsWith(prefix))
