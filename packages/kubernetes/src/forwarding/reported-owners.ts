@@ -79,7 +79,9 @@ export class ReportedOwners {
     for (const vip of vacant) {
       const { address, service } = vip
       if (service.syncGroup !== undefined && takenGroups.has(service.syncGroup)) continue
-      const isAbandoned = isStale && now - (this.#vacantSince.get(address) ?? now) >= vacancyMs
+      // A last-resort route disturbs no failover, and a single peer has none, so neither needs the wait.
+      const waitMs = usesLayer2(vip) && peers.length > 1 ? vacancyMs : 0
+      const isAbandoned = isStale && now - (this.#vacantSince.get(address) ?? now) >= waitMs
       if (!isAbandoned && !outcomes.own.has(address)) continue
       // The plan itself checks whether this node is eligible for a route.
       if (!usesLayer2(vip) || candidatesFor(vip).includes(node)) owners.set(address, node)
