@@ -1,3 +1,6 @@
+import type { Plan } from '@carillon/model'
+import { HealthCheckFailures } from '@carillon/model/unstable'
+
 /**
  * The signs that a Kubernetes node cannot forward, root causes first. A node publishes a sign as the reason
  * of a failing health check, and its peers recognize the text, so the texts must not change.
@@ -15,3 +18,9 @@ const prefixes = Object.values(forwardingSigns).map(reason => reason.slice(0, 30
 /** Whether the reason of a failing check is only a suspicion, so that the node may well serve its VIPs. */
 export const isForwardingSign = (why: string | undefined): boolean =>
   prefixes.some(prefix => why?.startsWith(prefix))
+
+/** The nodes with a sign. Such a node may keep a VIP for which the plans of its peers have no node. */
+export function suspectsFor(address: string, plan: Plan): readonly string[] {
+  const failures = HealthCheckFailures.in(plan.nodes).of(address)
+  return failures.filter(({ why }) => isForwardingSign(why)).map(({ node }) => node)
+}

@@ -3,7 +3,7 @@ import { anyTiedWith, describeUnannounced, HealthCheckFailures, successorOf } fr
 import type { Winner } from '@carillon/runtime'
 import { describeVip, type VipStatus } from '@carillon/runtime/unstable'
 import type { AddressFault } from '../../fault-message.ts'
-import { isForwardingSign } from '../../forwarding-signs.ts'
+import { suspectsFor } from '../../forwarding-signs.ts'
 import type { Messages } from '../../messages.ts'
 import { linkProblemOf } from '../link-problems.ts'
 import type { ClusterOutcomes } from '../outcomes/cluster-outcomes.ts'
@@ -51,9 +51,7 @@ export function findingsFor(address: string, observations: Observations): VipFin
     outcome: outcomeOf(node),
   })
   const elected = owner === undefined ? routersOf(address, services, observations) : [owner]
-  // A node that suspects itself keeps a VIP for which this plan has no node.
-  const suspects = checks.filter(({ node, why }) => isForwardingSign(why) && outcomeOf(node) !== undefined)
-  const names = elected.length > 0 ? elected : suspects.map(({ node }) => node)
+  const names = elected.length > 0 ? elected : suspectsFor(address, plan).filter(outcomeOf)
   const standby = owner === undefined ? undefined : successorOf(plan, address)
   const announcers = names.map(findingsOf)
   // A peer keeps a VIP until it has received the change that this node already has.
