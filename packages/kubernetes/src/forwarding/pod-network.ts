@@ -73,7 +73,7 @@ export function podNetworkProbe({
 }: PodNetworkOptions): () => Promise<boolean> {
   let hasProxy = false
 
-  /** To save memory, the snapshot has no cluster IPs or Pod IPs. The speaker's role allows `list`, not `get`. */
+  /** The snapshot has no cluster IPs or Pod IPs. The speaker's role allows `list`, not `get`. */
   async function read(type: ResourceType, { metadata }: Service | EndpointSlice): Promise<UnknownRecord> {
     const { namespace, name } = metadata
     const fieldSelector = `metadata.name=${name}`

@@ -94,7 +94,7 @@ export class ClusterOutcomes implements SpeakerOutcomes, Disposable {
     return (node === this.#options.node ? this.own : this.#exchange?.outcomesOf(node))?.get(address)
   }
 
-  /** False for a peer that has only just joined or is too old to report, and in a cluster that is too large. */
+  /** False for a peer that has just joined or is too old to report, and in a cluster that is too large. */
   hasReported(node: string): boolean {
     return this.#exchange?.outcomesOf(node) !== undefined
   }
