@@ -5,6 +5,7 @@
  */
 
 export { joinVoters } from './host/voter.ts'
+export { type HealthEnvironment, nodeHealth } from './kubernetes/node-health.ts'
 export { birdControl } from './lab/bird-control.ts'
 export { execute, LabNet, type LabPort, type Outcome } from './lab/lab-net.ts'
 export { findRouter } from './lab/router.ts'

@@ -1,5 +1,5 @@
+import type { HealthEnvironment } from '@carillon/cli/unstable'
 import { sleep } from '@carillon/runtime/unstable'
-import type { HealthEnvironment } from '../../../../packages/cli/src/kubernetes/node-health.ts'
 import type { Environment } from '../site/node.ts'
 import type { Cluster } from './cluster.ts'
 import type { KubernetesNode } from './node.ts'
