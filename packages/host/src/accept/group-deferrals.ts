@@ -2,7 +2,7 @@ import type { Speaker } from '@carillon/core'
 import type { Plan } from '@carillon/model'
 import { type GroupDeferral, watchesSegment } from '@carillon/model/unstable'
 import { type Clock, familyOf } from '@carillon/runtime'
-import type { InterfaceVip } from '@carillon/sockets/unstable'
+import { type InterfaceVip, interfaceVipSeconds } from '@carillon/sockets/unstable'
 
 export type DeferringSpeaker = Pick<Speaker, 'node' | 'plan' | 'announcers' | 'withholds'>
 type Vip = Pick<InterfaceVip, 'address' | 'interface'>
@@ -11,12 +11,18 @@ const intervalMs = 500
 const replyMs = 100
 /** A probe without a clear result is repeated after a back-off of up to this. */
 const maxRetryMs = 30_000
+/**
+ * An owner that answers for longer has renewed its address, so its speaker runs. It then answers for each
+ * member on a working link by itself, and the standby must take the others.
+ */
+const maxDeferralMs = interfaceVipSeconds * 1000 + 2 * intervalMs
 
 interface Owner {
   readonly node: string
   mac?: string | undefined
   probes: number
   probeAt: number
+  lastElectedAt: number
 }
 
 /** The other VIPs of the sync group of a VIP. */
@@ -73,17 +79,22 @@ export class GroupDeferrals {
     const node = plan.addresses.get(address)?.node
     if (node !== undefined && node !== this.#speaker.node) void this.#learn(vip, node)
     else if (!this.#speaker.withholds(address)) this.#owners.delete(address)
-    const mac = this.#owners.get(address)?.mac
-    return mac === undefined ? undefined : { address, mac, others }
+    const owner = this.#owners.get(address)
+    if (owner?.mac === undefined) return undefined
+    if (this.#clock.now() - owner.lastElectedAt > maxDeferralMs) return undefined
+    return { address, mac: owner.mac, others }
   }
 
   async #learn({ address, interface: name }: Vip, node: string): Promise<void> {
     const known = this.#owners.get(address)
-    const owner = known?.node === node ? known : { node, probes: 0, probeAt: this.#clock.now() + intervalMs }
+    const now = this.#clock.now()
+    const owner =
+      known?.node === node ? known : { node, probes: 0, probeAt: now + intervalMs, lastElectedAt: now }
+    owner.lastElectedAt = now
     this.#owners.set(address, owner)
-    if (owner.mac !== undefined || this.#clock.now() < owner.probeAt) return
+    if (owner.mac !== undefined || now < owner.probeAt) return
 
-    owner.probeAt = this.#clock.now() + Math.min(maxRetryMs, intervalMs * 2 ** owner.probes)
+    owner.probeAt = now + Math.min(maxRetryMs, intervalMs * 2 ** owner.probes)
     owner.probes++
     const prober = this.#speaker.announcers.find(
       each => each.resolve && each.families.includes(familyOf(address)),
