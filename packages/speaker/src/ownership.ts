@@ -84,10 +84,11 @@ export class Ownership {
     this.#apply([...changes].filter(([address]) => !this.#leaving.has(address)))
   }
 
-  endHandovers(addresses: readonly string[]): void {
+  /** @param returned those that are back with this node, which has served them throughout */
+  endHandovers(addresses: readonly string[], returned: ReadonlySet<string>): void {
     const ended = addresses.filter(address => this.#leaving.has(address))
     for (const address of ended) this.#leaving.delete(address)
-    this.#apply(ended.map(address => [address, none]))
+    this.#apply(ended.filter(address => !returned.has(address)).map(address => [address, none]))
   }
 
   #apply(changes: readonly (readonly [address: string, keys: readonly string[]])[]): void {

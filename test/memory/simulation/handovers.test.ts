@@ -92,11 +92,31 @@ describe('with a custom announcer', () => {
 
   it('does not release a VIP that returns during its handover', async () => {
     const { site, calls, owner } = await withProvider()
+    owner.on('released', () => calls.push('released'))
     void owner.drain()
     await site.run(1000)
     owner.undrain()
     await site.run(1000)
     expect([site.on('a').holds(vip), calls]).toEqual([true, ['claim']])
+  })
+
+  it('accepts the traffic for as long as an interrupted claim may take effect', async () => {
+    const { site, accepts, owner } = await withProvider()
+    void owner.drain()
+    await site.run(1000)
+    owner.undrain()
+    await site.run(19_000)
+    expect(accepts('b')).toBe(true)
+    await site.run(2000)
+    expect(accepts('b')).toBe(false)
+  })
+
+  it('does not wait for a successor that stops too', async () => {
+    const { site, time, owner } = await withProvider()
+    const first = owner.close()
+    await site.run(300)
+    const second = site.on('b').speaker.close()
+    expect(await time(first.then(() => second))).toBeLessThan(1000)
   })
 
   it('releases at once when a strict check fails', async () => {
@@ -145,6 +165,16 @@ describe('a sync group with onInterface on one member', () => {
       Number.parseFloat(timeline.find(line => line.endsWith(`${address} is at n2`)) ?? ''),
     )
     expect(Math.abs(first - second)).toBeLessThan(0.5)
+  })
+
+  it("takes the other member if the owner runs, but that member's link drops its frames", async () => {
+    const { timeline } = await play({
+      ...pair,
+      vips: ['10.8.1.1', vip],
+      faults: [{ kind: 'isolate', node: 1, segment: 'lan', at: 0, ms: 30_000 }],
+    })
+    const takeover = timeline.find(line => line.endsWith(`${vip} is at n2`))
+    expect(Number.parseFloat(takeover ?? '')).toBeLessThan(12)
   })
 
   it('does not wait for a member that a foreign device uses', async () => {

@@ -68,8 +68,13 @@ export async function handOver(
   speaker.prepareShutdown()
   const left = cluster?.leave()
   const hostStops = isHostStopping()
-  if (hasSuccessor)
-    await Promise.all([sleep(clock, handOverMs), within(clock, maxHandOverMs, untilAnnounced(speaker))])
+  if (hasSuccessor) {
+    const announced = untilAnnounced(speaker)
+    await sleep(clock, handOverMs)
+    // The peers may be stopping at the same time.
+    const hasPeers = [...cluster.alive()].some(name => name !== speaker.node)
+    if (hasPeers) await within(clock, maxHandOverMs - handOverMs, announced)
+  }
   speaker.prepareShutdown({ hostStops: await hostStops })
   await Promise.allSettled([speaker[Symbol.asyncDispose](), left])
 }

@@ -84,7 +84,7 @@ export class Observer {
       this.#states.invalidate(addresses)
       this.invalidate()
     })
-    handovers?.events.on('updated', ended => this.#ownership.endHandovers(ended))
+    handovers?.events.on('updated', ended => this.#ownership.endHandovers(ended, handovers.returned(ended)))
     speaker.events.on('faults:changed', this.invalidate)
     speaker.events.on('addresses:contested', addresses => this.#ownership.repeat(addresses))
   }

@@ -84,6 +84,8 @@ export interface PostponesRelease {
   readonly timeoutMs: number
   /** While this is true for an address that is no longer desired, it is neither claimed nor released. */
   isReleasePostponed: (address: string) => boolean
+  /** Whether a claim is in progress for an address that is not announced yet. */
+  isClaiming(address: string): boolean
   /** Starts the releases that are no longer postponed. */
   releaseDue(): void
 }

@@ -114,6 +114,11 @@ class DefinedAnnouncer implements StandaloneAnnouncer, PostponesRelease {
     this.#dispatch()
   }
 
+  isClaiming(address: string): boolean {
+    const entry = this.#entries.get(address)
+    return entry?.call !== undefined && entry.status.state === 'pending'
+  }
+
   releaseDue(): void {
     for (const entry of [...this.#postponed]) this.#restart(entry)
     this.#dispatch()

@@ -24,6 +24,11 @@ interface HandoversContext {
 interface Handover {
   readonly advertisement: Advertisement
   readonly deadline: number
+  /**
+   * This node's first claim was still in progress. It may lock the successor out, or take effect after the
+   * successor's claim. So the successor's report does not tell where the traffic goes.
+   */
+  readonly wasClaiming: boolean
   /** A successor's claim has failed, perhaps because the provider wants the release first. */
   hasFailed: boolean
 }
@@ -46,7 +51,6 @@ export class Handovers implements Disposable {
   readonly areSlow: boolean
   readonly timeoutMs: number
   readonly #context: HandoversContext
-  /** In the order of their deadlines. */
   readonly #pending = new Map<string, Handover>()
   #plan: Plan | undefined
   #held: readonly Advertisement[] = []
@@ -74,8 +78,19 @@ export class Handovers implements Disposable {
   /** Whether this node holds a VIP that a reporting peer could take. */
   get hasSuccessors(): boolean {
     return (
-      this.#expectsReports && this.#held.some(({ address }) => this.#plan?.standbyFor(address) !== undefined)
+      this.#expectsReports && this.#held.some(({ address }) => this.#stays(this.#plan?.standbyFor(address)))
     )
+  }
+
+  /** Those of these VIPs that this node holds again. */
+  returned(addresses: readonly string[]): ReadonlySet<string> {
+    if (addresses.length === 0) return new Set()
+    const held = new Set(this.#held.map(({ address }) => address))
+    return new Set(addresses.filter(address => held.has(address)))
+  }
+
+  #stays(node: string | undefined): boolean {
+    return node !== undefined && !this.#plan?.nodes.get(node)?.inability?.stopping
   }
 
   /** Not every speaker from before the ranking table reports its announcements. */
@@ -90,12 +105,19 @@ export class Handovers implements Disposable {
     this.#plan = plan
     this.#held = held
 
-    const deadline = this.#context.clock.now() + this.timeoutMs
     if (removed.length > 0 && this.#expectsReports)
       for (const advertisement of removed)
-        if (this.#successorOf(advertisement.address) !== undefined)
-          this.#pending.set(advertisement.address, { advertisement, deadline, hasFailed: false })
+        if (this.#successorOf(advertisement.address) !== undefined) this.#begin(advertisement)
     this.#review(this.#pending.keys())
+  }
+
+  #begin(advertisement: Advertisement): void {
+    const { clock, custom } = this.#context
+    const { address } = advertisement
+    const wasClaiming = custom.some(each => postponesRelease(each) && each.isClaiming(address))
+    const awaitedClaims = wasClaiming ? 2 : 1
+    const deadline = clock.now() + awaitedClaims * this.timeoutMs
+    this.#pending.set(address, { advertisement, deadline, wasClaiming, hasFailed: false })
   }
 
   /** Adds the VIPs that the host must still accept. */
@@ -121,7 +143,7 @@ export class Handovers implements Disposable {
   #successorOf(address: string): string | undefined {
     const { node } = this.#context
     const { node: owner, services: [service = ''] = [] } = this.#plan?.addresses.get(address) ?? {}
-    if (owner === undefined || owner === node) return undefined
+    if (owner === node || !this.#stays(owner)) return undefined
     if (this.#plan?.nodes.get(node)?.inability?.drained) return owner
     const verdict = this.#plan?.services.get(service)?.verdict(node)
     return verdict?.speak === false && verdict.because === 'cannotAnnounce' ? undefined : owner
@@ -136,7 +158,7 @@ export class Handovers implements Disposable {
       const handover = this.#pending.get(address)
       if (!handover) continue
       const successor = this.#successorOf(address)
-      const state = successor && reports().of(successor, address)?.state
+      const state = successor && !handover.wasClaiming ? reports().of(successor, address)?.state : undefined
       if (state === 'failed' && !handover.hasFailed) {
         handover.hasFailed = true
         hasNewFailure = true
@@ -148,9 +170,10 @@ export class Handovers implements Disposable {
     }
 
     this.#cancelTimeout?.()
-    const [first] = this.#pending.values()
-    this.#cancelTimeout =
-      first && clock.after(first.deadline - clock.now(), () => this.onReports(this.#pending.keys()))
+    let next = Number.POSITIVE_INFINITY
+    for (const { deadline } of this.#pending.values()) next = Math.min(next, deadline)
+    if (!this.isIdle)
+      this.#cancelTimeout = clock.after(next - clock.now(), () => this.onReports(this.#pending.keys()))
     this.events.emit('updated', ended)
     return hasNewFailure || ended.length > 0
   }
