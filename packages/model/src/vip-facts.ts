@@ -29,5 +29,6 @@ export const attachedFacts = (object: object): VipFacts =>
 /** Whether an object stands for a host's VIPs. Its name then means nothing to the user. */
 export const isGenerated = (object: object): boolean => attachedFacts(object).origin !== undefined
 
+/** Whether two VIPs have equal facts. */
 export const sameFacts = (a: VipFacts, b: VipFacts): boolean =>
   a.origin === b.origin && a.singleOwner === b.singleOwner && a.impliedLayer2 === b.impliedLayer2
