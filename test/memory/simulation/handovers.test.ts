@@ -131,6 +131,47 @@ describe('with a custom announcer', () => {
   })
 })
 
+describe('with a provider that locks the IP for 5 s per action', () => {
+  it.each(['abc', 'cba', 'bac'])(
+    'a rolling restart without pauses, in the order %s, causes no downtime',
+    async order => {
+      let routedTo: string | undefined
+      let isLocked = false
+      const route = async (node?: string) => {
+        if (isLocked) throw new Error('locked')
+        isLocked = true
+        await new Promise<void>(resolve => site.clock.after(5000, resolve))
+        routedTo = node
+        isLocked = false
+      }
+      const provider = defineAnnouncer({
+        name: 'provider',
+        claim: (_, { node }) => routedTo === node || route(node),
+        release: (_, { node }) => routedTo === node && route(),
+      })
+      const site = new Site(1, async environment => {
+        const instance = await embedded(environment, { announcers: [provider], whenIsolated: 'silent' })
+        instance.speaker.setAddresses([{ address: vip, preferredNodes: ['a', 'b'] }])
+        return instance
+      })
+      await site.form(['a', 'b', 'c'], 60_000)
+
+      let failedRequests = 0
+      const request = () => {
+        if (!routedTo || !site.node(routedTo).machine.accepts(vip)) failedRequests++
+        site.clock.after(50, request)
+      }
+      request()
+      for (const name of order) {
+        await site.stop(name)
+        await site.during(50, site.start(name))
+      }
+      await site.run(40_000)
+      expect([failedRequests, routedTo]).toEqual([0, 'a'])
+    },
+  )
+})
+
 describe('with ARP', () => {
   it.each([
     [0, 450],

@@ -116,7 +116,7 @@ class DefinedAnnouncer implements StandaloneAnnouncer, PostponesRelease {
 
   isClaiming(address: string): boolean {
     const entry = this.#entries.get(address)
-    return entry?.call !== undefined && entry.status.state === 'pending'
+    return entry?.call !== undefined && entry.status.state !== 'announced'
   }
 
   releaseDue(): void {

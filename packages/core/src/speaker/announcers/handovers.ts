@@ -25,7 +25,7 @@ interface Handover {
   readonly advertisement: Advertisement
   readonly deadline: number
   /**
-   * This node's first claim was still in progress. It may lock the successor out, or take effect after the
+   * This node was still acquiring the VIP by a claim. It may lock the successor out, or take effect after the
    * successor's claim. So the successor's report does not tell where the traffic goes.
    */
   readonly wasClaiming: boolean
