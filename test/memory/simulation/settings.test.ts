@@ -9,7 +9,6 @@ it('of 200 seeds with all settings, only those with a known failure fail', { tim
     .map(line => JSON.parse(line))
   expect(stderr).toContain('of 200 seeds')
   expect(failures.map(({ scenario, violations }) => `${scenario.seed} ${violations[0].invariant}`)).toEqual([
-    '65 unowned',
     '117 interruptedRoute',
     '159 announcedFirst',
     '168 interruptedRoute',
