@@ -2,7 +2,7 @@ import type { Speaker } from '@carillon/core'
 import { type Check, HostHealth, NodePortWatch } from '@carillon/host'
 import { httpProbe, tcpProbe } from '@carillon/host/unstable'
 import type { Client, KubernetesSource } from '@carillon/kubernetes'
-import { ForwardingMonitor, podNetworkProbe, ReportedOwners } from '@carillon/kubernetes/unstable'
+import { ForwardingMonitor, peerOwners, reachesPods } from '@carillon/kubernetes/unstable'
 import { type Clock, type Membership, type Network, systemClock } from '@carillon/runtime'
 import { Debounce, sameMap, uptimeMsOf } from '@carillon/runtime/unstable'
 
@@ -40,8 +40,6 @@ const localTimeoutMs = 1000
 
 /** Peers report their VIPs in batches, and each reading covers all VIPs. */
 const collectMs = 50
-/** `ReportedOwners` also depends on the time. */
-const pollMs = 1000
 
 const kubeProxy = { scheme: 'HTTP', host: '127.0.0.1', port: 10_256, path: '/healthz', headers: {} } as const
 
@@ -59,28 +57,13 @@ export function nodeHealth(
 ): NodeHealth {
   const snapshot = (): ReturnType<typeof source.current> => source.current()
   let speaker: Speaker | undefined
-  /** Set while this node has a sign. */
-  let reported: ReportedOwners | undefined
   let owners: ReadonlyMap<string, string> | undefined
 
   /** Returns whether `owners` has changed. */
   function readOwners(): boolean {
-    if (speaker && forwarding.failure !== undefined) {
-      reported ??= new ReportedOwners(speaker, clock)
-      ownerUpdates.within(pollMs)
-    } else reported = undefined
-
-    const read = reported?.read(forwarding.isStale)
-    // Even an empty map would replace the speaker's own corrections, which are valid unless it is stale.
-    const next = forwarding.isStale || read?.size ? read : undefined
-    if (sameMap(owners, next)) return false
-    owners = next
-    return true
-  }
-
-  function isAlone(): boolean {
-    const nodes = speaker?.plan?.nodes
-    return nodes !== undefined && ![...nodes.values()].some(({ name, alive }) => alive && name !== node)
+    const before = owners
+    owners = speaker && forwarding.isStale ? peerOwners(speaker) : undefined
+    return !sameMap(before, owners)
   }
 
   const ownerUpdates = new Debounce(clock, () => {
@@ -97,7 +80,7 @@ export function nodeHealth(
       apiServer: () => source.answers(apiServerTimeoutMs),
       kubeProxy: probeKubeProxy,
     },
-    reachesPods: podNetworkProbe({ node, client, snapshot, connects, isAlone }),
+    reachesPods: () => reachesPods({ node, client, snapshot, connects }),
     hostUptimeMs: uptimeMsOf(network),
     changed() {
       readOwners()
@@ -115,7 +98,6 @@ export function nodeHealth(
         start: () => nodePorts.start(),
         failureOf: service => forwarding.failure ?? nodePorts.failureOf(service),
         [Symbol.dispose]() {
-          reported = undefined
           ownerUpdates.cancel()
           nodePorts[Symbol.dispose]()
           forwarding[Symbol.dispose]()
@@ -131,11 +113,7 @@ export function nodeHealth(
       if (!membership) return
       speaker = started
       started.events.on('outcomes:changed', () => {
-        if (reported) ownerUpdates.within(collectMs)
-      })
-      // A node that has become ineligible must release its VIPs at once.
-      started.events.on('plan:changed', () => {
-        if (reported) ownerUpdates.within(0)
+        if (forwarding.isStale) ownerUpdates.within(collectMs)
       })
       await forwarding.start(membership)
     },

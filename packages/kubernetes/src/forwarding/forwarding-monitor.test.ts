@@ -5,7 +5,7 @@ import { EventEmitter } from 'eventemitter3'
 import { describe, expect, it } from 'vitest'
 import { ForwardingMonitor } from './forwarding-monitor.ts'
 
-const names = ['a', 'b', 'c'] as const
+const names = ['a', 'b', 'c']
 
 /** Three nodes. A test changes their facts, and reads each failure that any of them has ever reported. */
 async function cluster({ hasKubeProxy = true, booted = '' } = {}) {
@@ -13,7 +13,6 @@ async function cluster({ hasKubeProxy = true, booted = '' } = {}) {
   const receivers = new Map<string, (message: Uint8Array) => void>()
   const history: string[] = []
   const factsOf = (name: string) => ({
-    uid: name,
     reachesApi: true,
     isWatchFailing: false,
     isReady: true,
@@ -22,17 +21,13 @@ async function cluster({ hasKubeProxy = true, booted = '' } = {}) {
   })
   const facts = { a: factsOf('a'), b: factsOf('b'), c: factsOf('c') }
   const all = Object.values(facts)
-  const nodeOf = ([name, { isReady, uid }]: [string, { isReady: boolean; uid: string }]) =>
+  const nodeOf = ([name, { isReady }]: [string, { isReady: boolean }]) =>
     ({
-      metadata: { name, uid },
+      metadata: { name },
       status: { conditions: [{ type: 'Ready', status: isReady ? 'True' : 'Unknown' }] },
     }) as unknown as Node
 
-  const monitors = new Map<string, ForwardingMonitor>()
-  /** Replaces the speaker of a node. */
-  async function start(node: keyof typeof facts): Promise<void> {
-    const own = facts[node]
-    monitors.get(node)?.[Symbol.dispose]()
+  for (const [node, own] of Object.entries(facts)) {
     const monitor: ForwardingMonitor = new ForwardingMonitor({
       node,
       clock,
@@ -48,9 +43,7 @@ async function cluster({ hasKubeProxy = true, booted = '' } = {}) {
       hostUptimeMs: node === booted ? 40_000 : 86_400_000,
       changed: () => history.push(`${node}: ${monitor.failure ?? 'forwards'}`),
     })
-    monitors.set(node, monitor)
     await monitor.start({
-      events: new EventEmitter(),
       alive: () => new Set(names),
       receive: handle => void receivers.set(node, handle),
       async send(to, message) {
@@ -59,10 +52,9 @@ async function cluster({ hasKubeProxy = true, booted = '' } = {}) {
       },
     })
   }
-  for (const node of names) await start(node)
   const run = (seconds: number) => clock.run(1000 * seconds)
   await run(10)
-  return { ...facts, all, history, run, start }
+  return { ...facts, all, history, run }
 }
 
 const lost = { reachesApi: false, isWatchFailing: true }
@@ -92,19 +84,6 @@ describe('a node yields', () => {
     await run(2)
     expect(history).toEqual([failure, 'b: forwards'])
   })
-
-  it.each(['isReady', 'kubeProxy'] as const)(
-    'at once if its speaker restarts while %s is false',
-    async fact => {
-      const { b, history, run, start } = await cluster()
-      b[fact] = false
-      await start('b')
-      await run(0.01)
-      expect(history).toHaveLength(1)
-      await run(60)
-      expect(history).toHaveLength(1)
-    },
-  )
 
   it('after a boot until it reaches a Pod', async () => {
     const { a, history, run } = await cluster({ booted: 'a' })
@@ -157,14 +136,6 @@ describe('no node yields', () => {
   it('without kube-proxy, also if only one node has it', async () => {
     const { a, history, run } = await cluster({ hasKubeProxy: false })
     a.kubeProxy = true
-    await run(60)
-    expect(history).toEqual([])
-  })
-
-  it('if a node without kube-proxy replaces a node of the same name', async () => {
-    const { b, history, run, start } = await cluster()
-    Object.assign(b, { kubeProxy: false, uid: 'new' })
-    await start('b')
     await run(60)
     expect(history).toEqual([])
   })

@@ -34,11 +34,7 @@ export class Fitness {
   /** Whether a node forwards every request, and its speaker has no reason to doubt that. */
   isFit(node: KubernetesNode, service: Service): boolean {
     if (!node.isSpeakerRunning || this.isExcluded(node) || node.has('withoutRoutes')) return false
-    return this.hasCaughtUp(node) && node.forwardedShare(service) === 1
-  }
-
-  hasCaughtUp(node: KubernetesNode): boolean {
     const caughtUpAt = this.#outages.get(node)?.until ?? 0
-    return caughtUpAt < this.#cluster.site.clock.now()
+    return caughtUpAt < this.#cluster.site.clock.now() && node.forwardedShare(service) === 1
   }
 }

@@ -64,10 +64,5 @@ export function generateKubernetes(seed: number): KubernetesScenario {
   for (let left = dice.below(5); left > 0; left--)
     faults.push(drawFault(dice, dice.pick(possible), nodes, dice.pick(faults)))
   faults.sort((a, b) => a.at - b.at)
-
-  const other = 1 + dice.below(nodes)
-  // By design, a dead kube-proxy counts only beside a working one, and that node would be no such peer.
-  const needsKubeProxy = faults.some(({ kind }) => kind === 'deadKubeProxy')
-  const otherProxyOn = !needsKubeProxy && dice.chance(0.3) ? other : 0
-  return { kubernetes: true, seed, nodes, services, ...options, otherProxyOn, faults }
+  return { kubernetes: true, seed, nodes, services, ...options, faults }
 }

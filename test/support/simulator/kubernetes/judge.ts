@@ -43,29 +43,6 @@ export class Judge {
     if (this.#duration('unannounced', receivers.length === 0 && fit.length > 0) >= failoverMs)
       this.#violate('unannounced', `no node announces it, although ${namesOf(fit)} could serve it`)
     for (const node of nodes) this.#checkForwarding(node, fit)
-    if (this.service.bgp) this.#checkOtherProxy(fit)
-    else this.#checkSingleOwner()
-  }
-
-  /** A node that never ran kube-proxy has no reason to withdraw, unless it waits after a boot. */
-  #checkOtherProxy(fit: readonly KubernetesNode[]): void {
-    const { otherProxyOn, faults } = this.#cluster.scenario
-    if (faults.some(({ kind, node }) => kind === 'reboot' && node === otherProxyOn)) return
-
-    const node = fit.find(({ number }) => number === otherProxyOn)
-    const isWithdrawn = node !== undefined && !this.#receivers.includes(node)
-    if (this.#duration('withdrawn', isWithdrawn) >= failoverMs)
-      this.#violate('withdrawnWithoutKubeProxy', `${node?.name} forwards, but has no route`)
-  }
-
-  /** A node that misses changes gets the time to detect that. */
-  #checkSingleOwner(): void {
-    const owners = this.#receivers.filter(node => node.isSpeakerRunning)
-    const areInformed = owners.every(node => this.#fitness.hasCaughtUp(node))
-    const sharedMs = this.#duration('shared', owners.length > 1)
-    const informedMs = this.#duration('shared and informed', owners.length > 1 && areInformed)
-    if (informedMs >= failoverMs || sharedMs >= apiServerLimitMs)
-      this.#violate('twoOwners', `${namesOf(owners)} answer ARP`)
   }
 
   #checkAbandoned(): void {

@@ -45,8 +45,6 @@ export interface KubernetesScenario {
   readonly ignoreExcludeLb?: boolean
   /** Another service proxy forwards, so kube-proxy's health port is closed on all nodes. */
   readonly withoutKubeProxy?: boolean
-  /** The number of one node that has another service proxy, although its peers run kube-proxy. */
-  readonly otherProxyOn?: number
   /** Packets to an unreachable API server are dropped instead of refused. */
   readonly dropsApiPackets?: boolean
 }

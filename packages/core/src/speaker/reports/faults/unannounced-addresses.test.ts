@@ -46,7 +46,6 @@ function cluster() {
     changed = () => finder.peersChanged()
     const planner = new Planner()
     const finder = new UnannouncedAddresses({
-      announces: () => false,
       messages: operatorMessages(true),
       node: name,
       clock,
