@@ -23,7 +23,9 @@ interface HandoversContext {
 
 interface Handover {
   readonly advertisement: Advertisement
-  readonly deadline: number
+  /** Short until a successor reports on the VIP, because its reports may be unable to arrive. */
+  deadline: number
+  readonly fullDeadline: number
   /**
    * This node was still acquiring the VIP by a claim. It may lock the successor out, or take effect after the
    * successor's claim. So the successor's report does not tell where the traffic goes.
@@ -33,7 +35,7 @@ interface Handover {
   hasFailed: boolean
 }
 
-/** The limit with only ARP and NDP. The delivery lets a VIP linger for as long by itself. */
+/** The limit with only ARP and NDP, or without a report. The delivery lets a VIP linger for as long by itself. */
 const builtInTimeoutMs = 3000
 
 /**
@@ -116,8 +118,9 @@ export class Handovers implements Disposable {
     const { address } = advertisement
     const wasClaiming = custom.some(each => postponesRelease(each) && each.isClaiming(address))
     const awaitedClaims = wasClaiming ? 2 : 1
-    const deadline = clock.now() + awaitedClaims * this.timeoutMs
-    this.#pending.set(address, { advertisement, deadline, wasClaiming, hasFailed: false })
+    const fullDeadline = clock.now() + awaitedClaims * this.timeoutMs
+    const deadline = Math.min(fullDeadline, clock.now() + builtInTimeoutMs)
+    this.#pending.set(address, { advertisement, deadline, fullDeadline, wasClaiming, hasFailed: false })
   }
 
   /** Adds the VIPs that the host must still accept. */
@@ -158,7 +161,9 @@ export class Handovers implements Disposable {
       const handover = this.#pending.get(address)
       if (!handover) continue
       const successor = this.#successorOf(address)
-      const state = successor && !handover.wasClaiming ? reports().of(successor, address)?.state : undefined
+      const reported = successor && reports().of(successor, address)?.state
+      if (reported) handover.deadline = handover.fullDeadline
+      const state = handover.wasClaiming ? undefined : reported
       if (state === 'failed' && !handover.hasFailed) {
         handover.hasFailed = true
         hasNewFailure = true
