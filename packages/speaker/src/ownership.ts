@@ -84,7 +84,7 @@ export class Ownership {
     this.#apply([...changes].filter(([address]) => !this.#leaving.has(address)))
   }
 
-  /** @param returned those that are back with this node, which has served them throughout */
+  /** @param returned the VIPs that this node owns again; it has served them throughout */
   endHandovers(addresses: readonly string[], returned: ReadonlySet<string>): void {
     const ended = addresses.filter(address => this.#leaving.has(address))
     for (const address of ended) this.#leaving.delete(address)

@@ -32,7 +32,7 @@ describeLab("the Patroni guide's file", ['nft'], () => {
     await site.lab.waitForCluster()
   }
 
-  /** Opens 300 sessions that wait for the server. The result counts those that are still open. */
+  /** Opens 300 sessions that wait for the server. The returned function counts the open sessions. */
   async function openWaiters(): Promise<() => number> {
     site.lab.launch('client', [process.execPath, program, 'wait', vip, '300'], { name: 'waiters' })
     const open = () => Number(site.lab.log('waiters').trim().split('\n').at(-1))

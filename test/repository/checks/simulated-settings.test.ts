@@ -52,7 +52,7 @@ test('each drawn setting has several values in the first 200 seeds', () => {
   expect(constant.map(([name]) => name)).toEqual([])
 })
 
-test('no setting joins those that only other tests cover', () => {
+test('the list of unsimulated settings does not grow', () => {
   expect(namesIn(unsimulated)).toHaveLength(22)
   expect(Object.keys(unsimulated).filter(path => !existsSync(new URL(path, root)))).toEqual([])
 })

@@ -28,7 +28,7 @@ export interface CheckedLease {
  */
 export function leasedVipCheck(check: Check, lease: CheckedLease, clock: Clock, log: Logger): Check {
   let hasPassed = false
-  /** The start of the first probe that got no answer since the last one that did. */
+  /** The start time of the current series of unanswered probes. */
   let unansweredSince: number | undefined
   let declinedSince: number | undefined
 

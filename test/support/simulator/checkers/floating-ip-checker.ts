@@ -22,7 +22,7 @@ export class FloatingIpChecker {
   readonly #startedAt: number
   /** The node that served the client at the previous check. */
   #server: ClusterNode | undefined
-  /** So far, there was only planned work, and always a node to take over. */
+  /** True while the run has only planned work, and always an eligible successor. */
   #isPlanned = true
 
   constructor(cluster: Cluster, provider: Provider, deadlines: Deadlines, address: string) {

@@ -84,7 +84,7 @@ export class Handovers implements Disposable {
     )
   }
 
-  /** Those of these VIPs that this node holds again. */
+  /** Selects the VIPs that this node holds again. */
   returned(addresses: readonly string[]): ReadonlySet<string> {
     if (addresses.length === 0) return new Set()
     const held = new Set(this.#held.map(({ address }) => address))
