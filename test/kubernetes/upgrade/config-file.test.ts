@@ -9,7 +9,7 @@ import { FileHosts } from '../../support/lab/file-hosts.ts'
 import { describeLab } from '../../support/lab/needs.ts'
 import { bin } from '../../support/lab/speaker-lab.ts'
 import { serveWeb } from '../../support/lab/web.ts'
-import { buildRelease, previousRelease } from '../../support/previous-release.ts'
+import { buildRelease } from '../../support/previous-release.ts'
 
 const observer = fileURLToPath(new URL('../../support/programs/config-hashes.mjs', import.meta.url))
 const poll = { timeout: 60_000, interval: 200 }
@@ -54,11 +54,11 @@ function randomFile(seed: number): string {
     .join('\n')
 }
 
-describeLab('the configuration file, beside the previous release', ['curl', 'nft'], () => {
+describeLab('the configuration file, beside 0.3.0', ['curl', 'nft'], () => {
   it.each([1, 2, 3, 4, 5, 6, 7, 8])(
     'gives the same output and the same hash for the random file %i',
     async seed => {
-      const released = await buildRelease(previousRelease.commit)
+      const released = await buildRelease('dbd49fee')
       await using site = await FileHosts.build('same')
       await site.write(randomFile(seed))
       const print = async (program: string, flag: string) =>
@@ -92,7 +92,7 @@ describeLab('the configuration file, beside the previous release', ['curl', 'nft
   it('loses no request and leaves no wrong role while a named sync group is upgraded', {
     timeout: 300_000,
   }, async () => {
-    const released = await buildRelease(previousRelease.commit)
+    const released = await buildRelease('dbd49fee')
     await using site = await FileHosts.build('named')
     const { lab } = site
     const entries = ['10.77.0.240', '10.77.0.241'].map(

@@ -5,26 +5,30 @@ import { hosts, PatroniLab } from '../../support/lab/patroni-lab.ts'
 import { buildRelease, previousRelease } from '../../support/previous-release.ts'
 
 describeLab('the Patroni guide, beside the previous release', ['patroni', 'nft', 'curl'], () => {
-  it('never has two holders, whichever version runs on the failing primary', {
-    timeout: 900_000,
-  }, async () => {
-    const released = await buildRelease(previousRelease.commit)
-    await using lab = await PatroniLab.build('carillon')
+  it.each(['dbd49fee', previousRelease.commit])(
+    'never has two holders beside %s, whichever version runs on the failing primary',
+    {
+      timeout: 900_000,
+    },
+    async release => {
+      const released = await buildRelease(release)
+      await using lab = await PatroniLab.build('carillon')
 
-    for (const fault of ['switchover', 'manager stopped', 'partition'] as const)
-      for (const isPrimaryReleased of [true, false]) {
-        // The primary has one version, and both replicas have the other.
-        const primary = await lab.untilHealthy()
-        for (const host of hosts) {
-          const isReleased = (host === primary) === isPrimaryReleased
-          await lab.restartManager(host, isReleased ? released : undefined)
-          await pause(3000)
+      for (const fault of ['switchover', 'manager stopped', 'partition'] as const)
+        for (const isPrimaryReleased of [true, false]) {
+          // The primary has one version, and both replicas have the other.
+          const primary = await lab.untilHealthy()
+          for (const host of hosts) {
+            const isReleased = (host === primary) === isPrimaryReleased
+            await lab.restartManager(host, isReleased ? released : undefined)
+            await pause(3000)
+          }
+          await lab.round(fault)
         }
-        await lab.round(fault)
-      }
 
-    expect(lab.twoHoldersMs).toBe(0)
-  })
+      expect(lab.twoHoldersMs).toBe(0)
+    },
+  )
 
   it('breaks no session in a rollback to 0.4.0, or in the upgrade from it', {
     timeout: 900_000,
