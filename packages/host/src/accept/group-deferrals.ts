@@ -25,13 +25,30 @@ interface Owner {
   lastElectedAt: number
 }
 
-/** The other VIPs of the sync group of a VIP. */
-function othersInGroup(plan: Plan, address: string): readonly string[] {
-  const [key = ''] = plan.addresses.get(address)?.services ?? []
-  const group = plan.services.get(key)?.syncGroup
-  if (group === undefined) return []
-  const members = [...plan.services.values()].filter(({ syncGroup }) => syncGroup === group)
-  return members.flatMap(({ addresses }) => addresses).filter(member => member !== address)
+/** A VIP whose probes stand for its sync group. */
+interface Sentinel extends Vip {
+  readonly others: readonly string[]
+}
+
+/** A kernel answers for all VIPs of one interface and family alike, so one of them suffices for each group. */
+function sentinelsOf(vips: readonly Vip[], plan: Plan): readonly Sentinel[] {
+  const groups = new Map<string, string[]>()
+  for (const { syncGroup, addresses } of plan.services.values()) {
+    if (syncGroup === undefined) continue
+    const members = groups.get(syncGroup) ?? []
+    members.push(...addresses)
+    groups.set(syncGroup, members)
+  }
+
+  const sentinels = new Map<string, Sentinel>()
+  for (const vip of vips) {
+    const group = plan.services.get(plan.addresses.get(vip.address)?.decidedBy ?? '')?.syncGroup
+    const key = `${group} ${vip.interface} ${familyOf(vip.address)}`
+    if (group === undefined || sentinels.has(key)) continue
+    const others = groups.get(group)?.filter(member => member !== vip.address) ?? []
+    if (others.length > 0) sentinels.set(key, { ...vip, others })
+  }
+  return [...sentinels.values()]
 }
 
 /**
@@ -44,7 +61,9 @@ export class GroupDeferrals {
   readonly #speaker: DeferringSpeaker
   readonly #owners = new Map<string, Owner>()
   #vips: readonly Vip[] = []
-  #groups: { readonly plan: Plan; readonly others: Map<string, readonly string[]> } | undefined
+  #sentinels: readonly Sentinel[] = []
+  /** The plan from which `#sentinels` are derived. */
+  #plan: Plan | undefined
   #cancel: (() => void) | undefined
 
   constructor(clock: Clock, speaker: DeferringSpeaker) {
@@ -56,25 +75,29 @@ export class GroupDeferrals {
   set(vips: readonly Vip[]): void {
     if (vips.length + this.#vips.length === 0) return
     this.#vips = vips
+    this.#plan = undefined
     this.#update()
   }
 
   /** Repeats, which also informs a network thread that has restarted. */
   #update(): void {
     const { plan, announcers } = this.#speaker
-    const deferrals = plan ? this.#vips.flatMap(vip => this.#deferralOf(vip, plan) ?? []) : []
+    if (plan && plan !== this.#plan) this.#selectSentinels(plan)
+    const deferrals = plan ? this.#sentinels.flatMap(vip => this.#deferralOf(vip, plan) ?? []) : []
     for (const announcer of announcers.filter(watchesSegment)) announcer.setGroupDeferrals(deferrals)
     this.#cancel?.()
     if (this.#vips.length > 0) this.#cancel = this.#clock.after(intervalMs, () => this.#update())
   }
 
-  #deferralOf(vip: Vip, plan: Plan): GroupDeferral | undefined {
-    const { address } = vip
-    if (this.#groups?.plan !== plan) this.#groups = { plan, others: new Map() }
-    const others = this.#groups.others.get(address) ?? othersInGroup(plan, address)
-    this.#groups.others.set(address, others)
-    if (others.length === 0) return undefined
+  #selectSentinels(plan: Plan): void {
+    this.#plan = plan
+    this.#sentinels = sentinelsOf(this.#vips, plan)
+    const current = new Set(this.#vips.map(({ address }) => address))
+    for (const address of this.#owners.keys()) if (!current.has(address)) this.#owners.delete(address)
+  }
 
+  #deferralOf(vip: Sentinel, plan: Plan): GroupDeferral | undefined {
+    const { address, others } = vip
     // While this node is elected, the entry stays that of the previous owner.
     const node = plan.addresses.get(address)?.node
     if (node !== undefined && node !== this.#speaker.node) void this.#learn(vip, node)

@@ -1,6 +1,6 @@
 import type { Speaker } from '@carillon/core'
 import { handoversBySpeaker } from '@carillon/core/unstable'
-import { watchesSegment } from '@carillon/model/unstable'
+import { successorOf, watchesSegment } from '@carillon/model/unstable'
 import { type Clock, systemClock } from '@carillon/runtime'
 import { sleep, within } from '@carillon/runtime/unstable'
 import type { GossipMembership } from './gossip-membership.ts'
@@ -31,7 +31,7 @@ async function untilClaimed(speaker: Speaker, clock: Clock): Promise<void> {
 /** A node that has left gets no reports, but ARP and NDP receive the announcements of its successors. */
 function untilAnnounced({ plan, node, announcers }: Speaker): Promise<unknown> {
   const elected = plan?.advertisementsFor(node, 'one').map(({ address }) => address) ?? []
-  const addresses = elected.filter(address => plan?.standbyFor(address) !== undefined)
+  const addresses = elected.filter(address => plan && successorOf(plan, address))
   return Promise.all(announcers.filter(watchesSegment).map(announcer => announcer.untilTakenOver(addresses)))
 }
 

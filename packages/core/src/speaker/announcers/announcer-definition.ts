@@ -59,8 +59,8 @@ export interface AnnouncerDefinition<Data = unknown> extends Partial<AnnouncerRo
    */
   readonly families?: readonly Family[]
   /**
-   * Timeout of each call, in milliseconds. A handover waits at most this long for the next owner, and closing
-   * for all releases together.
+   * Timeout of each call, in milliseconds. A handover waits at most this long for the next owner, or twice
+   * as long if it interrupts a claim. Closing waits this long for all releases together.
    * @default 10000
    */
   readonly timeoutMs?: number

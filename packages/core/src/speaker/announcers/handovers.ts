@@ -86,9 +86,12 @@ export class Handovers implements Disposable {
 
   /** Selects the VIPs that this node holds again. */
   returned(addresses: readonly string[]): ReadonlySet<string> {
-    if (addresses.length === 0) return new Set()
+    const elected = addresses.filter(
+      address => this.#plan?.addresses.get(address)?.node === this.#context.node,
+    )
+    if (elected.length === 0) return new Set()
     const held = new Set(this.#held.map(({ address }) => address))
-    return new Set(addresses.filter(address => held.has(address)))
+    return new Set(elected.filter(address => held.has(address)))
   }
 
   #stays(node: string | undefined): boolean {
