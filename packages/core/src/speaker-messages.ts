@@ -35,6 +35,11 @@ export const topics = {
   /** Request and response for a probe of the API server or of kube-proxy. Handled in `@carillon/kubernetes`. */
   probeRequest: 4096,
   probeResult: 4096,
+  /** Whether the sender and the receiver have ever run kube-proxy. Handled in `@carillon/kubernetes`. */
+  kubeProxyHistory: 4096,
+  /** Request and response for what a node without the API server should announce. Handled in `@carillon/kubernetes`. */
+  adviceRequest: 16 << 20,
+  advice: 16 << 20,
   /** Request and response for a node's state, shown on the dashboard. Handled in `@carillon/speaker`. */
   ask: 65_536,
   report: 65_536,

@@ -1,25 +1,20 @@
+import { readdirSync, readFileSync } from 'node:fs'
 import { expect, it } from 'vitest'
 import { simulate } from '../../support/memory/simulate.ts'
-import type { KubernetesResult } from '../../support/simulator/kubernetes/job.ts'
+import { playKubernetes } from '../../support/simulator/kubernetes/play.ts'
 
-it('only the known Kubernetes seeds fail', () => {
+const folder = new URL('../../support/simulator/kubernetes/scenarios/', import.meta.url)
+
+it('the Kubernetes seeds pass', () => {
   const { stdout, stderr } = simulate('1-40', '--kubernetes', '--json', '--jobs=1', '--replay-every=18')
-  const lines = stdout.split('\n').filter(Boolean)
-  const failures = lines.map(line => {
-    const { scenario, violations }: KubernetesResult = JSON.parse(line)
-    return [scenario.seed, violations.map(({ invariant }) => invariant)]
-  })
 
   expect(stderr).toContain('of 40 seeds')
-  // Each comment names the scenario in known-failures that has the same cause.
-  expect(Object.fromEntries(failures)).toEqual({
-    // only-replica-loses-the-api-server
-    11: ['abandoned'],
-    // restarted-speaker-forgets-its-dead-kube-proxy
-    13: ['staysOnBrokenNode'],
-    // boot-probe-reaches-only-a-local-pod
-    8: ['returnsToBrokenNode'],
-    9: ['returnsToBrokenNode'],
-    38: ['returnsToBrokenNode'],
-  })
+  expect(stdout).toBe('')
+})
+
+it.each(readdirSync(folder))('the Kubernetes scenario %s passes', async name => {
+  const { violations, timeline } = await playKubernetes(
+    JSON.parse(readFileSync(new URL(name, folder), 'utf8')),
+  )
+  expect(violations, timeline.join('\n')).toEqual([])
 })

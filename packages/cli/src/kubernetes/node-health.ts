@@ -1,8 +1,10 @@
 import type { Speaker } from '@carillon/core'
+import { isStaleNode } from '@carillon/core/unstable'
 import { type Check, HostHealth, NodePortWatch } from '@carillon/host'
 import { httpProbe, tcpProbe } from '@carillon/host/unstable'
 import type { Client, KubernetesSource } from '@carillon/kubernetes'
-import { ForwardingMonitor, peerOwners, reachesPods } from '@carillon/kubernetes/unstable'
+import { ForwardingMonitor, PeerAdvice, podNetworkProbe, ReportedOwners } from '@carillon/kubernetes/unstable'
+import type { NodeFacts } from '@carillon/model'
 import { type Clock, type Membership, type Network, systemClock } from '@carillon/runtime'
 import { Debounce, sameMap, uptimeMsOf } from '@carillon/runtime/unstable'
 
@@ -40,6 +42,8 @@ const localTimeoutMs = 1000
 
 /** Peers report their VIPs in batches, and each reading covers all VIPs. */
 const collectMs = 50
+/** `ReportedOwners` also depends on the time. */
+const pollMs = 1000
 
 const kubeProxy = { scheme: 'HTTP', host: '127.0.0.1', port: 10_256, path: '/healthz', headers: {} } as const
 
@@ -57,14 +61,32 @@ export function nodeHealth(
 ): NodeHealth {
   const snapshot = (): ReturnType<typeof source.current> => source.current()
   let speaker: Speaker | undefined
+  let advice: PeerAdvice | undefined
+  /** Set while this node has a sign. */
+  let reported: ReportedOwners | undefined
   let owners: ReadonlyMap<string, string> | undefined
 
   /** Returns whether `owners` has changed. */
   function readOwners(): boolean {
-    const before = owners
-    owners = speaker && forwarding.isStale ? peerOwners(speaker) : undefined
-    return !sameMap(before, owners)
+    if (speaker && advice && forwarding.failure !== undefined) {
+      reported ??= new ReportedOwners(speaker, clock, advice)
+      ownerUpdates.within(pollMs)
+    } else {
+      reported = undefined
+      advice?.request([])
+    }
+
+    const read = reported?.read(forwarding.isStale)
+    // Even an empty map would replace the speaker's own corrections, which are valid unless it is stale.
+    const next = forwarding.isStale || read?.size ? read : undefined
+    if (sameMap(owners, next)) return false
+    owners = next
+    return true
   }
+
+  const livePeers = (): readonly NodeFacts[] =>
+    [...(speaker?.plan?.nodes.values() ?? [])].filter(({ name, alive }) => alive && name !== node)
+  const isAlone = (): boolean => speaker?.plan !== undefined && livePeers().length === 0
 
   const ownerUpdates = new Debounce(clock, () => {
     const hasChanged = readOwners()
@@ -80,7 +102,8 @@ export function nodeHealth(
       apiServer: () => source.answers(apiServerTimeoutMs),
       kubeProxy: probeKubeProxy,
     },
-    reachesPods: () => reachesPods({ node, client, snapshot, connects }),
+    reachesPods: podNetworkProbe({ node, client, snapshot, connects, isAlone }),
+    arePeersStale: () => livePeers().length > 0 && livePeers().every(isStaleNode),
     hostUptimeMs: uptimeMsOf(network),
     changed() {
       readOwners()
@@ -98,6 +121,7 @@ export function nodeHealth(
         start: () => nodePorts.start(),
         failureOf: service => forwarding.failure ?? nodePorts.failureOf(service),
         [Symbol.dispose]() {
+          reported = undefined
           ownerUpdates.cancel()
           nodePorts[Symbol.dispose]()
           forwarding[Symbol.dispose]()
@@ -112,9 +136,22 @@ export function nodeHealth(
     async start(started, membership) {
       if (!membership) return
       speaker = started
-      started.events.on('outcomes:changed', () => {
-        if (forwarding.isStale) ownerUpdates.within(collectMs)
+      const updateOwners = (): void => {
+        if (reported) ownerUpdates.within(0)
+      }
+      advice = new PeerAdvice({
+        node,
+        clock,
+        membership,
+        source,
+        plan: () => started.plan,
+        changed: updateOwners,
       })
+      started.events.on('outcomes:changed', () => {
+        if (reported) ownerUpdates.within(collectMs)
+      })
+      // A node that has become ineligible must release its VIPs at once.
+      started.events.on('plan:changed', updateOwners)
       await forwarding.start(membership)
     },
   }

@@ -138,7 +138,10 @@ export interface SpeakerOptions {
   readonly barred?: () => ReadonlySet<string>
   /** Unstable. Call `replan` after a change. */
   readonly leasedVips?: () => LeasedVips | undefined
-  /** Unstable: owners that override the election, by VIP, while the source is known to be stale. Call `replan` after a change. */
+  /**
+   * Unstable: owners that override the election, by VIP, while this node suspects that it cannot forward. An
+   * owner whose health check fails keeps its routes as a last resort. Call `replan` after a change.
+   */
   readonly knownOwners?: () => ReadonlyMap<string, string> | undefined
   /** Unstable: further host names from the settings, which are reported while they match no member. Another array means a change. */
   readonly namedHosts?: () => readonly string[]

@@ -5,7 +5,7 @@ import { EventEmitter } from 'eventemitter3'
 import { describe, expect, it } from 'vitest'
 import { ForwardingMonitor } from './forwarding-monitor.ts'
 
-const names = ['a', 'b', 'c']
+const names = ['a', 'b', 'c'] as const
 
 /** Three nodes. A test changes their facts, and reads each failure that any of them has ever reported. */
 async function cluster({ hasKubeProxy = true, booted = '' } = {}) {
@@ -13,6 +13,7 @@ async function cluster({ hasKubeProxy = true, booted = '' } = {}) {
   const receivers = new Map<string, (message: Uint8Array) => void>()
   const history: string[] = []
   const factsOf = (name: string) => ({
+    uid: name,
     reachesApi: true,
     isWatchFailing: false,
     isReady: true,
@@ -21,13 +22,17 @@ async function cluster({ hasKubeProxy = true, booted = '' } = {}) {
   })
   const facts = { a: factsOf('a'), b: factsOf('b'), c: factsOf('c') }
   const all = Object.values(facts)
-  const nodeOf = ([name, { isReady }]: [string, { isReady: boolean }]) =>
+  const nodeOf = ([name, { isReady, uid }]: [string, { isReady: boolean; uid: string }]) =>
     ({
-      metadata: { name },
+      metadata: { name, uid },
       status: { conditions: [{ type: 'Ready', status: isReady ? 'True' : 'Unknown' }] },
     }) as unknown as Node
 
-  for (const [node, own] of Object.entries(facts)) {
+  const monitors = new Map<string, ForwardingMonitor>()
+  /** Replaces the speaker of a node. */
+  async function start(node: keyof typeof facts): Promise<void> {
+    const own = facts[node]
+    monitors.get(node)?.[Symbol.dispose]()
     const monitor: ForwardingMonitor = new ForwardingMonitor({
       node,
       clock,
@@ -40,10 +45,13 @@ async function cluster({ hasKubeProxy = true, booted = '' } = {}) {
       },
       probes: { apiServer: async () => own.reachesApi, kubeProxy: async () => own.kubeProxy },
       reachesPods: async () => own.reachesPods,
+      arePeersStale: () => false,
       hostUptimeMs: node === booted ? 40_000 : 86_400_000,
       changed: () => history.push(`${node}: ${monitor.failure ?? 'forwards'}`),
     })
+    monitors.set(node, monitor)
     await monitor.start({
+      events: new EventEmitter(),
       alive: () => new Set(names),
       receive: handle => void receivers.set(node, handle),
       async send(to, message) {
@@ -52,9 +60,10 @@ async function cluster({ hasKubeProxy = true, booted = '' } = {}) {
       },
     })
   }
+  for (const node of names) await start(node)
   const run = (seconds: number) => clock.run(1000 * seconds)
   await run(10)
-  return { ...facts, all, history, run }
+  return { ...facts, all, history, run, start }
 }
 
 const lost = { reachesApi: false, isWatchFailing: true }
@@ -84,6 +93,19 @@ describe('a node yields', () => {
     await run(2)
     expect(history).toEqual([failure, 'b: forwards'])
   })
+
+  it.each(['isReady', 'kubeProxy'] as const)(
+    'at once if its speaker restarts while %s is false',
+    async fact => {
+      const { b, history, run, start } = await cluster()
+      b[fact] = false
+      await start('b')
+      await run(0.01)
+      expect(history).toHaveLength(1)
+      await run(60)
+      expect(history).toHaveLength(1)
+    },
+  )
 
   it('after a boot until it reaches a Pod', async () => {
     const { a, history, run } = await cluster({ booted: 'a' })
@@ -136,6 +158,14 @@ describe('no node yields', () => {
   it('without kube-proxy, also if only one node has it', async () => {
     const { a, history, run } = await cluster({ hasKubeProxy: false })
     a.kubeProxy = true
+    await run(60)
+    expect(history).toEqual([])
+  })
+
+  it('if a node without kube-proxy replaces a node of the same name', async () => {
+    const { b, history, run, start } = await cluster()
+    Object.assign(b, { kubeProxy: false, uid: 'new' })
+    await start('b')
     await run(60)
     expect(history).toEqual([])
   })

@@ -1,7 +1,9 @@
+import { forwardingSigns } from '@carillon/core/unstable'
 import type { Node } from '@carillon/model'
 import type { Clock, Membership } from '@carillon/runtime'
 import { Debounce, msUntilAligned } from '@carillon/runtime/unstable'
 import type { KubernetesSource } from '../source/index.ts'
+import { KubeProxyHistory } from './kube-proxy-history.ts'
 import { PeerProbes, type Probes } from './peer-probes.ts'
 
 export interface ForwardingMonitorOptions {
@@ -12,20 +14,16 @@ export interface ForwardingMonitorOptions {
   readonly probes: Probes
   /** Resolves to whether this node reaches a Service's Pods, or there are none on other nodes. Never rejects. */
   readonly reachesPods: () => Promise<boolean>
+  /** Whether this node has live peers, and all of them have lost the API server. */
+  readonly arePeersStale: () => boolean
   readonly hostUptimeMs: number
   /** Called when `failure` has changed. */
   readonly changed: () => void
 }
 
-/** The signs that a node cannot forward, root causes first. Peers may get only the first 30 characters of a reason. */
-const reasons = {
-  apiServer: 'it has lost the API server, which its peers still reach',
-  notReady: 'its Node is not Ready',
-  kubeProxy: 'its kube-proxy has stopped answering on port 10256',
-  booting: 'its Pod network does not work yet after the boot',
-} as const
+type Gossip = Pick<Membership, 'events' | 'alive' | 'send' | 'receive'>
 
-type Sign = keyof typeof reasons
+type Sign = keyof typeof forwardingSigns
 
 /** For how long a sign must last. An ordinary restart of a kubelet or of kube-proxy is shorter. */
 const graceMs = { apiServer: 10_000, notReady: 15_000, kubeProxy: 15_000 } as const
@@ -41,12 +39,12 @@ const bootMs = 600_000
 /** A NetworkPolicy may block the probe of the Pod network forever. */
 const maxBootWaitMs = 60_000
 
-const isReady = ({ status }: Node): boolean =>
+export const isReady = ({ status }: Node): boolean =>
   !status.conditions.some(({ type, status }) => type === 'Ready' && status !== 'True')
 
 /**
  * Detects that this node cannot forward to Pods although its speaker runs. The speaker treats that as a failing health check of every
- * Service, so the node keeps only the VIPs that no other node can take.
+ * Service, so the node keeps only the VIPs that no other node has taken.
  *
  * Except after a boot, a sign counts only while this node has evidence that a peer does not share it. A failure of the whole cluster
  * therefore moves nothing, in whatever order the nodes notice its start and its end. Without the API server, the state of the Node and
@@ -56,16 +54,19 @@ export class ForwardingMonitor implements Disposable {
   readonly #options: ForwardingMonitorOptions
   readonly #rounds: Debounce
   #peers: PeerProbes | undefined
-  #membership: Pick<Membership, 'alive'> | undefined
+  #membership: Gossip | undefined
   /** Since when each sign has been seen without interruption. */
   readonly #suspected = new Map<Sign, number>()
   /** The signs that count, with the time at which they were first seen. */
   readonly #confirmed = new Map<Sign, number>()
   /** When the API server's sign ends, once the watches work again. */
   #caughtUpAt: number | undefined
-  /** A cluster may have no kube-proxy, or one with another port. */
-  #hasKubeProxy = false
+  #kubeProxy: KubeProxyHistory | undefined
+  /** Until when a Node that has not been Ready since the start counts without a grace period. */
+  #inheritsNotReadyUntil = Number.NEGATIVE_INFINITY
   #nodes: readonly Node[] = []
+  /** The `failure` at the last call of `changed`. */
+  #reported: string | undefined
   #isInRound = false
   #isClosed = false
 
@@ -76,7 +77,8 @@ export class ForwardingMonitor implements Disposable {
 
   /** Why this node cannot forward. Undefined if it can. */
   get failure(): string | undefined {
-    for (const [sign, reason] of Object.entries(reasons)) if (this.#confirmed.has(sign as Sign)) return reason
+    for (const [sign, reason] of Object.entries(forwardingSigns))
+      if (this.#confirmed.has(sign as Sign)) return reason
     return undefined
   }
 
@@ -86,19 +88,56 @@ export class ForwardingMonitor implements Disposable {
   }
 
   /** Call once the source has started, and before this node joins the cluster. Without gossip, no peer could learn the result. */
-  async start(membership: Pick<Membership, 'alive' | 'send' | 'receive'>): Promise<void> {
-    const { clock, source, hostUptimeMs, changed } = this.#options
+  async start(membership: Gossip): Promise<void> {
+    const { node, clock, source, probes, hostUptimeMs } = this.#options
+    const own = source.current().nodes.find(({ metadata }) => metadata.name === node)
+    const uid = own?.metadata.uid ?? ''
+    if (own && !isReady(own)) this.#inheritsNotReadyUntil = clock.now() + graceMs.notReady
+
+    // A peer's reminder means a dead kube-proxy only if this probe has failed before.
+    const answers = await probes.kubeProxy()
+    if (this.#isClosed) return
+    this.#kubeProxy = new KubeProxyHistory({
+      node,
+      uid,
+      membership,
+      recalled: () => this.#inherit('kubeProxy'),
+    })
+    this.#kubeProxy.record(answers)
+
     this.#membership = membership
     this.#peers = new PeerProbes({ ...this.#options, membership })
+    membership.events.on('membership:changed', this.#membersChanged)
     source.events.on('snapshot:changed', this.#snapshotChanged)
     source.events.on('source:failed', this.#checkSoon)
 
     if (hostUptimeMs < bootMs) {
       this.#confirmed.set('booting', clock.now())
       await this.#checkBoot()
-      changed()
+      this.#report()
     }
+    this.#membersChanged()
     this.#checkSoon()
+  }
+
+  readonly #membersChanged = (): void => {
+    this.#kubeProxy?.updateNeighbours()
+    if (this.#options.clock.now() < this.#inheritsNotReadyUntil && this.#hasReadyPeer())
+      this.#inherit('notReady')
+  }
+
+  /** Confirms a sign that predates this speaker. A new grace period would bring the VIPs back meanwhile. */
+  #inherit(sign: Sign): void {
+    if (this.#isClosed || this.#confirmed.has(sign)) return
+    this.#confirmed.set(sign, this.#options.clock.now())
+    this.#report()
+    this.#checkSoon()
+  }
+
+  #report(): void {
+    if (this.failure === this.#reported) return
+    this.#reported = this.failure
+    this.#options.changed()
   }
 
   readonly #checkSoon = (): void => {
@@ -118,8 +157,7 @@ export class ForwardingMonitor implements Disposable {
 
   async #round(): Promise<void> {
     if (this.#isInRound) return
-    const { clock, changed } = this.#options
-    const before = this.failure
+    const { clock } = this.#options
 
     this.#isInRound = true
     const reachesApiServer = await this.#checkApiServer()
@@ -134,7 +172,7 @@ export class ForwardingMonitor implements Disposable {
     this.#isInRound = false
 
     if (this.#isClosed) return
-    if (this.failure !== before) changed()
+    this.#report()
     const isIdle = this.#suspected.size + this.#confirmed.size === 0
     this.#rounds.within(isIdle ? msUntilAligned(idleIntervalMs, clock.now()) : suspectIntervalMs)
   }
@@ -180,20 +218,31 @@ export class ForwardingMonitor implements Disposable {
     const { nodes } = source.current()
     const own = nodes.find(({ metadata }) => metadata.name === node)
     if (!own || isReady(own)) {
+      this.#inheritsNotReadyUntil = Number.NEGATIVE_INFINITY
       this.#clear('notReady')
       return
     }
 
-    // After an outage of the control plane, no Node may be Ready.
+    this.#observe('notReady', this.#hasReadyPeer())
+  }
+
+  /** After an outage of the control plane, no Node may be Ready. */
+  #hasReadyPeer(): boolean {
     const alive = this.#membership?.alive()
-    const hasReadyPeer = nodes.some(peer => isReady(peer) && alive?.has(peer.metadata.name))
-    this.#observe('notReady', hasReadyPeer)
+    return this.#options.source.current().nodes.some(peer => isReady(peer) && alive?.has(peer.metadata.name))
   }
 
   async #checkKubeProxy(): Promise<void> {
     const answers = await this.#options.probes.kubeProxy()
-    this.#hasKubeProxy ||= answers
-    if (answers || !this.#hasKubeProxy) {
+    this.#kubeProxy?.record(answers)
+    // A node may have no kube-proxy, or one with another port.
+    if (answers || !this.#kubeProxy?.hasRun) {
+      this.#clear('kubeProxy')
+      return
+    }
+
+    // A remembered kube-proxy may have been replaced on purpose. That doubt must not leave the VIPs on stale nodes.
+    if (!this.#kubeProxy.hasAnswered && this.#options.arePeersStale()) {
       this.#clear('kubeProxy')
       return
     }
@@ -233,6 +282,7 @@ export class ForwardingMonitor implements Disposable {
     const { events } = this.#options.source
     this.#isClosed = true
     this.#rounds.cancel()
+    this.#membership?.events.off('membership:changed', this.#membersChanged)
     events.off('snapshot:changed', this.#snapshotChanged)
     events.off('source:failed', this.#checkSoon)
   }

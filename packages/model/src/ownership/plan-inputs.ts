@@ -11,6 +11,8 @@ export interface EngineInputs extends Omit<PlanInputs, 'snapshot' | 'config' | '
   readonly specs: VipSpecs
   readonly nodes: ClusterInputs['nodes']
   readonly pools: Allocation['pools']
+  /** By address, a node that keeps its routes unless a strict health check fails. Compared by identity. */
+  readonly knownOwners?: ReadonlyMap<string, string> | undefined
 }
 
 /** The inputs of a plan. */

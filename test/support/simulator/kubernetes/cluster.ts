@@ -4,7 +4,7 @@ import { Site } from '../site/site.ts'
 import { Trace } from '../trace.ts'
 import { ApiStore } from './api-store.ts'
 import { KubernetesNode } from './node.ts'
-import { type KubernetesScenario, nodeName } from './scenario.ts'
+import { type KubernetesScenario, nodeName, type Service } from './scenario.ts'
 
 const formationMs = 4000
 
@@ -17,6 +17,8 @@ export class Cluster {
   readonly router: Router | undefined
   readonly trace: Trace
   readonly formedAt: number
+  /** The Service that has lost its VIP in the API server. */
+  removed: Service | undefined
 
   constructor(scenario: KubernetesScenario, speaker: Program<Instance>, hasLogs: boolean) {
     const site = new Site(scenario.seed, speaker)

@@ -20,11 +20,10 @@ export class ControlPlane {
 
   constructor(cluster: Cluster) {
     this.#cluster = cluster
-    const { scenario, nodes, router, store } = cluster
+    const { nodes, router, store } = cluster
     const manifests = [
       ...layer2Manifests,
       ...(router ? bgpManifests(router.address) : []),
-      ...scenario.services.map(serviceManifest),
       ...nodes.map(speakerPodManifest),
     ]
     for (const manifest of manifests) store.apply(manifest)
@@ -43,7 +42,9 @@ export class ControlPlane {
     const connected = nodes.filter(node => node.isUp && !node.isCutFromApi)
     for (const node of connected) this.#heartbeats.set(node, now)
     for (const node of nodes) this.#updateNode(node, now)
+    this.#cluster.removed = nodes.some(node => node.has('removeService')) ? scenario.services[0] : undefined
     for (const service of scenario.services) {
+      store.apply(serviceManifest(service, service === this.#cluster.removed))
       const hosts = nodes.filter(node => node.runs(service))
       store.apply(sliceManifest(service, hosts))
     }

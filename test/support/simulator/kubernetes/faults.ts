@@ -1,8 +1,10 @@
 import type { Cluster } from './cluster.ts'
 import type { KubernetesNode } from './node.ts'
-import { type Fault, nodeName } from './scenario.ts'
+import { type Fault, type FaultKind, nodeName } from './scenario.ts'
 
 type End = () => void
+
+const clusterWide: ReadonlySet<FaultKind> = new Set(['apiOutage', 'removeService', 'replacePods'])
 
 function reboot({ site }: Cluster, node: KubernetesNode, withoutRoutesMs = 0): readonly End[] {
   const boot = node.host.machine.crash()
@@ -18,7 +20,12 @@ function inject(cluster: Cluster, fault: Fault): readonly End[] {
   const { host } = node
   switch (fault.kind) {
     case 'apiOutage':
-      return cluster.nodes.map(each => each.begin('apiOutage'))
+    case 'removeService':
+      return cluster.nodes.map(each => each.begin(fault.kind))
+    case 'replacePods':
+      // The Pods get new IPs, so a proxy forwards nothing until it has written its rules again.
+      for (const each of cluster.nodes) each.proxyTargets = []
+      return []
     case 'reboot':
       return reboot(cluster, node, fault.withoutRoutesMs)
     case 'stop':
@@ -31,6 +38,7 @@ function inject(cluster: Cluster, fault: Fault): readonly End[] {
       return host.process ? [host.process.mainThread.pause()] : []
     case 'loseApiServer':
     case 'deadKubeProxy':
+    case 'moveHealthPort':
     case 'cordon':
     case 'exclude':
       return [node.begin(fault.kind)]
@@ -42,7 +50,7 @@ function inject(cluster: Cluster, fault: Fault): readonly End[] {
 /** Schedules the start and the end of a fault, and calls `changed` after both. */
 export function schedule(cluster: Cluster, fault: Fault, changed: () => void): void {
   const { site, trace, store } = cluster
-  const label = fault.kind === 'apiOutage' ? fault.kind : `${fault.kind} ${nodeName(fault.node)}`
+  const label = clusterWide.has(fault.kind) ? fault.kind : `${fault.kind} ${nodeName(fault.node)}`
   let ends: readonly End[] = []
 
   site.clock.after(fault.at, () => {

@@ -34,7 +34,18 @@ export class Fitness {
   /** Whether a node forwards every request, and its speaker has no reason to doubt that. */
   isFit(node: KubernetesNode, service: Service): boolean {
     if (!node.isSpeakerRunning || this.isExcluded(node) || node.has('withoutRoutes')) return false
+    if (service === this.#cluster.removed) return false
+    return this.hasCaughtUp(node) && node.forwardedShare(service) === 1
+  }
+
+  /** Whether a node's speaker runs with current data, and has no cause for a sign. */
+  isFlawless(node: KubernetesNode): boolean {
+    if (node.has('deadKubeProxy') || node.has('moveHealthPort') || node.has('withoutRoutes')) return false
+    return node.isSpeakerRunning && !this.isExcluded(node) && this.hasCaughtUp(node)
+  }
+
+  hasCaughtUp(node: KubernetesNode): boolean {
     const caughtUpAt = this.#outages.get(node)?.until ?? 0
-    return caughtUpAt < this.#cluster.site.clock.now() && node.forwardedShare(service) === 1
+    return caughtUpAt < this.#cluster.site.clock.now()
   }
 }

@@ -12,6 +12,10 @@ const kinds: Readonly<Record<FaultKind, { readonly weight: number; readonly seco
   stop: { weight: 2, seconds: [0.5, 3, 15] },
   kill: { weight: 2, seconds: [0.2, 3, 15] },
   blockMainThread: { weight: 2, seconds: [0.5, 3, 12] },
+  // These matter only beside a stale node, so `drawBesideStaleNode` draws them.
+  removeService: { weight: 0, seconds: [15, 30] },
+  replacePods: { weight: 0, seconds: [1] },
+  moveHealthPort: { weight: 0, seconds: [120] },
 }
 
 const weightedKinds = (Object.keys(kinds) as FaultKind[]).flatMap(kind =>
@@ -40,6 +44,24 @@ function drawFault(dice: Dice, kind: FaultKind, nodes: number, earlier: Fault | 
   return { kind, node, at, ms, withoutRoutesMs: dice.pick([0, 15_000, 40_000]) }
 }
 
+/** Routine work while a node has had no API server for long enough to know that. */
+function drawBesideStaleNode(dice: Dice, nodes: number): readonly Fault[] {
+  const cut: Fault = { kind: 'loseApiServer', node: 1 + dice.below(nodes), at: 15_000, ms: 100_000 }
+  const peer = 1 + (cut.node % nodes)
+  const draw = (kind: FaultKind, at: number): Fault => ({
+    ...drawFault(dice, kind, nodes, undefined),
+    node: peer,
+    at,
+  })
+  const at = 20_000 + dice.below(60_000)
+  const work = dice.pick([
+    [draw('removeService', at)],
+    [draw('replacePods', 20_000), draw('stop', 60_000), draw('stop', 90_000)],
+    [draw('moveHealthPort', 0), draw('stop', 1000), draw('replacePods', at)],
+  ])
+  return [cut, ...work].sort((a, b) => a.at - b.at)
+}
+
 export function generateKubernetes(seed: number): KubernetesScenario {
   const dice = new Dice(seed)
   const nodes = dice.pick([1, 2, 2, 2, 3, 3, 3, 4, 5])
@@ -64,5 +86,11 @@ export function generateKubernetes(seed: number): KubernetesScenario {
   for (let left = dice.below(5); left > 0; left--)
     faults.push(drawFault(dice, dice.pick(possible), nodes, dice.pick(faults)))
   faults.sort((a, b) => a.at - b.at)
-  return { kubernetes: true, seed, nodes, services, ...options, faults }
+
+  const other = 1 + dice.below(nodes)
+  // By design, a dead kube-proxy counts only beside a working one, and that node would be no such peer.
+  const needsKubeProxy = faults.some(({ kind }) => kind === 'deadKubeProxy')
+  const otherProxyOn = !needsKubeProxy && dice.chance(0.3) ? other : 0
+  const scenario = { kubernetes: true, seed, nodes, services, ...options, otherProxyOn, faults } as const
+  return dice.chance(0.2) ? { ...scenario, faults: drawBesideStaleNode(dice, nodes) } : scenario
 }

@@ -36,6 +36,7 @@ export class Judge {
     const { nodes, trace } = this.#cluster
     if (namesOf(receivers) !== namesOf(this.#receivers))
       trace.add(`  client: ${vipOf(this.service)} is at ${namesOf(receivers) || 'no node'}`)
+    const joined = receivers.filter(node => !this.#receivers.includes(node))
     this.#receivers = receivers
 
     const fit = nodes.filter(node => this.#fitness.isFit(node, this.service))
@@ -43,6 +44,49 @@ export class Judge {
     if (this.#duration('unannounced', receivers.length === 0 && fit.length > 0) >= failoverMs)
       this.#violate('unannounced', `no node announces it, although ${namesOf(fit)} could serve it`)
     for (const node of nodes) this.#checkForwarding(node, fit)
+    for (const node of nodes) this.#checkStale(node, joined.includes(node), fit)
+    if (this.service.bgp) this.#checkOtherProxy(fit)
+    else this.#checkSingleOwner()
+  }
+
+  /** A node that knows itself to be stale must follow a peer with current data. */
+  #checkStale(node: KubernetesNode, hasJoined: boolean, fit: readonly KubernetesNode[]): void {
+    const { nodes, removed } = this.#cluster
+    const { name } = node
+    const current = nodes.filter(peer => this.#fitness.isFlawless(peer))
+    const canKnow = node.isCutFromApi && node.isSpeakerRunning && current.length > 0
+    const knows = this.#duration(`${name} stale`, canKnow) >= apiServerLimitMs
+
+    const hasFitPeer = current.some(peer => fit.includes(peer))
+    const fitMs = this.#duration(`${name} has a fit peer`, hasFitPeer)
+    if (knows && hasJoined && fitMs >= failoverMs && node.forwardedShare(this.service) === 0)
+      this.#violate('actsOnStaleData', `${name} announces it, although ${namesOf(fit)} could serve it`)
+
+    // With `Local`, the stale node's own election may have no other candidate.
+    const mustRelease = knows && this.service === removed && this.service.policy === 'Cluster'
+    if (this.#duration(`${name} keeps`, mustRelease && this.#receivers.includes(node)) >= failoverMs)
+      this.#violate('actsOnStaleData', `${name} announces it, although its Service is removed`)
+  }
+
+  /** A node that never ran kube-proxy has no reason to withdraw, unless it waits after a boot. */
+  #checkOtherProxy(fit: readonly KubernetesNode[]): void {
+    const { otherProxyOn, faults } = this.#cluster.scenario
+    if (faults.some(({ kind, node }) => kind === 'reboot' && node === otherProxyOn)) return
+
+    const node = fit.find(({ number }) => number === otherProxyOn)
+    const isWithdrawn = node !== undefined && !this.#receivers.includes(node)
+    if (this.#duration('withdrawn', isWithdrawn) >= failoverMs)
+      this.#violate('withdrawnWithoutKubeProxy', `${node?.name} forwards, but has no route`)
+  }
+
+  /** A node that misses changes gets the time to detect that. */
+  #checkSingleOwner(): void {
+    const owners = this.#receivers.filter(node => node.isSpeakerRunning)
+    const areInformed = owners.every(node => this.#fitness.hasCaughtUp(node))
+    const sharedMs = this.#duration('shared', owners.length > 1)
+    const informedMs = this.#duration('shared and informed', owners.length > 1 && areInformed)
+    if (informedMs >= failoverMs || sharedMs >= apiServerLimitMs)
+      this.#violate('twoOwners', `${namesOf(owners)} answer ARP`)
   }
 
   #checkAbandoned(): void {
@@ -52,6 +96,8 @@ export class Judge {
     this.#pastServers = [...new Set([...this.#pastServers, ...servers])].filter(
       node => forwards(node) && node.host.phase === 'ready' && !this.#fitness.isExcluded(node),
     )
+
+    if (this.service === this.#cluster.removed) this.#pastServers = []
 
     // A blocked speaker does not count: it loses its routes without withdrawing them, and cannot replan.
     const quitters = this.#pastServers.filter(node => node.isSpeakerRunning)

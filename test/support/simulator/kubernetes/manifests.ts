@@ -22,19 +22,19 @@ export function bgpManifests(peerAddress: string): readonly Manifest[] {
   ]
 }
 
-/** A Service to which the controller has assigned its VIP. */
-export function serviceManifest(service: Service): Manifest {
+/** A Service to which the controller has assigned its VIP, unless it is no longer a LoadBalancer. */
+export function serviceManifest(service: Service, isRemoved: boolean): Manifest {
   return {
     apiVersion: 'v1',
     kind: 'Service',
     metadata: { name: `web-${service.id}`, namespace: 'default' },
     spec: {
-      type: 'LoadBalancer',
+      type: isRemoved ? 'ClusterIP' : 'LoadBalancer',
       clusterIP: clusterIpOf(service),
       externalTrafficPolicy: service.policy,
       ports: [{ port: 80, protocol: 'TCP' }],
     },
-    status: { loadBalancer: { ingress: [{ ip: vipOf(service) }] } },
+    status: { loadBalancer: { ingress: isRemoved ? [] : [{ ip: vipOf(service) }] } },
   }
 }
 

@@ -9,7 +9,7 @@ const connectTimeoutMs = 1000
 
 /** Answers a speaker's probes of kube-proxy, cluster IPs and Pod IPs from the true state of the nodes. */
 export function probesOf(cluster: Cluster, { name, clock, random }: Environment): HealthEnvironment {
-  const { services, withoutKubeProxy } = cluster.scenario
+  const { services, withoutKubeProxy, otherProxyOn } = cluster.scenario
   const node = cluster.node(name)
 
   /** The node of the Pod to which a new connection leads. */
@@ -31,7 +31,8 @@ export function probesOf(cluster: Cluster, { name, clock, random }: Environment)
     },
     async probeKubeProxy() {
       await sleep(clock, 1)
-      return !withoutKubeProxy && !node.has('deadKubeProxy')
+      if (node.has('deadKubeProxy') || node.has('moveHealthPort')) return false
+      return !withoutKubeProxy && node.number !== otherProxyOn
     },
   }
 }

@@ -19,11 +19,14 @@ export type FaultKind =
   | 'stop'
   | 'kill'
   | 'blockMainThread'
+  | 'removeService'
+  | 'replacePods'
+  | 'moveHealthPort'
 
 /** A fault, or a step of routine work. */
 export interface Fault {
   readonly kind: FaultKind
-  /** From 1. An `apiOutage` ignores it. */
+  /** From 1. The kinds that affect the whole cluster ignore it. */
   readonly node: number
   /** Milliseconds after the cluster has formed. */
   readonly at: number
@@ -45,6 +48,8 @@ export interface KubernetesScenario {
   readonly ignoreExcludeLb?: boolean
   /** Another service proxy forwards, so kube-proxy's health port is closed on all nodes. */
   readonly withoutKubeProxy?: boolean
+  /** The number of one node that has another service proxy, although its peers run kube-proxy. */
+  readonly otherProxyOn?: number
   /** Packets to an unreachable API server are dropped instead of refused. */
   readonly dropsApiPackets?: boolean
 }

@@ -262,6 +262,7 @@ export class Reconciler implements Disposable {
       ...common,
       ...fromPeers,
       ...this.#rivalsWithPeersAhead(context),
+      knownOwners: this.#options.knownOwners?.(),
       standalone,
       ignoreExcludeLb,
       isIsolated: this.#context.rejoin.policy.isIsolated,

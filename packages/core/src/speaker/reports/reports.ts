@@ -86,6 +86,7 @@ export class Reports implements Disposable {
       peers,
       messages,
       report,
+      announces: (name, address) => this.outcomes.of(name, address)?.state === 'announced',
       changed: () => {
         this.#faultMetrics.within(0)
         this.verdicts.invalidate()
@@ -106,6 +107,7 @@ export class Reports implements Disposable {
       released: addresses => this.faultMonitor.releases.report(addresses),
       changed: addresses => {
         this.verdicts.invalidate(addresses)
+        this.faultMonitor.outcomesChanged(addresses)
         events.emit('outcomes:changed', addresses)
       },
     })

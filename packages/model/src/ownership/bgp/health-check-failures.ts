@@ -74,8 +74,14 @@ export class HealthCheckFailures {
   /**
    * Excludes unhealthy nodes from the intent, per prefix. A node is excluded from an aggregate only if it is
    * excluded for every address of the Service in that aggregate.
+   *
+   * @param knownOwners see `EngineInputs.knownOwners`
    */
-  applyTo(intent: BgpIntent, addresses: readonly string[]): BgpIntent {
+  applyTo(
+    intent: BgpIntent,
+    addresses: readonly string[],
+    knownOwners?: ReadonlyMap<string, string>,
+  ): BgpIntent {
     if (!this.affects(addresses)) return intent
     const unserved = new Map<string, ReadonlySet<string>>()
     const failing = new Map<string, ReadonlySet<string>>()
@@ -83,6 +89,8 @@ export class HealthCheckFailures {
       const prefixes = prefixesWith(intent, address)
       const failures = this.of(address)
       const excluded = this.#nodesToExclude(intent, failures, prefixes)
+      const owner = failures.find(({ node }) => node === knownOwners?.get(address))
+      if (owner && !owner.isStrict) excluded.delete(owner.node)
       for (const prefix of prefixes) {
         intersect(unserved, prefix, excluded)
         intersect(failing, prefix, new Set(failures.map(({ node }) => node)))
@@ -96,7 +104,7 @@ export class HealthCheckFailures {
     intent: BgpIntent,
     here: readonly CheckFailure[],
     prefixes: readonly string[],
-  ): ReadonlySet<string> {
+  ): Set<string> {
     const failing = new Set(here.map(({ node }) => node))
     const own = { ...intent, routes: intent.routes.filter(({ prefix }) => prefixes.includes(prefix)) }
     const hasHealthyNode = this.#nodes.some(

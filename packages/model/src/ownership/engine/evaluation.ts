@@ -27,6 +27,7 @@ export class Evaluation {
   readonly #isSimple: boolean
   readonly #rules: number
   readonly #isIsolated: boolean
+  readonly #knownOwners: EngineInputs['knownOwners']
 
   constructor(inputs: EngineInputs, cluster: Cluster, before: Evaluation | undefined) {
     const hasSameNodes = before !== undefined && before.#cluster === cluster
@@ -38,6 +39,7 @@ export class Evaluation {
     this.#isSimple = inputs.simple ?? false
     this.#rules = inputs.rules ?? latestProtocolVersion
     this.#isIsolated = inputs.isIsolated ?? false
+    this.#knownOwners = inputs.knownOwners
   }
 
   /** The specifications whose records may differ from those of an earlier evaluation, apart from their candidates. */
@@ -45,7 +47,11 @@ export class Evaluation {
     if (before.#isSimple !== this.#isSimple || before.#rules !== this.#rules) return specs.keys()
     const inOtherSubnets = this.#subnets.addressesChangedSince(before.#subnets)
     if (!inOtherSubnets) return specs.keys()
-    const addresses = [...inOtherSubnets, ...changedKeys(before.#nodeAddresses, this.#nodeAddresses)]
+    const addresses = [
+      ...inOtherSubnets,
+      ...changedKeys(before.#nodeAddresses, this.#nodeAddresses),
+      ...changedKeys(before.#knownOwners, this.#knownOwners ?? new Map()),
+    ]
     const ids = addresses.flatMap(address => relations.holdersOf(address))
     const hasOtherNodes = before.#cluster !== this.#cluster
     const hasOtherIsolation = before.#isIsolated !== this.#isIsolated
@@ -128,6 +134,7 @@ export class Evaluation {
     return this.#healthFailures.applyTo(
       bgpIntent(spec.bgp, addresses, this.#cluster, this.#nodeAddresses),
       addresses,
+      this.#knownOwners,
     )
   }
 }

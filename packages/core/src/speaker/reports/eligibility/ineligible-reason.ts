@@ -2,6 +2,7 @@ import type { LabelMap, NodeConditions, NodeFacts, Plan, SilenceReason, SpeakerR
 import { dutyOf, everyAddress } from '@carillon/model/unstable'
 import type { Link } from '@carillon/runtime'
 import { listed } from '@carillon/runtime/unstable'
+import { isForwardingSign } from '../../forwarding-signs.ts'
 import { isolatedReasonPrefix } from '../../inputs/rejoin/policy.ts'
 import type { Messages } from '../../messages.ts'
 import { formatRange } from './format-range.ts'
@@ -110,7 +111,9 @@ function* conditionReasons({
       addresses,
       healthCheck: why,
       message: `${effect} ${formatRange(addresses, plan)}${why && `: ${why}`}`,
-      advice: 'check the backend on that node: its health check is failing',
+      advice: isForwardingSign(why)
+        ? 'repair that node'
+        : 'check the backend on that node: its health check is failing',
     }
   }
   if (everyAddress.some(prefix => deprioritized?.has(prefix))) {

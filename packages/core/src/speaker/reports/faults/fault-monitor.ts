@@ -21,6 +21,8 @@ interface FaultMonitorContext {
   readonly peers: Peers
   readonly messages: Messages
   readonly report: (event: Omit<SpeakerEvent, 'at'>) => void
+  /** Whether a node reports that it announces an address. */
+  readonly announces: (node: string, address: string) => boolean
   /** Called when `faults` has changed. */
   readonly changed: () => void
 }
@@ -82,7 +84,7 @@ export class FaultMonitor implements Disposable {
     }
     const isExclusive = (address: string): boolean => layer2Runner(runners, address) !== undefined
     this.#announcements = new AnnouncementFaults(shared)
-    this.#unannounced = new UnannouncedAddresses(shared)
+    this.#unannounced = new UnannouncedAddresses({ ...shared, announces: context.announces })
     this.#bgpSessions = new BgpSessionFaults(shared)
     this.#misplaced = new MisplacedAddresses({ ...shared, isExclusive })
     this.releases = new PeerReleases(membership, faults)
@@ -113,6 +115,10 @@ export class FaultMonitor implements Disposable {
     this.#bgpSessions.update()
     this.#unannounced.update(plan)
     this.#misplaced.update(plan)
+  }
+
+  outcomesChanged(addresses: readonly string[]): void {
+    this.#unannounced.outcomesChanged(addresses)
   }
 
   linksChanged(): void {

@@ -2,6 +2,7 @@ import type { Plan, Unannounced } from '@carillon/model'
 import { describeUnannounced } from '@carillon/model/unstable'
 import type { Clock, Member, Membership } from '@carillon/runtime'
 import { Debounce } from '@carillon/runtime/unstable'
+import { suspectsFor } from '../../forwarding-signs.ts'
 import type { Messages } from '../../messages.ts'
 import type { Faults } from './faults.ts'
 
@@ -13,6 +14,8 @@ export interface UnannouncedAddressesOptions {
   readonly messages: Messages
   /** Whether a member runs Carillon, and so reports faults. MetalLB speakers do not. */
   readonly isReader: (member: Member) => boolean
+  /** Whether a node reports that it announces an address. */
+  readonly announces: (node: string, address: string) => boolean
 }
 
 /** Delay between a change and the check, so that the check does not slow down announcing. */
@@ -82,6 +85,17 @@ export class UnannouncedAddresses {
     this.#checks.within(delayMs)
   }
 
+  /** Call when the reports of any node have changed for these addresses. */
+  outcomesChanged(addresses: readonly string[]): void {
+    const plan = this.#plan
+    if (!plan) return
+    for (const address of addresses) {
+      if (suspectsFor(address, plan).length === 0) continue
+      for (const key of plan.addresses.get(address)?.services ?? []) this.#changed.add(key)
+      this.#checks.within(delayMs)
+    }
+  }
+
   #check(): void {
     const { clock, membership } = this.#options
     const plan = this.#plan
@@ -118,13 +132,14 @@ export class UnannouncedAddresses {
 
   /** Updates the entries of one Service, and resolves the faults that no longer apply. */
   #checkService(plan: Plan, key: string): void {
-    const { clock, faults, messages } = this.#options
+    const { clock, faults, messages, announces } = this.#options
     const service = plan.services.get(key)
     const before = this.#found.get(key)
     const addresses = service?.unannouncedWithout(this.#lostPeers) ?? []
     if (addresses.length === 0 && !before) return
     const after = new Map<string, Entry>()
     for (const address of addresses) {
+      if (suspectsFor(address, plan).some(node => announces(node, address))) continue
       const isPlanned = this.#lostPeers.size > 0 && service?.unannounced.includes(address) === false
       const why = isPlanned
         ? this.#withoutSession(address)

@@ -28,6 +28,7 @@ export interface ClusterOutcomesOptions
 export interface SpeakerOutcomes {
   readonly own: ReadonlyMap<string, LocalOutcome>
   of(node: string, address: string): Outcome | undefined
+  hasReported(node: string): boolean
   readonly userOf: (address: string) => string | undefined
   setContested(contested: ReadonlyMap<string, string>): void
 }
@@ -91,6 +92,11 @@ export class ClusterOutcomes implements SpeakerOutcomes, Disposable {
   /** Undefined if the node has not reported on the address. */
   of(node: string, address: string): Outcome | undefined {
     return (node === this.#options.node ? this.own : this.#exchange?.outcomesOf(node))?.get(address)
+  }
+
+  /** False for a peer that has just joined or is too old to report, and in a cluster that is too large. */
+  hasReported(node: string): boolean {
+    return this.#exchange?.outcomesOf(node) !== undefined
   }
 
   /** See `routeOutcomeReader`. */

@@ -29,7 +29,7 @@ interface OutcomeExchangeOptions {
   readonly released: (addresses: readonly string[]) => void
 }
 
-/** Sends the outcomes of this node to all peers, first complete and then their changes, and keeps theirs. No election depends on outcomes. */
+/** Sends the outcomes of this node to all peers, first complete and then their changes, and keeps theirs. */
 export class OutcomeExchange implements Disposable {
   readonly #membership: Membership
   readonly #recipients: OutcomeExchangeOptions['recipients']

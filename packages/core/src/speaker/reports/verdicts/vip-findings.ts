@@ -3,6 +3,7 @@ import { anyTiedWith, describeUnannounced, HealthCheckFailures, successorOf } fr
 import type { Winner } from '@carillon/runtime'
 import { describeVip, type VipStatus } from '@carillon/runtime/unstable'
 import type { AddressFault } from '../../fault-message.ts'
+import { suspectsFor } from '../../forwarding-signs.ts'
 import type { Messages } from '../../messages.ts'
 import { linkProblemOf } from '../link-problems.ts'
 import type { ClusterOutcomes } from '../outcomes/cluster-outcomes.ts'
@@ -49,7 +50,8 @@ export function findingsFor(address: string, observations: Observations): VipFin
       owner !== undefined && linkProblemOf(plan.nodes.get(node)?.inability, address) !== undefined,
     outcome: outcomeOf(node),
   })
-  const names = owner === undefined ? routersOf(address, services, observations) : [owner]
+  const elected = owner === undefined ? routersOf(address, services, observations) : [owner]
+  const names = elected.length > 0 ? elected : suspectsFor(address, plan).filter(outcomeOf)
   const standby = owner === undefined ? undefined : successorOf(plan, address)
   const announcers = names.map(findingsOf)
   // A peer keeps a VIP until it has received the change that this node already has.

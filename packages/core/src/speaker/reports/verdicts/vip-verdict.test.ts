@@ -38,6 +38,11 @@ it.each<[string, Partial<VipFindings>, string]>([
     { standby: node('b', { hasLinkProblem: true }) },
     'noStandby lastNode, last a',
   ],
+  [
+    'an owner that only suspects itself',
+    { announcers: [node('a', { failingCheck: 'it has lost the API server, wh' })] },
+    'degraded healthCheck',
+  ],
   ['an unhealthy owner', { announcers: [node('a', { failingCheck: '' })] }, 'down healthCheck'],
   [
     'an owner of an older version',

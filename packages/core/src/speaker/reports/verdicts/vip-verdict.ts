@@ -1,5 +1,6 @@
 import type { Unannounced } from '@carillon/model'
 import type { AddressFault } from '../../fault-message.ts'
+import { isForwardingSign } from '../../forwarding-signs.ts'
 import { isDeclined, type LeasedVips, missingVotersAdvice } from '../../leased-vips.ts'
 import type { Outcome } from '../outcomes/outcome.ts'
 
@@ -81,7 +82,7 @@ type Service = { readonly serves: 'yes' } | ({ readonly serves: 'no' | 'unknown'
 const checkProblem = ({ node, failingCheck }: NodeFindings): Problem => ({
   cause: 'healthCheck',
   message: `the health check fails on ${node}${failingCheck && `: ${failingCheck}`}`,
-  advice: `repair the backend on ${node}`,
+  advice: isForwardingSign(failingCheck) ? `repair the node ${node}` : `repair the backend on ${node}`,
 })
 
 const linkProblem = ({ node }: NodeFindings): Problem => ({
@@ -99,7 +100,8 @@ const announcementProblem = ({ node, outcome }: NodeFindings, advice: VipFinding
 /** A known failure outweighs a missing report, and both outweigh a report of success. */
 function serviceOf(findings: NodeFindings, { faults, advice }: VipFindings): Service {
   const { node, outcome, failingCheck, hasLinkProblem } = findings
-  if (failingCheck !== undefined) return { serves: 'no', ...checkProblem(findings) }
+  if (failingCheck !== undefined && !isForwardingSign(failingCheck))
+    return { serves: 'no', ...checkProblem(findings) }
   if (outcome?.state === 'failed' && !outcome.isPartial)
     return { serves: 'no', ...announcementProblem(findings, advice) }
   const lost = faults.find(
@@ -135,6 +137,8 @@ function degradingFault({ faults, announcers, advice }: VipFindings): Problem | 
     const fault = faults.find(({ code }) => code === cause)
     if (fault) return { cause, message: fault.message, advice: fault.advice }
   }
+  const suspect = announcers.find(({ failingCheck }) => isForwardingSign(failingCheck))
+  if (suspect) return checkProblem(suspect)
   const partial = announcers.find(({ outcome }) => outcome?.isPartial && outcome.state === 'failed')
   return partial && announcementProblem(partial, advice)
 }
