@@ -1,5 +1,5 @@
 import type { Speaker } from '@carillon/core'
-import { isStaleNode } from '@carillon/core/unstable'
+import { hasSign } from '@carillon/core/unstable'
 import { type Check, HostHealth, NodePortWatch } from '@carillon/host'
 import { httpProbe, tcpProbe } from '@carillon/host/unstable'
 import type { Client, KubernetesSource } from '@carillon/kubernetes'
@@ -103,7 +103,10 @@ export function nodeHealth(
       kubeProxy: probeKubeProxy,
     },
     reachesPods: podNetworkProbe({ node, client, snapshot, connects, isAlone }),
-    arePeersStale: () => livePeers().length > 0 && livePeers().every(isStaleNode),
+    // The sign after a boot ends by itself.
+    arePeersSuspect: () =>
+      livePeers().length > 0 &&
+      livePeers().every(peer => hasSign(peer, 'apiServer', 'notReady', 'kubeProxy')),
     hostUptimeMs: uptimeMsOf(network),
     changed() {
       readOwners()

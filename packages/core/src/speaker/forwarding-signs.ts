@@ -20,11 +20,13 @@ const prefixes = Object.values(forwardingSigns).map(prefixOf)
 export const isForwardingSign = (why: string | undefined): boolean =>
   prefixes.some(prefix => why?.startsWith(prefix))
 
-/** Whether a node publishes that it has lost the API server. */
-export function isStaleNode({ inability }: NodeFacts): boolean {
-  return [...(inability?.unserved?.values() ?? [])].some(why =>
-    why.startsWith(prefixOf(forwardingSigns.apiServer)),
-  )
+/** Whether a node publishes one of these signs. */
+export function hasSign(
+  { inability }: NodeFacts,
+  ...signs: readonly (keyof typeof forwardingSigns)[]
+): boolean {
+  const reasons = [...(inability?.unserved?.values() ?? [])]
+  return signs.some(sign => reasons.some(why => why.startsWith(prefixOf(forwardingSigns[sign]))))
 }
 
 /** The nodes with a sign. Such a node may keep a VIP for which the plans of its peers have no node. */

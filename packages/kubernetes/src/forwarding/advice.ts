@@ -25,9 +25,13 @@ export function candidatesFor(address: string, service: ServicePlan): readonly s
   return placement?.standings().map(({ node }) => node) ?? []
 }
 
-/** Kubernetes marks all Pods of such a Node as unready, although they may still serve. */
-function servicesOnUnreadyNodes({ nodes, endpointSlices }: Snapshot): ReadonlySet<string | undefined> {
-  const unready = new Set(nodes.filter(node => !isReady(node)).map(({ metadata }) => metadata.name))
+/** Kubernetes marks all Pods of such a Node as unready. They may still serve if its speaker gossips. */
+function servicesOnUnreadyNodes(
+  { nodes, endpointSlices }: Snapshot,
+  plan: Plan,
+): ReadonlySet<string | undefined> {
+  const alive = nodes.filter(({ metadata }) => plan.nodes.get(metadata.name)?.alive)
+  const unready = new Set(alive.filter(node => !isReady(node)).map(({ metadata }) => metadata.name))
   const slices = endpointSlices.filter(({ endpoints }) =>
     endpoints.some(({ nodeName = '' }) => unready.has(nodeName)),
   )
@@ -36,7 +40,7 @@ function servicesOnUnreadyNodes({ nodes, endpointSlices }: Snapshot): ReadonlySe
 
 /** Returns the function that advises the node `stale` on one VIP. */
 export function adviserFor(stale: string, plan: Plan, snapshot: Snapshot): (address: string) => Advice {
-  const mayServe = servicesOnUnreadyNodes(snapshot)
+  const mayServe = servicesOnUnreadyNodes(snapshot, plan)
   const isExcluded = plan.nodes.get(stale)?.excluded
 
   return address => {

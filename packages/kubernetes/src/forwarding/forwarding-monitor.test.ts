@@ -45,7 +45,7 @@ async function cluster({ hasKubeProxy = true, booted = '' } = {}) {
       },
       probes: { apiServer: async () => own.reachesApi, kubeProxy: async () => own.kubeProxy },
       reachesPods: async () => own.reachesPods,
-      arePeersStale: () => false,
+      arePeersSuspect: () => names.every(name => name === node || monitors.get(name)?.failure !== undefined),
       hostUptimeMs: node === booted ? 40_000 : 86_400_000,
       changed: () => history.push(`${node}: ${monitor.failure ?? 'forwards'}`),
     })
@@ -63,7 +63,7 @@ async function cluster({ hasKubeProxy = true, booted = '' } = {}) {
   for (const node of names) await start(node)
   const run = (seconds: number) => clock.run(1000 * seconds)
   await run(10)
-  return { ...facts, all, history, run, start }
+  return { ...facts, monitors, all, history, run, start }
 }
 
 const lost = { reachesApi: false, isWatchFailing: true }
@@ -176,4 +176,17 @@ describe('no node yields', () => {
     await run(60)
     expect(history).toEqual([])
   })
+})
+
+it.each([
+  ['kubeProxy', 'isReady'],
+  ['isReady', 'kubeProxy'],
+] as const)('a restart does not remember a lost %s while all peers have lost %s', async (own, theirs) => {
+  const { a, b, c, monitors, run, start } = await cluster()
+  for (const peer of [b, c]) peer[theirs] = false
+  await run(25)
+  a[own] = false
+  await start('a')
+  await run(2)
+  expect([...monitors.values()].map(({ failure }) => failure !== undefined)).toEqual([false, true, true])
 })

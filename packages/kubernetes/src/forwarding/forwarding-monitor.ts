@@ -14,8 +14,8 @@ export interface ForwardingMonitorOptions {
   readonly probes: Probes
   /** Resolves to whether this node reaches a Service's Pods, or there are none on other nodes. Never rejects. */
   readonly reachesPods: () => Promise<boolean>
-  /** Whether this node has live peers, and all of them have lost the API server. */
-  readonly arePeersStale: () => boolean
+  /** Whether this node has live peers, and all of them have a sign. A remembered sign then does not count. */
+  readonly arePeersSuspect: () => boolean
   readonly hostUptimeMs: number
   /** Called when `failure` has changed. */
   readonly changed: () => void
@@ -223,6 +223,11 @@ export class ForwardingMonitor implements Disposable {
       return
     }
 
+    // Only the grace period can confirm an inherited sign now, because the peers are no better.
+    if (this.#options.clock.now() < this.#inheritsNotReadyUntil && this.#options.arePeersSuspect()) {
+      this.#inheritsNotReadyUntil = Number.NEGATIVE_INFINITY
+      this.#confirmed.delete('notReady')
+    }
     this.#observe('notReady', this.#hasReadyPeer())
   }
 
@@ -241,8 +246,8 @@ export class ForwardingMonitor implements Disposable {
       return
     }
 
-    // A remembered kube-proxy may have been replaced on purpose. That doubt must not leave the VIPs on stale nodes.
-    if (!this.#kubeProxy.hasAnswered && this.#options.arePeersStale()) {
+    // A remembered kube-proxy may have been replaced on purpose. That doubt must not leave the VIPs on broken nodes.
+    if (!this.#kubeProxy.hasAnswered && this.#options.arePeersSuspect()) {
       this.#clear('kubeProxy')
       return
     }

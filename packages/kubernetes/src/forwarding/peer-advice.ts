@@ -1,5 +1,5 @@
 import { encodeMessage, SpeakerMessages } from '@carillon/core/internal'
-import { isStaleNode } from '@carillon/core/unstable'
+import { hasSign } from '@carillon/core/unstable'
 import type { Plan } from '@carillon/model'
 import type { Clock, Membership } from '@carillon/runtime'
 import { sameList, type UnknownRecord } from '@carillon/runtime/unstable'
@@ -57,7 +57,7 @@ export class PeerAdvice {
     const peers = [...(this.#options.plan()?.nodes.values() ?? [])].filter(
       peer => peer.alive && peer.name !== node,
     )
-    const current = peers.filter(peer => !isStaleNode(peer))
+    const current = peers.filter(peer => !hasSign(peer, 'apiServer'))
     // The sign outlasts the outage, so a peer that has it may be able to respond.
     const advisers = current.length > 0 ? current : peers
     const peer = advisers[this.#turn % advisers.length]

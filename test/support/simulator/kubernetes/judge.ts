@@ -63,9 +63,10 @@ export class Judge {
       this.#violate('actsOnStaleData', `${name} announces it, although ${namesOf(fit)} could serve it`)
 
     // With `Local`, the stale node's own election may have no other candidate.
-    const mustRelease = knows && this.service === removed && this.service.policy === 'Cluster'
+    const hasNoPod = nodes.every(host => !host.runs(this.service) || (!host.isUp && !host.isReady))
+    const mustRelease = knows && (this.service === removed || hasNoPod) && this.service.policy === 'Cluster'
     if (this.#duration(`${name} keeps`, mustRelease && this.#receivers.includes(node)) >= failoverMs)
-      this.#violate('actsOnStaleData', `${name} announces it, although its Service is removed`)
+      this.#violate('actsOnStaleData', `${name} announces it, although its Service or its Pods are gone`)
   }
 
   /** A node that never ran kube-proxy has no reason to withdraw, unless it waits after a boot. */
