@@ -33,6 +33,7 @@ interface Handover {
   readonly wasClaiming: boolean
   /** A successor's claim has failed, perhaps because the provider wants the release first. */
   hasFailed: boolean
+  isReported: boolean
 }
 
 /** The limit with only ARP and NDP, or without a report. The delivery lets a VIP linger for as long by itself. */
@@ -123,13 +124,21 @@ export class Handovers implements Disposable {
     const awaitedClaims = wasClaiming ? 2 : 1
     const fullDeadline = clock.now() + awaitedClaims * this.timeoutMs
     const deadline = Math.min(fullDeadline, clock.now() + builtInTimeoutMs)
-    this.#pending.set(address, { advertisement, deadline, fullDeadline, wasClaiming, hasFailed: false })
+    this.#pending.set(address, {
+      advertisement,
+      deadline,
+      fullDeadline,
+      wasClaiming,
+      hasFailed: false,
+      isReported: false,
+    })
   }
 
-  /** Adds the VIPs that the host must still accept. */
+  /** Adds the VIPs that the host must still accept. Until the first report, the delivery's lingering covers them. */
   withPending(accepted: readonly Advertisement[]): readonly Advertisement[] {
     if (!this.areSlow || this.isIdle) return accepted
-    const pending = Array.from(this.#pending.values(), ({ advertisement }) => advertisement)
+    const reported = [...this.#pending.values()].filter(({ isReported }) => isReported)
+    const pending = reported.map(({ advertisement }) => advertisement)
     return [...accepted, ...pending].sort((a, b) => compareText(a.address, b.address))
   }
 
@@ -155,21 +164,25 @@ export class Handovers implements Disposable {
     return verdict?.speak === false && verdict.because === 'cannotAnnounce' ? undefined : owner
   }
 
-  /** Returns whether a handover has ended, or its successor has failed. */
+  /** Returns whether a handover has ended, or its successor has begun or failed. */
   #review(addresses: Iterable<string>): boolean {
     const { clock, reports } = this.#context
     const ended: string[] = []
-    let hasNewFailure = false
+    let hasNews = false
     for (const address of addresses) {
       const handover = this.#pending.get(address)
       if (!handover) continue
       const successor = this.#successorOf(address)
       const reported = successor && reports().of(successor, address)?.state
-      if (reported) handover.deadline = handover.fullDeadline
+      if (reported && !handover.isReported) {
+        handover.isReported = true
+        handover.deadline = handover.fullDeadline
+        hasNews = true
+      }
       const state = handover.wasClaiming ? undefined : reported
       if (state === 'failed' && !handover.hasFailed) {
         handover.hasFailed = true
-        hasNewFailure = true
+        hasNews = true
       }
       const isOver = !successor || state === 'announced' || clock.now() >= handover.deadline
       if (!isOver) continue
@@ -183,7 +196,7 @@ export class Handovers implements Disposable {
     if (!this.isIdle)
       this.#cancelTimeout = clock.after(next - clock.now(), () => this.onReports(this.#pending.keys()))
     this.events.emit('updated', ended)
-    return hasNewFailure || ended.length > 0
+    return hasNews || ended.length > 0
   }
 
   [Symbol.dispose](): void {
