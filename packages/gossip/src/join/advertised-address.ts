@@ -1,7 +1,6 @@
 import { type Family, familyOf, formatAddress, type Link, type Network, systemClock } from '@carillon/runtime'
-import { globalAddress, mainAddress, within } from '@carillon/runtime/unstable'
+import { dnsLookup, globalAddress, mainAddress, parseJoinTarget, within } from '@carillon/runtime/unstable'
 import type { GossipOptions } from '../gossip-options.ts'
-import { dnsLookup, parseJoinTarget } from './join-target.ts'
 
 /** Timeout for resolving the join targets, in milliseconds, so that the member starts even if DNS is down. */
 const resolveMs = 1000

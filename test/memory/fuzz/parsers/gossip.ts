@@ -6,7 +6,7 @@ import {
   StreamReader,
   type WireOptions,
 } from '@carillon/gossip/wire'
-import { parseJoinTarget } from '../../../../packages/gossip/src/join/join-target.ts'
+import { parseJoinTarget } from '@carillon/runtime/unstable'
 import { parseSecrets } from '../../../../packages/gossip/src/keys/key-text.ts'
 import { decodeNameClaim } from '../../../../packages/gossip/src/names/name-claim.ts'
 import { lzwExpand } from '../../../../packages/gossip/src/wire/lzw.ts'

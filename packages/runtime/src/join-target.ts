@@ -1,4 +1,5 @@
-import { canonicalAddress, type Endpoint } from '@carillon/runtime'
+import { canonicalAddress } from './address.ts'
+import type { Endpoint } from './network.ts'
 
 /** Resolves a host name to its addresses; empty when there are none. Rejects if the lookup fails. */
 export type Resolve = (host: string) => Promise<readonly string[]>
