@@ -273,6 +273,8 @@ export interface Announcer extends AnnouncerRole, AsyncDisposable {
   resolve?(query: AddressQuery): Promise<readonly AddressAnswer[] | undefined>
   /** The sessions with neighbours by peer, if the protocol has sessions. */
   sessions?(): readonly SessionStatus[]
+  /** Unstable. Resolves to whether a neighbour acknowledges a message now. Never rejects. */
+  probeSessions?(): Promise<boolean>
 }
 
 /** An announcer with `close()`. All built-in announcers have this type. */

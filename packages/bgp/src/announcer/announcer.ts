@@ -145,6 +145,10 @@ export class BgpPeersAnnouncer implements BgpAnnouncer {
     return this.#speaker.sessions()
   }
 
+  probeSessions(): Promise<boolean> {
+    return this.#speaker.probeSessions()
+  }
+
   prepareShutdown(shutdown: Shutdown = {}): void {
     this.#speaker.prepareShutdown(shutdown)
   }

@@ -30,6 +30,9 @@ const drainMs = 400
 /** After this many retransmissions, the kernel waits for more than a second before the next, and twice as long each time. */
 const stuckRetransmissions = 3
 
+/** A TCP stack may delay an acknowledgement for up to 500 ms (RFC 9293 section 3.8.6.3). */
+const probeTiming = { timeoutMs: 500, pollMs: 10 } as const
+
 /** Listener of a session; called after the session has updated its own state. */
 export interface SessionListener {
   up(session: Session): void
@@ -157,6 +160,24 @@ export class Session {
     if (this.#second?.connection) return
     this.#second?.discard()
     this.#second = undefined
+  }
+
+  /**
+   * Sends a KEEPALIVE, and resolves to whether the peer acknowledges it. A new connection would be no safe
+   * probe: routers filter their other ports, and may take one to the BGP port for a restart.
+   */
+  async probe(): Promise<boolean> {
+    const { connection } = this.#main
+    if (!connection || !this.established) return false
+    if (connection.send({ type: 'keepalive' })) this.#counters.sent('keepalive')
+
+    for (let ms = 0; ms < probeTiming.timeoutMs; ms += probeTiming.pollMs) {
+      await sleep(this.#context.clock, probeTiming.pollMs)
+      if (this.#main.connection !== connection) return false
+      // Without TCP_INFO, the established session is the only evidence.
+      if (connection.stream.isAcknowledged?.() ?? true) return true
+    }
+    return false
   }
 
   /** Connects, or waits for a passive peer. */

@@ -220,6 +220,15 @@ export class BgpSpeaker implements AsyncDisposable {
     return routes
   }
 
+  /** Unstable. Resolves to whether a peer acknowledges a KEEPALIVE now. */
+  probeSessions(): Promise<boolean> {
+    const probes = Array.from(this.#sessions.values(), session => session.probe())
+    return new Promise(resolve => {
+      for (const probe of probes) void probe.then(answers => answers && resolve(true))
+      void Promise.all(probes).then(() => resolve(false))
+    })
+  }
+
   /** Status of every session, ordered by name. */
   sessions(): readonly SessionStatus[] {
     return [...this.#sessions.values()]

@@ -108,6 +108,10 @@ class LazyAnnouncer implements Delegated {
     return this.#announcer?.sessions?.() ?? []
   }
 
+  async probeSessions(): Promise<boolean> {
+    return this.#announcer?.probeSessions?.() ?? false
+  }
+
   #currentAbility(): AnnouncerCapability {
     return this.#announcer?.ability?.() ?? this.#ability
   }

@@ -6,8 +6,8 @@ import type { Native, NativeSocket } from '../native.ts'
 import { applyOptions, requireTtl, socketError } from '../options.ts'
 import { isLinkLocal } from '../sockaddr.ts'
 import { md5Signature } from './md5.ts'
-import { retransmissionsOf } from './retransmissions.ts'
 import { type SystemStream, streamOf } from './stream.ts'
+import { tcpInfoOf } from './tcp-info.ts'
 
 /** Options of `Network.connect`. */
 export interface ConnectOptions extends SocketOptions {
@@ -40,7 +40,7 @@ export async function connectStream(
     const local = endpoints.endpointOf(name)
     check(socket.remoteName(name), 'getpeername', context)
     const stream = streamOf(check(socket.detach(), 'detach', context), local, endpoints.endpointOf(name))
-    return Object.assign(stream, { retransmissions: () => retransmissionsOf(native, stream) })
+    return Object.assign(stream, tcpInfoOf(native, stream))
   } finally {
     socket.close()
   }

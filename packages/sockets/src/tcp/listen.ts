@@ -9,8 +9,8 @@ import { applyOptions, requireTtl } from '../options.ts'
 import { openSocket } from '../wildcard.ts'
 import { descriptorOf } from './descriptor.ts'
 import { md5Changes, md5Signature } from './md5.ts'
-import { retransmissionsOf } from './retransmissions.ts'
 import { withEndpoints } from './stream.ts'
+import { tcpInfoOf } from './tcp-info.ts'
 
 const BACKLOG = 511
 
@@ -82,8 +82,7 @@ class TcpStreams implements Streams {
       })
       const local = end(socket.localAddress, socket.localPort)
       const stream = withEndpoints(socket, local, end(socket.remoteAddress, socket.remotePort))
-      const retransmissions = (): number => retransmissionsOf(this.#native, socket)
-      handle(Object.assign(stream, { limitTtl: this.#limiter(socket), retransmissions }))
+      handle(Object.assign(stream, { limitTtl: this.#limiter(socket) }, tcpInfoOf(this.#native, socket)))
     })
   }
 

@@ -50,6 +50,7 @@ interface HostNetwork {
     headers?: Headers,
     retried?: () => void,
   ): void
+  pathOf?(from: string, to: string, headers?: Headers): { readonly cut: boolean }
   isMachine?(name: string): boolean
   hostAt(address: string): MemoryHost | undefined
   hostsOn(segment: string): readonly { readonly host: MemoryHost; readonly link: MemoryLink }[]
@@ -313,10 +314,17 @@ export class MemoryHost implements Network {
           from === this.name ? request : reply,
           retried,
         )
+      const isCut = (from: string, to: string): boolean =>
+        this.#network.pathOf?.(from, to, from === this.name ? request : reply).cut === true
       carry(this.name, host.name, synRetryMs, () => {
         if (!waiting) return
         const listener = host.#listenerAt(to)
-        const [near, far] = streamPair(carry, { host: this.name, at: local }, { host: host.name, at: to })
+        const [near, far] = streamPair(
+          carry,
+          { host: this.name, at: local },
+          { host: host.name, at: to },
+          isCut,
+        )
         carry(host.name, this.name, synRetryMs, () => {
           cancel()
           if (!listener || listener !== host.#listenerAt(to)) fail('ECONNREFUSED', 'no program listens there')

@@ -54,6 +54,7 @@ interface Direction {
   send(arrive: () => void): void
   /** See `Stream.retransmissions`. */
   retransmissions(): number
+  isAcknowledged(): boolean
 }
 
 interface End {
@@ -67,6 +68,7 @@ export class MemoryStream extends Duplex implements Stream {
   readonly remote: Endpoint
   readonly #carry: (arrive: () => void) => void
   readonly retransmissions: () => number
+  readonly isAcknowledged: () => boolean
   other: MemoryStream | undefined
   /** Runs the handling of input. A simulated thread replaces it, so that input waits while the thread is paused. */
   dispatch: (handle: () => void) => void = handle => handle()
@@ -85,6 +87,7 @@ export class MemoryStream extends Duplex implements Stream {
     this.remote = remote
     this.#carry = arrive => outgoing.send(() => this.other?.dispatch(arrive))
     this.retransmissions = outgoing.retransmissions
+    this.isAcknowledged = outgoing.isAcknowledged
   }
 
   override _read(): void {
@@ -131,7 +134,12 @@ export class MemoryStream extends Duplex implements Stream {
 }
 
 /** Creates the two ends of a stream. As in TCP, lost data is retransmitted and blocks later data; a cut path blocks all data. */
-export function streamPair(carry: Carry, a: End, b: End): [MemoryStream, MemoryStream] {
+export function streamPair(
+  carry: Carry,
+  a: End,
+  b: End,
+  isCut: (from: string, to: string) => boolean = () => false,
+): [MemoryStream, MemoryStream] {
   const ordered = (from: string, to: string): Direction => {
     const waiting: (() => void)[] = []
     let retransmissions = 0
@@ -147,6 +155,7 @@ export function streamPair(carry: Carry, a: End, b: End): [MemoryStream, MemoryS
         if (waiting.length === 1) next()
       },
       retransmissions: () => retransmissions,
+      isAcknowledged: () => waiting.length === 0 && !isCut(to, from),
     }
   }
   const near = new MemoryStream(a.at, b.at, ordered(a.host, b.host))
