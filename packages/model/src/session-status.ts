@@ -71,6 +71,8 @@ export interface SessionStatus {
   /** A message that describes the event for which the session is waiting. */
   readonly waiting?: string
   readonly lastError?: SessionError
+  /** Our end of the connection. */
+  readonly local?: { readonly address: string; readonly port: number }
   readonly localAs?: number
   /** Our BGP identifier. */
   readonly routerId?: string

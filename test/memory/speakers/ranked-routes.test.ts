@@ -10,26 +10,33 @@ const names = ['a', 'b', 'c']
 
 async function rack(
   entry: Partial<AddressEntry> = { layer2: false },
-  { seed = 1, without = [] as string[], asn = 65_001 } = {},
+  { seed = 1, without = [] as string[], asn = 65_001, names = ['a', 'b', 'c'], gracefulRestart = false } = {},
 ) {
   const unranked = new Set(without)
+  const acquired: string[] = []
   const sick = new Set<string>()
   const site = new Site(seed, async environment => {
-    const announcers = [arp(), ndp(), bgp({ asn, peers: [{ address: router.address, asn: routerAs }] })]
+    const announcers = [
+      arp(),
+      ndp(),
+      bgp({ asn, peers: [{ address: router.address, asn: routerAs, gracefulRestart }] }),
+    ]
     const instance = await embedded(environment, { announcers, rankRoutes: !unranked.has(environment.name) })
     instance.speaker.setAddresses([
       { address: vip, healthCheck: () => !sick.has(environment.name), ...entry },
     ])
+    instance.speaker.on('acquired', () => acquired.push(environment.name))
     return instance
   })
   const router = new Router(site.addMachine('router'), site.clock, { holdTimeMs: 90_000 })
   await site.form(names, 5000)
   const nextHops = () =>
     names.filter(name => router.nextHops(vip).some(({ peer }) => peer === site.node(name).address))
+  const accepting = () => names.filter(name => site.node(name).machine.accepts(vip))
   const meds = () => [...new Set(router.nextHops(vip).map(({ attributes }) => attributes.med))]
   const cut = (name: string) =>
     site.network.impair({ cut: true }, ({ from, to }) => from === name || to === name)
-  return Object.assign(site, { unranked, sick, nextHops, meds, cut })
+  return Object.assign(site, { router, acquired, accepting, unranked, sick, nextHops, meds, cut })
 }
 
 describe('an anycast VIP', () => {
@@ -74,7 +81,6 @@ describe('an anycast VIP', () => {
       names.includes(from) && names.includes(to) && (from === 'a') !== (to === 'a')
     site.network.impair({ cut: true }, isBetweenSides)
     await site.run(1000)
-    // A node that loses all its peers at once waits longer before it declares them dead.
     await site.run(60_000, () => expect(site.meds()).toEqual([1e9 - 1]), 100)
     expect(site.nextHops()).toEqual(names)
   })
@@ -86,6 +92,63 @@ describe('an anycast VIP', () => {
     heal()
     await site.run(30_000, () => expect(site.nextHops()).toEqual(expect.arrayContaining(['b', 'c'])), 10)
     expect(site.nextHops()).toEqual(names)
+  })
+
+  it('goes to the sole survivor of three hosts within a second', async () => {
+    const site = await rack()
+    for (const name of ['a', 'b']) site.crash(name)
+    await site.run(1000)
+    expect(site.nextHops()).toEqual(['c'])
+  })
+
+  it.each(['drained', 'unhealthy', 'killed'])('keeps its rank if a host dies that is %s', async state => {
+    const site = await rack()
+    if (state === 'drained') void site.on('c').speaker.drain()
+    if (state === 'unhealthy') site.sick.add('c')
+    if (state === 'killed') site.node('c').kill()
+    await site.run(6000)
+    site.cut('c')
+    await site.run(5000)
+    expect([site.nextHops(), site.meds()]).toEqual([['a', 'b'], [1e9]])
+  })
+
+  it('does not go to a host that reaches the router 4 s before its peers', async () => {
+    const site = await rack()
+    const heal = site.cut('a')
+    await site.run(6000)
+    site.network.impair(
+      { cut: true },
+      ({ from, to }) => [from, to].includes('a') && ![from, to].includes('router'),
+    )
+    heal()
+    await site.run(4000, () => expect(site.nextHops()).toEqual(['b', 'c']), 10)
+  })
+
+  it.each([0, 30, 300, 1000, 3000])(
+    'avoids a dead host after the survivors have restarted %i ms apart',
+    async ms => {
+      const site = await rack()
+      const heal = site.cut('a')
+      await site.run(2000)
+      heal()
+      await site.run(10_000)
+      site.crash('a')
+      for (const name of ['b', 'c']) site.node(name).kill()
+      void site.start('b')
+      await site.run(ms)
+      void site.start('c')
+      await site.run(4000)
+      expect(site.nextHops()).toEqual(['b', 'c'])
+    },
+  )
+
+  it('warns if the hosts differ in their prepending', async () => {
+    const site = await rack()
+    site.on('b').speaker.setAddresses([{ address: vip, layer2: false, bgp: { asPathPrepend: 2 } }])
+    await site.run(1000)
+    expect(JSON.stringify(site.on('a').speaker.status().problems)).toContain(
+      'b and this node differ in asPathPrepend',
+    )
   })
 
   it('has a MED only while every member has the option, also after such a member has crashed', async () => {
@@ -138,6 +201,78 @@ describe('a VIP with a single owner', () => {
     site.crash('c')
     await site.run(5000, () => expect(site.nextHops()).toEqual(['a']), 5)
   })
+
+  it('is announced and accepted only by its owner, and has a route throughout a rolling restart', async () => {
+    const site = await rack(entry)
+    const isServed = () => {
+      expect([['a'], ['b']]).toContainEqual(site.nextHops())
+      expect(site.accepting()).toContain(site.nextHops()[0])
+    }
+    for (const name of names) {
+      void site.node(name).stop()
+      await site.run(5000, isServed, 5)
+      void site.start(name)
+      await site.run(5000, isServed, 5)
+    }
+    expect(names.filter(name => site.router.routes(vip, site.node(name).address))).toEqual(['a'])
+    expect(site.accepting()).toEqual(['a'])
+    expect(site.on('c').speaker.state(vip)?.verdict).toMatchObject({ state: 'serving', nodes: ['a'] })
+  })
+
+  it('keeps its route while a stop waits for a busy successor', async () => {
+    const site = await rack(entry)
+    const resume = site.node('b').process?.mainThread.pause()
+    site.clock.after(2500, () => resume?.())
+    void site.node('a').stop()
+    await site.run(6000, () => expect(site.nextHops()).toHaveLength(1), 5)
+    expect(site.nextHops()).toEqual(['b'])
+  })
+
+  it('keeps its route during the graceful restart of the last speaker', async () => {
+    const site = await rack(entry, { names: ['a', 'b'], gracefulRestart: true })
+    await site.stop('b')
+    site.node('a').kill()
+    void site.start('a')
+    await site.run(5000, () => expect(site.nextHops()).toEqual(['a']), 5)
+  })
+
+  it('leaves an owner without a session after 10 s, and stays during a restart of the router', async () => {
+    const site = await rack(entry)
+    const shutDown = (name: string) => site.router.shutDown(site.node(name).address)
+    site.acquired.length = 0
+    shutDown('a')
+    await site.run(9000)
+    expect([site.acquired, site.on('c').speaker.state(vip)?.verdict?.state]).toEqual([[], 'down'])
+    await site.run(2000)
+    expect(site.nextHops()).toEqual(['b'])
+
+    const enables = ['c', 'b'].map(shutDown)
+    await site.run(30_000)
+    for (const enable of enables) {
+      enable()
+      await site.run(5000)
+    }
+    await site.run(15_000)
+    expect([site.acquired, site.nextHops()]).toEqual([['b'], ['b']])
+  })
+
+  it.each([2, 3].flatMap(size => ['link', 'gossip'].map(loss => ({ size, loss }))))(
+    'is not taken by a standby of $size hosts that loses its $loss',
+    async ({ size, loss }) => {
+      const site = await rack(entry, { names: names.slice(0, size) })
+      const isUndisturbed = () => expect(site.nextHops()).toEqual(['a'])
+      site.acquired.length = 0
+      const heal = site.network.impair(
+        { cut: true },
+        ({ from, to, port }) => [from, to].includes('b') && (loss === 'link' || port === 7946),
+      )
+      await site.run(8000, isUndisturbed, 5)
+      expect(site.accepting()).toEqual(['a'])
+      heal()
+      await site.run(20_000, isUndisturbed, 5)
+      expect(site.acquired).not.toContain('b')
+    },
+  )
 
   it('is refused without the option, or without an election', async () => {
     const site = await rack(undefined, { without: ['a'] })

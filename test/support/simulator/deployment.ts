@@ -1,4 +1,5 @@
 import type { AnnouncerFactory, SpeakerEvent, VipVerdict } from '@carillon/core'
+import type { StoredRanks } from '@carillon/core/unstable'
 import { HostHealth } from '@carillon/host'
 import { defaultTiming, InterfaceVips, type Role } from '@carillon/host/unstable'
 import { definedFields, type MemoryLoopback, platformOf } from '@carillon/runtime/unstable'
@@ -36,6 +37,7 @@ export interface NodeInputs {
   interfaceVips: MemoryLoopback['interfaceVips']
   /** The state directory, which outlasts a crash. */
   roles: readonly Role[]
+  ranks?: StoredRanks
   readonly terms: Map<string, number | undefined>
 }
 
@@ -242,6 +244,12 @@ function daemonOptions(context: Context, node: NodeInputs, environment: Environm
     health: new HostHealth({ clock, checks: scenario.healthChecks ? [check] : [] }),
     checkOwners: !scenario.trustsOwners,
     isDrained: () => node.drained > 0,
+    rankStore: {
+      read: () => node.ranks,
+      write(ranks) {
+        node.ranks = ranks
+      },
+    },
     roles: {
       earlier: node.roles,
       async write(roles) {

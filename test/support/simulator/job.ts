@@ -2,10 +2,15 @@ import { generate, generateLeased } from './generate.ts'
 import { play } from './play.ts'
 import type { Outcome } from './report.ts'
 import type { Scenario } from './scenario.ts'
-import { generateWithSettings } from './settings/generate.ts'
+import { generateRanked, generateWithSettings } from './settings/generate.ts'
 
 /** Each family numbers its seeds separately, so that a new family changes no history. */
-export const generators = { faults: generate, leased: generateLeased, settings: generateWithSettings }
+export const generators = {
+  faults: generate,
+  leased: generateLeased,
+  settings: generateWithSettings,
+  ranked: generateRanked,
+}
 
 /** The work of a worker thread for each fault seed. */
 export interface FaultJob {

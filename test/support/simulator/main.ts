@@ -20,6 +20,7 @@ const usage = `npm run simulate -- [FIRST-LAST]               run a range of see
     --scenario SCENARIO    run this scenario with the timing of each seed
     --bgp                  run only the seeds that have a BGP router
     --settings             seeds that draw all settings, and overlap faults with routine work
+    --ranked               such seeds with rankRoutes; each anycast seed also runs without it
     --jobs N               threads (default: one per CPU)
     --replay-every N       check that every Nth seed replays identically (default 50)
     --json                 print each failure as a line of JSON
@@ -67,6 +68,7 @@ const syntax = {
     bgp: { type: 'boolean', default: false },
     json: { type: 'boolean', default: false },
     settings: { type: 'boolean', default: false },
+    ranked: { type: 'boolean', default: false },
     logs: { type: 'boolean', default: false },
     leased: { type: 'boolean', default: false },
     routine: { type: 'boolean', default: false },
@@ -86,7 +88,7 @@ function simulateFaults({ values, positionals }: CommandLine): Promise<boolean> 
 
   if (values.leased && values.settings) throw new TypeError('--leased and --settings cannot be combined')
 
-  const family = (['leased', 'settings'] as const).find(name => values[name]) ?? 'faults'
+  const family = (['leased', 'ranked', 'settings'] as const).find(name => values[name]) ?? 'faults'
   const generator = generators[family]
   if (command === 'replay') return faults.replay(scenarioOf(subject, generator), values.logs)
   if (command === 'shrink') return faults.printShrunk(scenarioOf(subject, generator), invariant)

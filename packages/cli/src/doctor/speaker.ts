@@ -13,8 +13,12 @@ const resultOf = (because: string): Result =>
 /** Without BFD or ranked routes, a router keeps the route of a dead host for the hold time. */
 function checkFailoverTime(status: SpeakerStatus & { readonly ranksRoutes?: boolean }): readonly Finding[] {
   const peers = (status.sessions ?? []).filter(({ state, bfd }) => state === 'Established' && !bfd)
-  if (peers.length === 0 || status.ranksRoutes) return []
-  const message = `without BFD, a dead host keeps its share of the traffic for the hold time; rankRoutes on every node ends that within a second`
+  if (status.ranksRoutes) {
+    const problems = status.problems.filter(({ field }) => /rank-?routes$/i.test(field))
+    return problems.map(({ field, message }) => findingsOf('bgp')('', 'warning', `${field} ${message}`))
+  }
+  if (peers.length === 0) return []
+  const message = `without BFD, a dead host keeps its share of the traffic for the hold time; rankRoutes on every node ends that within a second, but can break open connections to healthy hosts, and is unsafe with flap damping or another speaker of the prefix; prefer BFD if the router has it`
   return [findingsOf('bgp')(peers.map(({ peer }) => peer).join(', '), 'ok', message)]
 }
 

@@ -1,7 +1,13 @@
 import { ManifestSource, type ManifestTranslation, manifestsOnDisk } from '@carillon/core'
 import { isMemberMac } from '@carillon/core/unstable'
 import { HostHealth, isDrained, PortWatch } from '@carillon/host'
-import { DhcpAddresses, openRoleFile, openTermFile, usualGossipPort } from '@carillon/host/unstable'
+import {
+  DhcpAddresses,
+  openRankFile,
+  openRoleFile,
+  openTermFile,
+  usualGossipPort,
+} from '@carillon/host/unstable'
 import type { AnnouncerContext } from '@carillon/model'
 import { isGenerated } from '@carillon/model/unstable'
 import { formatEndpoint, type Logger, type Member, systemClock } from '@carillon/runtime'
@@ -139,6 +145,7 @@ async function announce(
     namedHosts: () => running.namedHosts,
     messages: hostMessages(() => running.settings, isListed),
     hooks,
+    rankStore: openRankFile(node, log),
     roles: openRoleFile(node, log),
     isWitness,
     isDrained: () => isDrained(node),

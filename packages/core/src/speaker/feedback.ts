@@ -8,6 +8,7 @@ import type {
   AnnouncementStatus,
   Announcer,
   AnnouncerCapability,
+  SessionStatus,
   VipStatus,
 } from '@carillon/model'
 import { answersLocally } from '@carillon/model/unstable'
@@ -91,4 +92,33 @@ export interface FailoverProgress {
   applied(announcer: string, removed: readonly Advertisement[], added: readonly Advertisement[]): void
   /** Records that an announcer has announced an address, or failed to. */
   announced(announcer: string, address: string, succeeded: boolean): void
+}
+
+/** The BGP routes of this node in the latest plan, as `rankRoutes` needs them. */
+export interface RoutesView {
+  /** The routes that this node could announce, including those whose single owner is a peer. */
+  readonly eligible: readonly Advertisement[]
+  /** One of the anycast routes that this node announces. */
+  readonly anycastRoute: Advertisement | undefined
+  /** Whether this node holds a VIP with a single owner, and whether it could. */
+  readonly isOwner: boolean
+  readonly canOwn: boolean
+  singleOwnerVips(): readonly string[]
+  /** Gives the routes of these held VIPs, or of all, a new epoch. */
+  reacquire(addresses?: ReadonlySet<string>): void
+  sessions(): readonly SessionStatus[]
+  /** See `Announcer.probeSessions`. */
+  probeSessions(): Promise<boolean>
+}
+
+/** How the announcers rank their routes; see `RouteRank`. */
+export interface RankPolicy {
+  /** A route without a MED takes all traffic, so every node that may have a route must rank it. */
+  readonly isActive: boolean
+  readonly anycastEpoch: number
+  /** Whether this node may take a VIP with a single owner. Undefined while it probes. */
+  readonly mayAcquire: boolean | undefined
+  /** Begins an epoch that outranks every earlier route. */
+  nextOwnerEpoch(): number
+  ownerEpochOf(peer: string): number | undefined
 }

@@ -5,6 +5,7 @@ import type { Blackboard } from '../deprecated.ts'
 import type { Source } from '../source/source.ts'
 import type { Delivery } from './announcers/delivery.ts'
 import type { ExternalClaimSettings } from './announcers/external-claim-order.ts'
+import type { RankStore } from './inputs/ranks/rank-store.ts'
 import type { LeasedVips } from './leased-vips.ts'
 import type { Messages } from './messages.ts'
 import type { ImpliedLayer2 } from './reports/outcomes/routed-only.ts'
@@ -118,6 +119,8 @@ export interface SpeakerOptions {
   readonly bgpDrainTimeMs?: number
   /** Gives BGP routes a MED by which the survivors outrank a dead host, without BFD. Takes effect once every node has it. @default false */
   readonly rankRoutes?: boolean
+  /** Unstable: where `rankRoutes` stores its state. */
+  readonly rankStore?: RankStore
   /**
    * With `rankRoutes`, further VIPs whose layer 2 owner gets all routed traffic.
    * @deprecated Set `bgp.singleOwner` on the entry of an address list.

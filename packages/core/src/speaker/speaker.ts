@@ -21,9 +21,9 @@ import { StandbyNotifier } from './announcers/standby-notifier.ts'
 import { Reconciler } from './election/reconciler.ts'
 import { NodeInputs } from './inputs/node-inputs.ts'
 import { OwnerChecks } from './inputs/owner-checks/owner-checks.ts'
-import { RouteRanks } from './inputs/route-ranks.ts'
+import { RouteRanks } from './inputs/ranks/route-ranks.ts'
 import { VipInputs, type Vips } from './inputs/vip-inputs.ts'
-import { operatorMessages } from './messages.ts'
+import { type Messages, operatorMessages } from './messages.ts'
 import type { SpeakerEvents, SpeakerOptions } from './options.ts'
 import type { IneligibleReason } from './reports/eligibility/ineligible-reason.ts'
 import type { Faults } from './reports/faults/faults.ts'
@@ -138,8 +138,7 @@ export class Speaker implements AsyncDisposable {
       replan,
     })
     const { peers, rejoin, uplinks, linkStates, hostPrefixes } = inputs
-    const option = (): string => messages.option('rankRoutes')
-    const ranks = options.rankRoutes ? new RouteRanks(options, { peers, option, changed }) : undefined
+    const ranks = options.rankRoutes ? this.#openRanks(announcers, inputs, messages) : undefined
     this.#ranks = ranks
     const reconciler = new Reconciler(options, {
       ranks,
@@ -214,6 +213,22 @@ export class Speaker implements AsyncDisposable {
     })
   }
 
+  #openRanks({ ranked, runners }: AnnouncerSet, inputs: NodeInputs, messages: Messages): RouteRanks {
+    const ranks = new RouteRanks(this.#options, {
+      peers: inputs.peers,
+      routes: ranked,
+      links: () => this.links,
+      option: () => messages.option('rankRoutes'),
+      changed: this.#schedule,
+    })
+    this.events.on('outcomes:changed', ranked.onReports)
+    for (const { announcer } of runners) {
+      announcer.events.on('peer:up', () => ranks.sessionUp())
+      announcer.events.on('peer:down', this.#schedule)
+    }
+    return ranks
+  }
+
   /** Resolves once the first plan has been applied. */
   async start(): Promise<void> {
     const { source, membership } = this.#options
@@ -231,6 +246,7 @@ export class Speaker implements AsyncDisposable {
     if (expected) await inputs.linkStates.start(expected, this.#reconciler.conditions.subnets ?? [])
     inputs.rejoin.join()
     await this.#reconciler.waitForConfigs(() => this.#warmUp())
+    if (this.#ranks) await this.#ranks.start()
     this.#started = true
     this.#journal.report({ type: 'started', message: `speaker of ${this.node} started` })
     this.replan()
@@ -290,7 +306,7 @@ export class Speaker implements AsyncDisposable {
     const liveness = this.#inputs.aliveNodes.update()
     this.#reports.beforePlan(liveness.alive)
     const vips = this.#vips.update()
-    this.#ranks?.update(vips)
+    this.#ranks?.update(vips, this.#inputs.rejoin.policy.isIsolated)
     // 2. Election
     const plan = this.#reconciler.update(vips, liveness, this.#ownerChecks.suppressed)
     this.#plan = plan
@@ -313,8 +329,9 @@ export class Speaker implements AsyncDisposable {
     const { isPaused, probesFirst, isIsolated } = rejoin.policy
     const { standsBy } = this.#reconciler
     const labels = plan.nodes.get(this.node)?.labels ?? noLabels
-    const rank = this.#ranks?.isActive ? this.#ranks.own : undefined
-    this.#announcers.apply(plan, { config, labels }, { isPaused, probesFirst, isIsolated, standsBy, rank })
+    const ranks = this.#ranks
+    this.#announcers.apply(plan, { config, labels }, { isPaused, probesFirst, isIsolated, standsBy, ranks })
+    ranks?.applied()
     this.#standbyNotifier.update(isPaused)
     const { vips } = this.#announcers
     const { subnets } = this.#reconciler.conditions
@@ -329,6 +346,7 @@ export class Speaker implements AsyncDisposable {
     if (this.#isShuttingDown) return
     this.#overlaps.reclaimedAt = this.#options.clock.now()
     this.#announcers.reannounce()
+    this.#ranks?.reclaim(addresses)
     this.#inputs.uplinks.check()
     void this.#announcers.prepare()
     this.#externalClaims.contested(addresses)
@@ -480,6 +498,8 @@ export class Speaker implements AsyncDisposable {
     this.#reconciler.isStopping = true
     // The drain may have begun earlier, and then causes no plan itself.
     this.#schedule()
+    // The drain waits for the handovers of this plan.
+    if (this.#announcers.ranked.isOwner) this.replan()
     return this.#announcers.drainRoutes(shutdown)
   }
 

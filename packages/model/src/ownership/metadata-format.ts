@@ -156,6 +156,7 @@ function documentOf(metadata: NodeMetadata, allowance: Allowance): UnknownRecord
     ...(held && { held }),
     rejoining: metadata.rejoining,
     stopping: metadata.stopping,
+    lacksRouters: metadata.lacksRouters,
     ...(hasEntries(unable) && { unable }),
     ...(hasEntries(without) && { without }),
     ...(linksUp && { linksUp: [...linksUp] }),
@@ -223,6 +224,7 @@ export function decodeNodeMetadata(meta: Uint8Array | undefined): NodeMetadata |
     truncated,
     rejoining,
     stopping,
+    lacksRouters,
     linksUp,
     subnetLinks,
   } = document
@@ -247,6 +249,7 @@ export function decodeNodeMetadata(meta: Uint8Array | undefined): NodeMetadata |
     ...(held === true && { held }),
     ...(rejoining === true && { rejoining }),
     ...(stopping === true && { stopping }),
+    ...(lacksRouters === true && { lacksRouters }),
     ...(Array.isArray(linksUp) && { linksUp: new Set(speakerRoles.filter(role => linksUp.includes(role))) }),
     ...(isRecord(subnetLinks) && { subnetLinks: decodeSubnetLinks(subnetLinks) }),
     unable: mapByRole(unable, text => (typeof text === 'string' ? text : undefined)),

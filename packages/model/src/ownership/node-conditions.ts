@@ -52,6 +52,8 @@ export interface NodeConditions {
   readonly rejoining?: true
   /** The speaker drains its BGP routes before it stops, and may get no further edits. It hands its layer 2 addresses over meanwhile. */
   readonly stopping?: true
+  /** Unstable. The VIPs with a single owner are in `lost`, because a peer has more BGP sessions. */
+  readonly lacksRouters?: true
 }
 
 /** Removes the conditions that the given election protocol version does not support. */
@@ -75,6 +77,7 @@ export function sameInability(a: NodeConditions | undefined, b: NodeConditions |
     !sameSet(a.linksUp, b.linksUp) ||
     !sameSubnetLinks(a, b) ||
     a.stopping !== b.stopping ||
+    a.lacksRouters !== b.lacksRouters ||
     a.drained !== b.drained ||
     !sameSet(a.lost, b.lost) ||
     !sameMap(a.unserved, b.unserved) ||

@@ -229,7 +229,9 @@ export class ServicePlan {
   #bgpAnnouncements(nodes: readonly string[]): readonly BgpAnnouncement[] {
     const { bgp } = this.#record
     if (!bgp) return []
+    const { singleOwner, owners } = this.#record
     const announcing = nodes
+      .filter(node => !singleOwner || owners.includes(node))
       .flatMap(node => this.#state.cluster.get(node) ?? [])
       .filter(facts => bgpIneligibleReason(bgp, facts) === undefined)
     if (announcing.length === 0) return []

@@ -45,7 +45,9 @@ export const protocolVersions = {
   informerRevisions: 10,
   /** A sync group of a configuration file is identified by its name, instead of its first address. */
   namedSyncGroups: 10,
+  /** Only the owner announces a VIP with `singleOwner`, so speakers publish their routers, and yield to a node with more. */
+  singleOwnerRoutes: 11,
 } as const
 
 /** The highest election protocol version that this release supports. */
-export const latestProtocolVersion: number = protocolVersions.rolloutSettling
+export const latestProtocolVersion: number = protocolVersions.singleOwnerRoutes

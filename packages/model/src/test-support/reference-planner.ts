@@ -91,7 +91,7 @@ function evaluate({ specs, nodeAddresses }: EngineInputs, nodes: Cluster): Recor
   const failures = new HealthCheckFailures(nodes)
   const records: Records = new Map()
   for (const [key, spec] of specs) {
-    const { service, entry, origin, assignment, pooled } = spec
+    const { service, entry, origin, singleOwner, assignment, pooled } = spec
     const addresses = heldBy(spec)
     const layer2 = spec.layer2 && layer2Intent(spec.layer2, addresses, subnets, nodeAddresses)
     const bgp = spec.bgp && failures.applyTo(bgpIntent(spec.bgp, addresses, nodes, nodeAddresses), addresses)
@@ -100,6 +100,7 @@ function evaluate({ specs, nodeAddresses }: EngineInputs, nodes: Cluster): Recor
       service,
       entry,
       origin,
+      singleOwner,
       assignment,
       pooled,
       layer2,

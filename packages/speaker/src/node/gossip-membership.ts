@@ -23,7 +23,15 @@ import {
   type Network,
   systemClock,
 } from '@carillon/runtime'
-import { definedFields, listed, sameList, sleep, whyUnreadable } from '@carillon/runtime/unstable'
+import {
+  definedFields,
+  dnsLookup,
+  listed,
+  parseJoinTarget,
+  sameList,
+  sleep,
+  whyUnreadable,
+} from '@carillon/runtime/unstable'
 import { EventEmitter } from 'eventemitter3'
 
 /** Options of the gossip of a speaker. */
@@ -122,6 +130,7 @@ export class GossipMembership implements Membership, ClusterChannel, AsyncDispos
     this.#rejectFailed = reject
   })
   #isSeeking = false
+  #seeds: readonly string[] = []
   #sameAddress: readonly string[] = []
   #localState: (() => Uint8Array) | undefined
   #gossip: Gossip | undefined
@@ -250,7 +259,8 @@ export class GossipMembership implements Membership, ClusterChannel, AsyncDispos
         this.#clock.after(ms, () => this.hasPeers || this.join(found)),
       )
     const own = [gossip.local.address, formatEndpoint(gossip.local)]
-    this.#isSeeking = [...join, ...found].some(target => !own.includes(target)) && !this.hasPeers
+    this.#seeds = [...join, ...found].filter(target => !own.includes(target))
+    this.#isSeeking = this.#seeds.length > 0 && !this.hasPeers
     if (this.#isSeeking) await this.#waitForPeer()
     await gossip.nameSettled()
     if (gossip.namesake !== undefined) await this.failed
@@ -285,6 +295,15 @@ export class GossipMembership implements Membership, ClusterChannel, AsyncDispos
     check()
     await wait
     this.events.off('membership:changed', check)
+  }
+
+  async seeds(): Promise<readonly string[]> {
+    const lookups = this.#seeds.map(async seed => {
+      const { at, named } = parseJoinTarget(seed, this.#options.bind.port)
+      const addresses = named ? await dnsLookup(at.address).catch(() => []) : [at.address]
+      return addresses.map(address => formatEndpoint({ ...at, address }))
+    })
+    return (await Promise.all(lookups)).flat()
   }
 
   members(): readonly Member[] {

@@ -1,13 +1,20 @@
 import type { Cluster, ClusterNode } from '../cluster.ts'
 import { hasSingleOwner } from '../routing.ts'
 import type { Deadlines } from './deadlines.ts'
+import { reconnectMs } from './route-checker.ts'
 import type { Situation } from './situation.ts'
+
+/** An owner yields this long after it has lost its session. */
+const yieldMs = 10_000
+/** An isolated node that has lost its router waits this long for its peers. */
+const returnMs = 5000
 
 /** Returns a check of what `rankRoutes` and `singleOwner` promise to the clients of one VIP. */
 export function rankChecker(
   { scenario, router, nodes }: Cluster,
   deadlines: Deadlines,
   address: string,
+  isConnected: (node: ClusterNode) => boolean,
 ): (situation: Situation) => void {
   const nextHops = (): readonly ClusterNode[] =>
     nodes.filter(node => router.nextHops(address).some(({ peer }) => peer === node.nextHop))
@@ -18,12 +25,15 @@ export function rankChecker(
   const isSingle = hasSingleOwner(scenario, address)
   const isOwner = (node: ClusterNode): boolean => node.instance?.owner(address) === node.name
 
+  const wasCut = new Set<ClusterNode>()
+
   return situation => {
+    for (const node of situation.routed.isolated) if (!situation.reachesRouter(node)) wasCut.add(node)
     const { reachable, eligible } = situation.routed
     const selected = nextHops()
     const dead = selected.filter(node => !reachable.includes(node))
     const offering = eligible.filter(
-      node => !node.unhealthy && situation.reachesRouter(node) && router.routes(address, node.nextHop),
+      node => !node.unhealthy && isConnected(node) && router.routes(address, node.nextHop),
     )
     const replacements = isSingle ? offering.filter(isOwner) : offering
     // A host that still answers its peers gives them no reason to outrank its anycast route.
@@ -32,10 +42,17 @@ export function rankChecker(
     const canReplace = replacements.length > 0 && !situation.isNoisy
     const areAllDead = dead.length > 0 && dead.length === selected.length
 
-    lasting('deadHostPreferred', canReplace && areAllDead)
-    lasting('deadNextHop', canReplace && !areAllDead && dead.some(isKnownDead))
+    const limitMs = deadlines.boundMs + (replacements.every(node => wasCut.has(node)) ? returnMs : 0)
+    lasting('deadHostPreferred', canReplace && areAllDead, limitMs)
+    lasting('deadNextHop', canReplace && !areAllDead && dead.some(isKnownDead), limitMs)
     const isStandby = (node: ClusterNode): boolean =>
       situation.running.includes(node) && reachable.includes(node) && !isOwner(node)
     lasting('standbyNextHop', isSingle && situation.isConnected && selected.some(isStandby))
+    if (!isSingle) return
+
+    const canServe = situation.isConnected && eligible.some(node => !node.unhealthy && isConnected(node))
+    lasting('ownerWithoutRoute', canServe && selected.length === 0, yieldMs + deadlines.boundMs)
+    const standbys = nodes.filter(node => isStandby(node) && isConnected(node))
+    lasting('standbyAccepts', canServe && standbys.some(node => node.machine.accepts(address)), reconnectMs)
   }
 }

@@ -6,7 +6,7 @@ import { type Rank, RouteRank, ranks } from './route-rank.ts'
 import type { Situation } from './situation.ts'
 
 /** Allows for the back-off between connection attempts, and for flap damping. */
-const reconnectMs = 30_000
+export const reconnectMs = 30_000
 /** A host may keep a VIP this much longer than a router could keep its route. */
 const expiryMarginMs = 10_000
 
@@ -38,6 +38,11 @@ export class RouteChecker {
 
   get #hasRoute(): boolean {
     return this.#cluster.router.routes(this.#address, this.node.nextHop)
+  }
+
+  /** See `RouteRank.isConnected`. */
+  get isConnected(): boolean {
+    return this.#rank.isConnected
   }
 
   get isSelected(): boolean {

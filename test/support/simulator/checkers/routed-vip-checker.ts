@@ -19,7 +19,9 @@ export class RoutedVipChecker {
     this.address = address
     this.#cluster = cluster
     this.outages = new Outages(cluster.site.clock)
-    this.#checkRanks = rankChecker(cluster, deadlines, address)
+    this.#checkRanks = rankChecker(cluster, deadlines, address, node =>
+      this.#routes.some(route => route.node === node && route.isConnected),
+    )
     this.#routes = cluster.nodes.map(node => new RouteChecker(cluster, deadlines, address, node))
   }
 

@@ -42,9 +42,9 @@ function withHostSettings(dice: Dice, scenario: Scenario): Scenario {
   return { ...scenario, ...options, onInterface: dice.pick([1, 1, scenario.vips.length]), noDelivery: false }
 }
 
-function withBgpSettings(dice: Dice, scenario: Scenario): Scenario {
+function withBgpSettings(dice: Dice, scenario: Scenario, isRanked: boolean): Scenario {
   const routed = withRouting(dice, { ...scenario, bgp: true })
-  const rankRoutes = dice.chance(0.7)
+  const rankRoutes = dice.chance(0.7) || isRanked
   const singleOwner = rankRoutes && !scenario.provider && !scenario.revisions && dice.chance(0.5)
   const management = dice.chance(0.4)
   const timers = { receiveInterval: 200, transmitInterval: 200, detectMultiplier: 5, passiveMode: true }
@@ -76,7 +76,7 @@ function withBgpSettings(dice: Dice, scenario: Scenario): Scenario {
 }
 
 /** The cluster of a fault seed with any further settings, under faults that overlap with routine work. */
-export function generateWithSettings(seed: number): Scenario {
+export function generateWithSettings(seed: number, { isRanked = false } = {}): Scenario {
   const dice = new Dice(~seed)
   const base = generate(seed)
   const nodes = base.witness ? base.nodes : dice.pick([1, 2, 2, 2, 3, 3, 3, 3, 4, 5])
@@ -90,8 +90,18 @@ export function generateWithSettings(seed: number): Scenario {
     silent: base.silent === true && nodes > 2,
   })
   const program = base.embedded ? withLibrarySettings(dice, common) : withHostSettings(dice, common)
-  const cluster = base.bgp || dice.chance(0.3) ? withBgpSettings(dice, program) : program
+  const cluster =
+    base.bgp || isRanked || dice.chance(0.3) ? withBgpSettings(dice, program, isRanked) : program
   // The VIPs of one entry of the library have the same protocols.
   const isMixedGroup = cluster.embedded && cluster.bothProtocols
   return { ...cluster, syncGroup: syncGroup && !isMixedGroup, faults: faultsOf(dice, cluster) }
+}
+
+/** Always with `rankRoutes`. In some seeds, the first fault hits two nodes together. */
+export function generateRanked(seed: number): Scenario {
+  const scenario = generateWithSettings(seed, { isRanked: true })
+  const [first] = scenario.faults
+  if (!first || first.other || scenario.nodes === 1 || seed % 5 !== 0) return scenario
+  const twin = { ...first, node: 1 + (first.node % scenario.nodes), ms: 2 * first.ms }
+  return { ...scenario, faults: [...scenario.faults, twin] }
 }

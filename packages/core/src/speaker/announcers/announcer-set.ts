@@ -9,17 +9,9 @@ import type {
   SessionStatus,
   Shutdown,
 } from '@carillon/model'
-import {
-  answersLocally,
-  factsOf,
-  isForThisNode,
-  isStandingBy,
-  medOf,
-  type RouteRank,
-  roleOf,
-} from '@carillon/model/unstable'
+import { answersLocally, isForThisNode, isStandingBy, roleOf } from '@carillon/model/unstable'
 import { diffLists, within } from '@carillon/runtime/unstable'
-import type { FailoverProgress } from '../feedback.ts'
+import type { FailoverProgress, RankPolicy } from '../feedback.ts'
 import type { AnnouncePolicy } from '../inputs/rejoin/policy.ts'
 import type { SpeakerOptions } from '../options.ts'
 import type { SpeakerEvent } from '../speaker-event.ts'
@@ -51,8 +43,8 @@ interface AnnouncerSetContext {
 export interface ApplyOptions extends Pick<AnnouncePolicy, 'isPaused' | 'probesFirst' | 'isIsolated'> {
   /** Whether this node may act as a VRRP backup; see `options.standsBy` of an `Advertisement`. */
   readonly standsBy: boolean
-  /** Set while `rankRoutes` is active. */
-  readonly rank?: RouteRank | undefined
+  /** Set with `rankRoutes`. */
+  readonly ranks?: RankPolicy | undefined
 }
 
 /** Timeout for the announcers' `prepare`. */
@@ -93,6 +85,7 @@ export class AnnouncerSet implements AsyncDisposable {
   readonly runners: readonly AnnouncerRunner[]
   readonly vips: HeldVips
   readonly handovers: Handovers
+  readonly ranked: RankedRoutes
   /** Undefined if this host accepts every VIP, or another program sees to that. */
   readonly acceptance: Layer2Acceptance | undefined
   readonly #delivering: readonly AnnouncerRunner[]
@@ -104,7 +97,6 @@ export class AnnouncerSet implements AsyncDisposable {
   readonly #routers: readonly AnnouncerRunner[]
   readonly #gate: AcceptanceGate | undefined
   readonly #lastResorts = new LastResortGate()
-  readonly #ranked = new RankedRoutes()
   readonly #drain: RouteDrain
   readonly #retention: RetentionTracker | undefined
   #plan: Plan | undefined
@@ -152,6 +144,13 @@ export class AnnouncerSet implements AsyncDisposable {
       reports: context.reports,
       changed: context.schedule,
     })
+    this.ranked = new RankedRoutes(options, {
+      routers: this.#routers,
+      vips: this.vips,
+      handovers: this.handovers,
+      reports: context.reports,
+      changed: context.schedule,
+    })
     this.acceptance =
       delivery?.acceptsOnStandby === false
         ? new Layer2Acceptance(delivery, layer2, context.schedule)
@@ -168,6 +167,7 @@ export class AnnouncerSet implements AsyncDisposable {
       delivery,
       drainTimeMs: options.bgpDrainTimeMs,
       sessions,
+      awaitsSuccessor: route => this.ranked.awaitsSuccessor(route),
       changed: context.replan,
     })
   }
@@ -203,29 +203,39 @@ export class AnnouncerSet implements AsyncDisposable {
   }
 
   apply(plan: Plan, settings: AnnouncerSettings, options: ApplyOptions): void {
-    const { isPaused, probesFirst, isIsolated, standsBy } = options
+    const { isPaused, probesFirst, isIsolated, standsBy, ranks } = options
     const { failoverLog, changed } = this.#context
     const stopsProbing = this.#probesFirst && !probesFirst
     this.#probesFirst = probesFirst
     const previous = this.#plan
     this.#plan = plan
     this.#options.delivery?.setPlan?.(plan)
-    const barred = this.#options.barred?.() ?? noAddresses
+    const awaited = new Set(ranks && this.ranked.unjustified(plan, ranks))
+    let barred = this.#options.barred?.() ?? noAddresses
+    // Until the hosts' probes have a result, those of ARP and NDP run alongside them.
+    if (ranks?.mayAcquire === false) barred = new Set([...barred, ...awaited])
     const affected = new Set(
-      this.vips.update(plan.advertisementsFor(this.#options.node, 'one'), { isPaused, probesFirst, barred }),
+      this.vips.update(plan.advertisementsFor(this.#options.node, 'one'), {
+        isPaused,
+        probesFirst,
+        barred,
+        awaited,
+      }),
     )
     this.handovers.update(plan, this.vips.held)
     let isChanged = affected.size > 0
     // Order matters: enable conflict detection before adding addresses, and disable it only after withdrawing
     // the addresses that peers own.
     if (probesFirst) for (const runner of this.runners) runner.setProbesFirst(true)
-    const routes = this.#withRank(this.#routesOf(plan, isIsolated), plan, options.rank)
+    const selected = ranks && this.ranked.select(plan, ranks)
+    const unranked = this.#routesOf(plan, selected, isIsolated)
+    const routes = ranks ? this.ranked.rank(unranked, ranks) : unranked
     for (const runner of this.#applyOrder) {
       const role = roleOf(runner.announcer)
       // Only single-owner protocols are paused. With BGP, several nodes announce an address by design.
       const isMuted = isPaused && role.speakers === 'one'
       const before = runner.desired
-      const planned = isMuted ? noAdvertisements : this.#plannedFor(runner, plan, barred)
+      const planned = isMuted ? noAdvertisements : this.#plannedFor(runner, plan, selected, barred)
       const accepted = this.acceptance?.filter(runner, planned) ?? planned
       const own = this.#routers.includes(runner) ? routes : accepted
       const advertisements = isStandingBy(role) && !standsBy ? own.map(withoutStandby) : own
@@ -267,36 +277,31 @@ export class AnnouncerSet implements AsyncDisposable {
     return route ? addressesBehind(route, this.#plan) : [withoutHostPrefix(address)]
   }
 
-  #plannedFor(runner: AnnouncerRunner, plan: Plan, barred: ReadonlySet<string>): readonly Advertisement[] {
+  #plannedFor(
+    runner: AnnouncerRunner,
+    plan: Plan,
+    selected: readonly Advertisement[] | undefined,
+    barred: ReadonlySet<string>,
+  ): readonly Advertisement[] {
     const { vips } = this
     if (answersLocally(runner.announcer) && !vips.probers.includes(runner))
       return this.#delivering.includes(runner) ? this.handovers.withPending(vips.accepted) : vips.held
-    const planned = plan.advertisementsFor(this.#options.node, roleOf(runner.announcer))
+    const role = roleOf(runner.announcer)
+    if (selected && role.speakers === 'each' && role.advertises === 'bgp') return selected
+    const planned = plan.advertisementsFor(this.#options.node, role)
     return barred.size > 0 ? planned.filter(({ address }) => !barred.has(address)) : planned
   }
 
   /** The routes for BGP peers: the planned routes whose traffic this host accepts, or the routes that it is draining. */
-  #routesOf(plan: Plan, isIsolated: boolean): readonly Advertisement[] {
+  #routesOf(
+    plan: Plan,
+    selected: readonly Advertisement[] | undefined,
+    isIsolated: boolean,
+  ): readonly Advertisement[] {
     if (this.#routers.length === 0) return noAdvertisements
     const { node } = this.#options
-    const planned = this.#lastResorts.filter(plan.advertisementsFor(node, 'each'), isIsolated)
+    const planned = this.#lastResorts.filter(selected ?? plan.advertisementsFor(node, 'each'), isIsolated)
     return this.#drain.routes(this.#gate?.filter(planned) ?? planned, isExcluded(plan.nodes.get(node)))
-  }
-
-  #withRank(
-    routes: readonly Advertisement[],
-    plan: Plan,
-    rank: RouteRank | undefined,
-  ): readonly Advertisement[] {
-    if (!rank) return routes
-    const { node, singleOwners } = this.#options
-    const elected = singleOwners?.()
-    return this.#ranked.rank(routes, route => {
-      const address = withoutHostPrefix(route.address)
-      if (!factsOf(plan, address).singleOwner && !elected?.has(address)) return medOf(rank, 'anycast')
-      const isOwner = plan.addresses.get(address)?.node === node && !this.vips.withholds(address)
-      return medOf(rank, isOwner ? 'owner' : 'standby')
-    })
   }
 
   /** See `Speaker.drainRoutes`. */

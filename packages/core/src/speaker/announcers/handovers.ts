@@ -8,6 +8,9 @@ import { defaultCallTimeoutMs, postponesRelease } from './announcer-definition.t
 export interface PeerReports {
   /** False in a cluster that is too large for reports. */
   readonly areExchanged: boolean
+  hasReported(node: string): boolean
+  /** See `RoutedOnly`. */
+  isRoutedOnly(address: string): boolean
   of(node: string, address: string): Pick<AnnouncementStatus, 'state'> | undefined
 }
 

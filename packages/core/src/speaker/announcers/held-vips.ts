@@ -5,7 +5,11 @@ import { differingElements, holdsVip, sameSet, sortedIndexOf } from '@carillon/r
 import type { AnnouncePolicy } from '../inputs/rejoin/policy.ts'
 import type { AnnouncerRunner } from './announcer-runner.ts'
 
-type Policy = Pick<AnnouncePolicy, 'isPaused' | 'probesFirst'> & { readonly barred: ReadonlySet<string> }
+type Policy = Pick<AnnouncePolicy, 'isPaused' | 'probesFirst'> & {
+  readonly barred: ReadonlySet<string>
+  /** Withheld like a VIP in its first probes. */
+  readonly awaited?: ReadonlySet<string>
+}
 
 /**
  * Decides for which of its elected VIPs this node does the owner's work. While the node probes first, that follows the VIP state
@@ -34,6 +38,11 @@ export class HeldVips {
   /** Whether this node is elected for the VIP, but is paused, barred, probing or deferring. */
   withholds(address: string): boolean {
     return this.#withheld.has(address)
+  }
+
+  /** Whether this node withholds the VIP, and does not accept it either. */
+  refuses(address: string): boolean {
+    return this.#refused.has(address)
   }
 
   /** Whether this node serves a VIP on a working link, although it is isolated. */
@@ -94,7 +103,7 @@ export class HeldVips {
   /** The elected VIPs that this node does not hold, and those of them that it does not accept either. */
   #restrictions(
     elected: readonly Advertisement[],
-    { isPaused, probesFirst, barred }: Policy,
+    { isPaused, probesFirst, barred, awaited }: Policy,
   ): Record<'withheld' | 'refused', ReadonlySet<string>> {
     const silent = isPaused
       ? elected
@@ -103,6 +112,7 @@ export class HeldVips {
         : []
     const withheld = new Set(silent.map(({ address }) => address))
     const refused = new Set(withheld)
+    if (awaited?.size) for (const { address } of elected) if (awaited.has(address)) withheld.add(address)
     for (const runner of probesFirst ? this.probers : []) {
       const statusOf = runner.statusFinder()
       for (const { address } of elected) {

@@ -10,6 +10,8 @@ interface RouteDrainContext {
   readonly drainTimeMs: number | undefined
   readonly delivery: Pick<Delivery, 'hold' | 'setRetention' | 'keepRouted'> | undefined
   readonly sessions: () => readonly SessionStatus[]
+  /** Whether a handover still needs a route. A plan follows its end. */
+  readonly awaitsSuccessor: (route: Advertisement) => boolean
   /** Called when the result of `routes` has changed for another reason than its arguments. */
   readonly changed: () => void
 }
@@ -27,7 +29,8 @@ export const hasRoutes = ({ state, routes }: SessionStatus): boolean =>
  * balancing or the speaker stops, and is cancelled if the exclusion ends.
  *
  * - `announcing`: the planned routes are announced unchanged.
- * - `draining`: for the drain time, the routes are marked for graceful shutdown, so that routers prefer other paths.
+ * - `draining`: for the drain time, and until a handover has ended, the routes are marked for graceful shutdown, so that routers
+ *   prefer other paths.
  * - `converging`: the routes are withdrawn, and routers may not have processed that yet. Skipped without a `Delivery`, because
  *   the host then accepts traffic regardless of the speaker.
  * - `drained`: no traffic is expected. Follows `announcing` directly if no peer has routes to lose.
@@ -42,6 +45,8 @@ export class RouteDrain implements Disposable {
   #routes: readonly Advertisement[] = []
   /** The peers that keep the routes for a graceful restart. */
   #retaining = noPeers
+  /** The drain time has passed, but a handover has not ended. */
+  #isOverdue = false
   #hold: Disposable | undefined
   #cancel: (() => void) | undefined
   #stopped: Promise<void> | undefined
@@ -53,6 +58,7 @@ export class RouteDrain implements Disposable {
 
   /** The routes to announce now. Call it before the `Delivery` gets the same plan. */
   routes(planned: readonly Advertisement[], isExcluded: boolean): readonly Advertisement[] {
+    if (this.#isOverdue) this.#withdraw()
     if (isExcluded) {
       this.#retaining = noPeers
       if (this.#phase === 'announcing') this.#begin()
@@ -63,14 +69,15 @@ export class RouteDrain implements Disposable {
       if (this.#phase === 'announcing') return planned
     }
     return this.#routes.flatMap(route => {
-      const peers = (route.options.peers as readonly PeerRoute[]).flatMap(peer => this.#drained(peer))
+      const stays = this.#isOverdue ? this.#context.awaitsSuccessor(route) : this.#phase === 'draining'
+      const peers = (route.options.peers as readonly PeerRoute[]).flatMap(peer => this.#drained(peer, stays))
       return peers.length === 0 ? [] : { ...route, options: { ...route.options, peers } }
     })
   }
 
-  #drained(route: PeerRoute): readonly PeerRoute[] {
+  #drained(route: PeerRoute, stays: boolean): readonly PeerRoute[] {
     if (this.#retaining.has(route.peer)) return [route]
-    return this.#phase === 'draining' ? [{ ...route, gracefulShutdown: true }] : []
+    return stays ? [{ ...route, gracefulShutdown: true }] : []
   }
 
   /** Drains for a shutdown, or completes a drain that is under way. Resolves when no more traffic is expected. */
@@ -109,9 +116,9 @@ export class RouteDrain implements Disposable {
     }
     log.info({ peers, drainTimeMs }, 'draining the BGP routes before withdrawing them')
     this.#hold = delivery?.hold()
+    this.#enter('draining')
     if (drainTimeMs === 0) this.#withdraw()
     else {
-      this.#enter('draining')
       this.#cancel = this.#context.clock.after(drainTimeMs, () => {
         this.#withdraw()
         this.#context.changed()
@@ -121,7 +128,10 @@ export class RouteDrain implements Disposable {
   }
 
   #withdraw(): void {
-    const { clock, delivery } = this.#context
+    const { clock, delivery, awaitsSuccessor } = this.#context
+    this.#isOverdue = this.#routes.some(awaitsSuccessor)
+    if (this.#isOverdue) return
+
     this.#enter(delivery ? 'converging' : 'drained')
     if (!delivery) return
 
@@ -139,6 +149,7 @@ export class RouteDrain implements Disposable {
 
   #enter(phase: Phase): void {
     this.#phase = phase
+    this.#isOverdue = false
     this.#cancel?.()
     this.#cancel = undefined
     if (phase === 'draining' || phase === 'converging') return

@@ -12,8 +12,8 @@ import { PeerHealth } from '../inputs/eligibility/peer-health.ts'
 import type { LinkStates } from '../inputs/links/link-states.ts'
 import type { UplinkMonitor } from '../inputs/links/uplink-monitor.ts'
 import type { Peers } from '../inputs/peers.ts'
+import type { RouteRanks } from '../inputs/ranks/route-ranks.ts'
 import { isUnconfirmedPeer, type Rejoin } from '../inputs/rejoin/rejoin.ts'
-import type { RouteRanks } from '../inputs/route-ranks.ts'
 import type { Vips } from '../inputs/vip-inputs.ts'
 import type { Messages } from '../messages.ts'
 import type { SpeakerOptions } from '../options.ts'
@@ -34,7 +34,7 @@ interface ReconcilerContext {
   readonly classes: ClassOptions
   readonly runners: readonly AnnouncerView[]
   readonly peers: Peers
-  readonly ranks?: Pick<RouteRanks, 'own'> | undefined
+  readonly ranks?: Pick<RouteRanks, 'own' | 'yielded'> | undefined
   readonly rejoin: Rejoin
   readonly links: LinkStates
   readonly uplinks: UplinkMonitor
@@ -296,7 +296,7 @@ export class Reconciler implements Disposable {
       unhealthy: this.#health.update(specs, this.#toleratesBusy()),
       hasLegacyRank: protocolVersion < protocolVersions.rankingTable,
       // MetalLB's election has no priorities.
-      ...(!isCompatibilityMode && { suppressed, cordoned }),
+      ...(!isCompatibilityMode && { suppressed, cordoned, yielded: this.#context.ranks?.yielded }),
     })
   }
 

@@ -16,3 +16,6 @@ export function linkProblemOf(conditions: NodeConditions | undefined, address: s
   indexes.set(conditions, index)
   return index.containing(address)[0]
 }
+
+/** See `NodeConditions.lacksRouters`. */
+export const lacksRoutersReason = 'a peer has BGP sessions with more routers'

@@ -1,7 +1,7 @@
 import type { NodeFacts, SilenceReason } from '@carillon/model'
 import { SegmentIndex } from '@carillon/model/unstable'
 import type { SpeakerEvent } from '../speaker-event.ts'
-import { linkProblemOf } from './link-problems.ts'
+import { lacksRoutersReason, linkProblemOf } from './link-problems.ts'
 
 /** What is known about the previous owner of an address. */
 export interface PreviousOwner {
@@ -39,9 +39,10 @@ export function ownerFailure(
     return { failure: 'healthCheck', ...(detail !== '' && { detail }) }
   const [failed] = addresses.flatMap(address => linkProblemOf(facts.inability, address) ?? [])
   if (failed === undefined) return otherwise
+  const rangeProblem = facts.inability?.lacksRouters ? lacksRoutersReason : 'its replies do not arrive'
   return {
     failure: 'network',
-    detail: failed.includes('/') ? `its link to ${failed} is down` : 'its replies do not arrive',
+    detail: failed.includes('/') ? `its link to ${failed} is down` : rangeProblem,
   }
 }
 

@@ -5,7 +5,7 @@ import type { EventEmitter } from 'eventemitter3'
 import type { AnnouncerSet } from '../announcers/announcer-set.ts'
 import type { Reconciler } from '../election/reconciler.ts'
 import type { NodeInputs } from '../inputs/node-inputs.ts'
-import type { RouteRanks } from '../inputs/route-ranks.ts'
+import type { RouteRanks } from '../inputs/ranks/route-ranks.ts'
 import type { Vips } from '../inputs/vip-inputs.ts'
 import type { Messages } from '../messages.ts'
 import type { SpeakerEvents, SpeakerOptions } from '../options.ts'
@@ -119,6 +119,7 @@ export class Reports implements Disposable {
       metrics,
       messages,
       outcomes: this.outcomes,
+      hasSingleOwner: address => announcers.ranked.hasSingleOwner(address),
       leasedVips: options.leasedVips,
       faults: () => this.faultMonitor.faults.all(),
       isUnconfirmed: () => inputs.rejoin.policy.isIsolated || inputs.rejoin.policy.isPaused,

@@ -1,57 +1,82 @@
+import { isCount, isRecord } from '@carillon/runtime/unstable'
+
 /**
- * What a speaker with `rankRoutes` publishes. Each epoch counts failures, and a higher epoch gives a better route. So the routes of
- * the survivors outrank those that a router still has from a failed node.
+ * What a speaker with `rankRoutes` publishes. A higher epoch gives a better route. So the routes of the
+ * survivors outrank those that a router still has from a failed node.
  */
 export interface RouteRank {
-  /** For anycast VIPs. A new epoch makes routers rehash, so it rises only for a host that is confirmed dead. */
+  /** For anycast VIPs. A new epoch makes routers rehash, so it rises only for a dead host that has routes. */
   readonly anycast: number
-  /** For VIPs with a single owner. It rises whenever a member is gone, because its VIPs then have new owners. */
+  /** The highest epoch with which some node has acquired a VIP with a single owner. */
   readonly owner: number
   /** The local AS and the router's AS of the node's first peer, or 0. Routers compare the MED only between routes from one AS. */
   readonly localAs: number
   readonly routerAs: number
+  /** Absent before `protocolVersions.singleOwnerRoutes`. */
+  readonly routing?: Routing | undefined
 }
 
-/** A member that is no longer alive, with its last rank. */
-export interface GoneMember {
-  readonly rank: RouteRank
-  /** Its host answers no probe. */
-  readonly isHostDead: boolean
+/** The BGP sessions and routes of a node. The field names are those of the wire format. */
+export interface Routing {
+  /** Whether routers have anycast routes of the node: until its session ends, or also during a graceful restart. */
+  readonly routes?: 'session' | 'retained' | undefined
+  /** The node does not know yet whether a host has died before its start. */
+  readonly starting?: true | undefined
+  /** The local address of a BGP session, unless that is the gossip address. */
+  readonly via?: string | undefined
+  /** A hash for each router with an established session. Only while the node could own a VIP with a single owner. */
+  readonly routers?: readonly number[] | undefined
+  /** One route with AS path prepending: a hash of its prefix, and the count. */
+  readonly prepend?: readonly number[] | undefined
 }
 
-type Epochs = Pick<RouteRank, 'anycast' | 'owner'>
-
-/** Leaves room for more failures than a cluster can have, and for a worse MED. */
+/** Leaves room for more failures than a cluster can have. */
 const firstMed = 1_000_000_000
-const standbyMed = 2 * firstMed
+
+/** The MED of the routes of an epoch. */
+export const medOf = (epoch: number): number => Math.max(0, firstMed - epoch)
+
+const clockStartMs = Date.UTC(2025, 0, 1)
+/** Leaves room to count on after a clock that is decades ahead. */
+const maxClockEpoch = 0.9 * firstMed
 
 /**
- * The epochs of a node: the highest of the alive members, and higher than that of each gone member. The rank of a gone member is
- * frozen, so the two sides of a partition reach the same epochs, and stop there.
+ * An epoch above `known`, and above those that this node cannot know, as after a restart or a pause. Epochs
+ * rise more slowly than seconds pass, so the wall clock is ahead of them all.
  */
-export function epochsOf(alive: readonly Epochs[], gone: readonly GoneMember[]): Epochs {
-  const dead = gone.filter(({ isHostDead }) => isHostDead)
-  return {
-    anycast: Math.max(0, ...alive.map(rank => rank.anycast), ...dead.map(({ rank }) => rank.anycast + 1)),
-    owner: Math.max(0, ...alive.map(rank => rank.owner), ...gone.map(({ rank }) => rank.owner + 1)),
-  }
+export function epochAbove(known: number, now: Date): number {
+  const seconds = Math.floor((now.getTime() - clockStartMs) / 1000)
+  return Math.max(known + 1, Math.min(seconds, maxClockEpoch))
 }
 
-/** The MED of a node's route. A standby's does not depend on an epoch, so it never overtakes an owner that learns of one later. */
-export function medOf(epochs: Epochs, role: 'anycast' | 'owner' | 'standby'): number {
-  return role === 'standby' ? standbyMed : Math.max(0, firstMed - epochs[role])
-}
-
-export const encodeRouteRank = ({ anycast, owner, localAs, routerAs }: RouteRank): readonly number[] => [
+/** Version 0.4.0 reads the first four elements. */
+export function encodeRouteRank({
   anycast,
   owner,
   localAs,
   routerAs,
-]
+  routing,
+}: RouteRank): readonly unknown[] {
+  return [anycast, owner, localAs, routerAs, ...(routing ? [routing] : [])]
+}
+
+const countsOf = (value: unknown): readonly number[] | undefined =>
+  Array.isArray(value) && value.every(isCount) ? value : undefined
+
+function decodeRouting(value: unknown): Routing | undefined {
+  if (!isRecord(value)) return undefined
+  const { routes, starting, via, routers, prepend } = value
+  return {
+    routes: routes === 'session' || routes === 'retained' ? routes : undefined,
+    starting: starting === true || undefined,
+    via: typeof via === 'string' ? via : undefined,
+    routers: countsOf(routers),
+    prepend: countsOf(prepend),
+  }
+}
 
 export function decodeRouteRank(value: unknown): RouteRank | undefined {
-  if (!Array.isArray(value) || value.length < 4) return undefined
-  if (!value.slice(0, 4).every(number => Number.isSafeInteger(number) && number >= 0)) return undefined
-  const [anycast, owner, localAs, routerAs] = value
-  return { anycast, owner, localAs, routerAs }
+  if (!Array.isArray(value) || value.length < 4 || !countsOf(value.slice(0, 4))) return undefined
+  const [anycast, owner, localAs, routerAs, routing] = value
+  return { anycast, owner, localAs, routerAs, routing: decodeRouting(routing) }
 }

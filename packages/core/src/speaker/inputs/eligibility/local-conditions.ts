@@ -24,6 +24,8 @@ const drainedReason = 'it is drained'
 interface Restrictions {
   /** Address ranges for which peers get no ARP or NDP replies from this node. */
   readonly suppressed?: ReadonlySet<string>
+  /** See `RouteRanks.yielded`. */
+  readonly yielded?: readonly string[] | undefined
   /** Compared by identity. */
   readonly unhealthy?: readonly HealthRange[]
   /** See `NodeFacts.hasLegacyRank`. */
@@ -39,12 +41,13 @@ interface Restrictions {
  * state.
  *
  * A node can be restricted in two ways. An unavailable role or interface (`unable`, `without`) makes it
- * ineligible. A deprioritized address range leaves it eligible, but only as the last resort. There are five
+ * ineligible. A deprioritized address range leaves it eligible, but only as the last resort. There are six
  * causes for the latter:
  *
  * - link down: the interface on the subnet is down, or has a `LinkState`.
  * - resolving: the link is up again, but the neighbours on the subnet are not resolved yet.
  * - suppressed: peers get no ARP or NDP replies from this node for the range.
+ * - yielded: the range has a single owner, and a peer has more BGP sessions.
  * - unhealthy: the health check for the range fails on this node.
  * - cordoned: the Node is cordoned, which affects every address.
  *
@@ -117,7 +120,7 @@ export class LocalConditions {
       [...this.#context.links.bySubnet].filter(([, state]) => state !== 'lastResort' || !policy.isIsolated),
     )
     const fromAnnouncers = this.#fromAnnouncers ?? unrestricted
-    const { suppressed = [], hasLegacyRank, drained, stopping, cordoned } = this.#restrictions
+    const { suppressed = [], yielded = [], hasLegacyRank, drained, stopping, cordoned } = this.#restrictions
     const unable = {
       ...(policy.ineligibleReason !== undefined && {
         ipv4: policy.ineligibleReason,
@@ -131,6 +134,7 @@ export class LocalConditions {
       ...links.keys(),
       ...this.#resolving,
       ...suppressed,
+      ...yielded,
       ...(cordoned ? everyAddress : []),
     ])
     const { unserved, strict, lost: failing } = this.#fromChecks
@@ -144,6 +148,7 @@ export class LocalConditions {
       ...fromAnnouncers,
       unable,
       ...(drained && { drained }),
+      ...(yielded.length > 0 && { lacksRouters: true }),
       ...(stopping && { stopping }),
       ...(deprioritized.size > 0 && { lost: deprioritized }),
       ...(unserved && { unserved }),

@@ -5,6 +5,7 @@ import { listed } from '@carillon/runtime/unstable'
 import { isForwardingSign } from '../../forwarding-signs.ts'
 import { isolatedReasonPrefix } from '../../inputs/rejoin/policy.ts'
 import type { Messages } from '../../messages.ts'
+import { lacksRoutersReason } from '../link-problems.ts'
 import { formatRange } from './format-range.ts'
 import { type NodeRoles, unusableAds } from './node-roles.ts'
 
@@ -126,6 +127,11 @@ function* conditionReasons({
     if (conditions.subnets?.has(addresses)) {
       const message = `has the lowest priority for ${addresses}: its link to that subnet is in hold-down`
       yield { because: 'heldDown', addresses, message, advice: messages.reason('heldDown', 'layer2').advice }
+      continue
+    }
+    if (conditions.lacksRouters && addresses.includes('-')) {
+      const message = `has the lowest priority for ${formatRange(addresses, plan)}: ${lacksRoutersReason}`
+      yield { because: 'noPeer', addresses, message, advice: 'check the BGP sessions of that node' }
       continue
     }
     const duty = dutyOf(addresses.includes(':') ? 6 : 4)

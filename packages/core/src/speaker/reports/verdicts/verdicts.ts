@@ -8,7 +8,8 @@ import { VerdictMetrics } from './verdict-metrics.ts'
 import { findingsFor, type Observations } from './vip-findings.ts'
 import { type VipFindings, type VipVerdict, verdictOf, withQuorum } from './vip-verdict.ts'
 
-export interface VipVerdictsOptions extends Pick<Observations, 'node' | 'messages' | 'outcomes'> {
+export interface VipVerdictsOptions
+  extends Pick<Observations, 'node' | 'messages' | 'outcomes' | 'hasSingleOwner'> {
   readonly clock: Clock
   readonly metrics: Metrics
   readonly faults: () => readonly AddressFault[]

@@ -16,6 +16,7 @@ export interface Observations {
   readonly plan: Plan
   readonly messages: Messages
   readonly outcomes: Pick<ClusterOutcomes, 'of' | 'routeOf' | 'isRoutedOnly' | 'areExchanged'>
+  readonly hasSingleOwner: (address: string) => boolean
   /** By address. */
   readonly faults: ReadonlyMap<string, readonly AddressFault[]>
   /** This node is isolated, or was paused. */
@@ -36,7 +37,8 @@ export function findingsFor(address: string, observations: Observations): VipFin
   if (!planned || !first) return undefined
   const checks = HealthCheckFailures.in(plan.nodes).of(address)
   const isRoutedOnly = outcomes.isRoutedOnly(address)
-  const owner = isRoutedOnly ? undefined : planned.node
+  const hasSingleOwner = observations.hasSingleOwner(address)
+  const owner = isRoutedOnly && !hasSingleOwner ? undefined : planned.node
   const outcomeOf = (node: string): Outcome | undefined => {
     if (!isRoutedOnly) return outcomes.of(node, address)
     // A route that some router has still serves. `impairedRoute` names its problem.
@@ -50,7 +52,8 @@ export function findingsFor(address: string, observations: Observations): VipFin
       owner !== undefined && linkProblemOf(plan.nodes.get(node)?.inability, address) !== undefined,
     outcome: outcomeOf(node),
   })
-  const elected = owner === undefined ? routersOf(address, services, observations) : [owner]
+  let elected = owner === undefined ? [] : [owner]
+  if (owner === undefined && !hasSingleOwner) elected = routersOf(address, services, observations)
   const names = elected.length > 0 ? elected : suspectsFor(address, plan).filter(outcomeOf)
   const standby = owner === undefined ? undefined : successorOf(plan, address)
   const announcers = names.map(findingsOf)

@@ -1,0 +1,56 @@
+import type { CarillonError, Clock, Endpoint, Network } from '@carillon/runtime'
+import { sleep } from '@carillon/runtime/unstable'
+
+/** Besides the gossip port, in case a firewall drops that: the kubelet's port, and BGP's. A closed port answers too. */
+const otherPorts = [10_250, 179]
+
+/** Errors that are silence. A refusal shows that the host is up, and any other error says nothing about it. */
+const silences: ReadonlySet<string> = new Set(['ETIMEDOUT', 'EHOSTUNREACH'])
+
+const rounds = 3
+
+/**
+ * - `dead`: the host neither accepts nor refuses any connection.
+ * - `stopped`: the gossip port refuses connections, so the speaker has exited.
+ * - `listening`: the gossip port accepts connections. The speaker hangs, or is about to rejoin.
+ * - `filtered`: the gossip port is silent, but the host may be up, and its speaker too.
+ */
+export type HostState = 'dead' | 'stopped' | 'listening' | 'filtered'
+
+/**
+ * Probes a host by TCP. The kernel answers even if the speaker is slow, stopped or gone. The wait has several
+ * steps, so a pause of this process does not hide an answer that has arrived.
+ *
+ * @param via the host's address towards its router, which outlasts a failed management link
+ */
+export async function probeHost(
+  { network, clock }: { readonly network: Pick<Network, 'connect'>; readonly clock: Clock },
+  gossip: Endpoint,
+  via: string | undefined,
+  waitMs: number,
+): Promise<HostState> {
+  const seen = new Set<HostState>()
+  async function connect(target: Endpoint): Promise<void> {
+    try {
+      const stream = await network.connect(target, { timeoutMs: 2 * waitMs })
+      stream.on('error', () => {})
+      stream.destroy()
+      seen.add(target === gossip ? 'listening' : 'filtered')
+    } catch (error) {
+      const { code = '' } = error as CarillonError
+      if (code === 'ECONNREFUSED') seen.add(target === gossip ? 'stopped' : 'filtered')
+      // This host need not have a route to `via`.
+      else if (!silences.has(code) && target.address !== via) seen.add('filtered')
+    }
+  }
+
+  const targets = [gossip, ...otherPorts.map(port => ({ ...gossip, port }))]
+  if (via !== undefined) targets.push(...targets.map(({ port }) => ({ address: via, port })))
+  for (let round = 0; round <= rounds; round++) {
+    if (round < rounds) for (const target of seen.size === 0 ? targets : [gossip]) void connect(target)
+    await sleep(clock, waitMs / (rounds + 1))
+    if (seen.has('listening')) return 'listening'
+    if (seen.has('stopped')) return 'stopped'
+  }
+  return seen.size === 0 ? 'dead' : 'filtered'
+}
