@@ -232,11 +232,13 @@ function show(
       'layer2',
       `moves to ${to ?? none}`,
     ]),
-    ...routes.map(({ prefix, services, nodes }) => [
+    ...routes.map(({ prefix, services, nodes, moves }) => [
       prefix,
       abbreviate(services.map(nameOf)),
       'bgp',
-      nodes.length === 0 ? `announced by ${none}` : `stays with ${abbreviate(nodes)}`,
+      nodes.length === 0
+        ? `announced by ${none}`
+        : `${moves ? 'moves to' : 'stays with'} ${abbreviate(nodes)}`,
     ]),
   ]
   terminal.print(table(['ADDRESS', 'SERVICES', 'PROTOCOL', `WITHOUT ${node}`], rows))

@@ -99,3 +99,9 @@ it('moves a shared address with the Service that decides its election', () => {
     { protocol: 'layer2', address: '10.0.0.1', services: ['default/guest', 'default/host'], to: 'c' },
   ])
 })
+
+it('moves the route of a single owner to its standby', () => {
+  const owned = service('db', ['10.0.0.1'], [bgp('10.0.0.1/32', 'a'), layer2('10.0.0.1', 'a')], ['a', 'b'])
+  const { routes } = drained({ ...owned, silent: [{ protocol: 'layer2', node: 'b', because: 'notOwner' }] })
+  expect(routes).toMatchObject([{ nodes: ['b'], moves: true }])
+})

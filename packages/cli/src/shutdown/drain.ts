@@ -28,6 +28,8 @@ export interface RouteLoss {
   readonly services: readonly string[]
   /** The other nodes that announce it, sorted. */
   readonly nodes: readonly string[]
+  /** The route has a single owner, which `nodes` would become. */
+  readonly moves?: true
 }
 
 /** An address that no node would announce any more, by any protocol. */
@@ -115,7 +117,14 @@ export function describeDrain(node: string, drained: readonly Drained[]): DrainD
         const nodes = [...new Set([...(known?.nodes ?? []), ...stays.map(other => other.node)])].sort(
           compareText,
         )
-        routes.set(subject, { protocol: 'bgp', prefix: subject, services: withService(known), nodes })
+        const moves = nodes.some(name => isStandby(name, service))
+        routes.set(subject, {
+          protocol: 'bgp',
+          prefix: subject,
+          services: withService(known),
+          nodes,
+          ...(moves && { moves }),
+        })
       }
     }
     for (const address of service.addresses) {
@@ -142,8 +151,13 @@ type ServiceStatus = ServiceDocument & {
   readonly succession: readonly string[]
 }
 
+/** Only with `singleOwner` does a node announce no route although it is eligible. */
+const isStandby = (name: string, { announcements, silent }: ServiceDocument): boolean =>
+  silent.length > 0 &&
+  ![...announcements, ...silent].some(({ protocol, node }) => protocol === 'bgp' && node === name)
+
 /**
- * The announcements of all Services without `node`: its routes are withdrawn, and its addresses fail over to
+ * The announcements of all Services without `node`: its anycast routes are withdrawn, and its addresses fail over to
  * the standby node. A shared address follows the first Service that lists it.
  */
 export function withoutNode(node: string, services: readonly ServiceStatus[]): readonly Drained[] {
@@ -161,10 +175,11 @@ export function withoutNode(node: string, services: readonly ServiceStatus[]): r
     service,
     after: service.announcements.flatMap((announcement): readonly PlannedAnnouncement[] => {
       if (announcement.node !== node) return [announcement]
-      const successor = announcement.protocol === 'layer2' ? successors.get(announcement.address) : undefined
-      return announcement.protocol === 'layer2' && successor !== undefined
-        ? [{ ...announcement, node: successor }]
-        : []
+      const [address = ''] = subjectOf(announcement).split('/')
+      const successor = successors.get(address)
+      if (successor === undefined) return []
+      const moves = announcement.protocol === 'layer2' || isStandby(successor, service)
+      return moves ? [{ ...announcement, node: successor }] : []
     }),
   }))
 }
