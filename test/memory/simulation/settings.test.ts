@@ -9,9 +9,12 @@ it('of 200 seeds with all settings, only those with a known failure fail', { tim
     .map(line => JSON.parse(line))
   expect(stderr).toContain('of 200 seeds')
   expect(failures.map(({ scenario, violations }) => `${scenario.seed} ${violations[0].invariant}`)).toEqual([
-    '117 interruptedRoute',
     '159 announcedFirst',
-    '168 interruptedRoute',
-    '178 deadNextHop',
   ])
+})
+
+it('60 seeds with rankRoutes pass, and have no more downtime than without it', { timeout: 600_000 }, () => {
+  const { stdout, stderr } = simulate('51-110', '--ranked', '--json', '--jobs=1')
+  expect(stderr).toContain('of 60 seeds')
+  expect(stdout).toBe('')
 })

@@ -274,6 +274,15 @@ describe('a VIP with a single owner', () => {
     },
   )
 
+  it('leaves an owner whose check fails while gossip is blocked', async () => {
+    const site = await rack(entry, { names: ['a', 'b'] })
+    site.network.impair({ cut: true }, ({ port }) => port === 7946)
+    await site.run(3000)
+    site.sick.add('a')
+    await site.run(6000)
+    expect(site.nextHops()).toEqual(['b'])
+  })
+
   it('is refused without the option, or without an election', async () => {
     const site = await rack(undefined, { without: ['a'] })
     const problemOn = (name: string, more: object) =>

@@ -3,6 +3,7 @@ import { play } from './play.ts'
 import type { Outcome } from './report.ts'
 import type { Scenario } from './scenario.ts'
 import { generateRanked, generateWithSettings } from './settings/generate.ts'
+import { compareWithoutRanks } from './settings/rank-comparison.ts'
 
 /** Each family numbers its seeds separately, so that a new family changes no history. */
 export const generators = {
@@ -28,6 +29,7 @@ export async function playFaultSeed(job: FaultJob, seed: number): Promise<Outcom
   const { timeline, ...result } = await play(scenario)
 
   const violations = [...result.violations]
+  if (job.family === 'ranked') violations.push(...(await compareWithoutRanks(scenario, result)))
   if (seed % job.replayEvery === 0 && String((await play(scenario)).timeline) !== String(timeline))
     violations.push({ invariant: 'nondeterministic', at: 0, message: 'a replay has another trace' })
   return { ...result, violations, scenario }

@@ -118,6 +118,8 @@ export interface RankPolicy {
   readonly anycastEpoch: number
   /** Whether this node may take a VIP with a single owner. Undefined while it probes. */
   readonly mayAcquire: boolean | undefined
+  /** This node is isolated, but a peer's speaker may run behind a filter. */
+  readonly hasFilteredPeer: boolean
   /** Begins an epoch that outranks every earlier route. */
   nextOwnerEpoch(): number
   ownerEpochOf(peer: string): number | undefined

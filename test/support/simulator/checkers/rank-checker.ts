@@ -47,7 +47,9 @@ export function rankChecker(
     lasting('deadNextHop', canReplace && !areAllDead && dead.some(isKnownDead), limitMs)
     const isStandby = (node: ClusterNode): boolean =>
       situation.running.includes(node) && reachable.includes(node) && !isOwner(node)
-    lasting('standbyNextHop', isSingle && situation.isConnected && selected.some(isStandby))
+    // The previous owner keeps its route until its successor has a session, or yields.
+    const handoverMs = deadlines.boundMs + (nodes.filter(isOwner).every(isConnected) ? 0 : yieldMs)
+    lasting('standbyNextHop', isSingle && situation.isConnected && selected.some(isStandby), handoverMs)
     if (!isSingle) return
 
     const canServe = situation.isConnected && eligible.some(node => !node.unhealthy && isConnected(node))

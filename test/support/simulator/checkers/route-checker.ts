@@ -2,6 +2,7 @@ import type { Cluster, ClusterNode } from '../cluster.ts'
 import { hasSingleOwner, restartTimeMs, retentionMs } from '../routing.ts'
 import { convergenceMs, defaultHoldTimeMs } from '../site/router.ts'
 import type { Deadlines } from './deadlines.ts'
+import { mayChangeRank } from './rank-causes.ts'
 import { type Rank, RouteRank, ranks } from './route-rank.ts'
 import type { Situation } from './situation.ts'
 
@@ -22,6 +23,8 @@ export class RouteChecker {
   #idleSince: number | undefined
   /** No fault has given the router a reason to drop this route so far. */
   #isUndisturbed = true
+  /** Some node has had a reason to improve its rank. */
+  #mayBeOutranked = false
 
   constructor(cluster: Cluster, deadlines: Deadlines, address: string, node: ClusterNode) {
     this.node = node
@@ -65,6 +68,7 @@ export class RouteChecker {
     this.#rank.update(situation)
     const isIdle = !node.process?.mainThread.isRunning || this.#rank.known === ranks.draining
     this.#idleSince = isIdle ? (this.#idleSince ?? this.#cluster.site.clock.now()) : undefined
+    this.#mayBeOutranked ||= mayChangeRank(this.#cluster, situation, this.#address)
     if (this.#isDisturbed(situation)) this.#isUndisturbed = false
   }
 
@@ -95,7 +99,9 @@ export class RouteChecker {
     const invariant = this.#rank.known === ranks.draining ? 'drainingNextHop' : 'unhealthyNextHop'
     this.#lasting(invariant, this.isSelected && isOutranked, convergenceMs, 'outranked')
 
-    if (this.#isAnycast && this.#isUndisturbed && !this.isSelected)
+    // The UPDATEs of a new rank arrive one by one, and a restarting speaker sends none.
+    const isInterrupted = !this.isSelected && !(this.#mayBeOutranked && this.#hasRoute)
+    if (this.#isAnycast && this.#isUndisturbed && isInterrupted)
       trace.violate('interruptedRoute', `${this.#address} through ${node.name}: ${this.#describe()}`)
 
     const keepsTooLong = this.#idleMs > retentionMs(this.#cluster.scenario) + expiryMarginMs
@@ -115,6 +121,7 @@ export class RouteChecker {
     const canServe = isActive && !node.isWitness && !node.drained
     // With `failOverAfterMs`, a lost session costs the node its priority for longer than a run lasts.
     const mayBeDemoted = scenario.failOverAfterMs !== undefined && !this.#isUndisturbed
+    const missesRank = this.#mayBeOutranked && this.#hasRoute && !situation.isConnected
     this.#lasting(
       'missingRoute',
       this.#isAnycast &&
@@ -122,6 +129,7 @@ export class RouteChecker {
         canServe &&
         !node.unhealthy &&
         !situation.isNoisy &&
+        !missesRank &&
         !mayBeDemoted,
       reconnectMs,
     )

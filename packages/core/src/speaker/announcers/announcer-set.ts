@@ -147,6 +147,7 @@ export class AnnouncerSet implements AsyncDisposable {
     this.ranked = new RankedRoutes(options, {
       routers: this.#routers,
       vips: this.vips,
+      lastResorts: this.#lastResorts,
       handovers: this.handovers,
       reports: context.reports,
       changed: context.schedule,
@@ -210,10 +211,10 @@ export class AnnouncerSet implements AsyncDisposable {
     const previous = this.#plan
     this.#plan = plan
     this.#options.delivery?.setPlan?.(plan)
-    const awaited = new Set(ranks && this.ranked.unjustified(plan, ranks))
+    const restricted = ranks && this.ranked.restrictions(plan, ranks)
+    const awaited = new Set(restricted?.awaited)
     let barred = this.#options.barred?.() ?? noAddresses
-    // Until the hosts' probes have a result, those of ARP and NDP run alongside them.
-    if (ranks?.mayAcquire === false) barred = new Set([...barred, ...awaited])
+    if (restricted?.barred.length) barred = new Set([...barred, ...restricted.barred])
     const affected = new Set(
       this.vips.update(plan.advertisementsFor(this.#options.node, 'one'), {
         isPaused,

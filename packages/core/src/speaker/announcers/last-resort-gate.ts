@@ -12,6 +12,12 @@ export class LastResortGate {
   #connected: readonly Advertisement[] = []
   #last: { readonly planned: readonly Advertisement[]; readonly passed: readonly Advertisement[] } | undefined
 
+  /** The routes that an isolated node does not announce. */
+  withheldOf(planned: readonly Advertisement[]): readonly Advertisement[] {
+    const known = new Set(this.#connected.filter(isLastResort).map(({ address }) => address))
+    return planned.filter(route => isLastResort(route) && !known.has(route.address))
+  }
+
   /** An unchanged result keeps its identity. */
   filter(planned: readonly Advertisement[], isIsolated: boolean): readonly Advertisement[] {
     if (!isIsolated) {
@@ -21,8 +27,8 @@ export class LastResortGate {
     }
     if (this.#last?.planned === planned) return this.#last.passed
 
-    const known = new Set(this.#connected.filter(isLastResort).map(({ address }) => address))
-    const allowed = planned.filter(route => !isLastResort(route) || known.has(route.address))
+    const withheld = new Set(this.withheldOf(planned))
+    const allowed = planned.filter(route => !withheld.has(route))
     const passed = allowed.length === planned.length ? planned : allowed
     this.#last = { planned, passed }
     return passed

@@ -7,11 +7,13 @@ import { withoutHostPrefix } from './announcement.ts'
 import type { AnnouncerRunner } from './announcer-runner.ts'
 import type { Handovers, PeerReports } from './handovers.ts'
 import type { HeldVips } from './held-vips.ts'
+import type { LastResortGate } from './last-resort-gate.ts'
 import { RouteMeds } from './route-meds.ts'
 
 interface RankedRoutesContext {
   readonly routers: readonly AnnouncerRunner[]
   readonly vips: HeldVips
+  readonly lastResorts: LastResortGate
   readonly handovers: Handovers
   readonly reports: () => PeerReports
   /** Schedules a plan. */
@@ -95,14 +97,24 @@ export class RankedRoutes implements RoutesView {
     if (addresses.some(address => this.#owned.get(address)?.isAcquired === false)) this.#context.changed()
   }
 
-  /** The VIPs that this node must not take yet. A VIP with clients on the segment fails over by layer 2 alone. */
-  unjustified(plan: Plan, { mayAcquire }: RankPolicy): readonly string[] {
-    if (mayAcquire) return []
-    return plan
-      .advertisementsFor(this.#options.node, 'each')
-      .map(vipOf)
-      .filter(address => this.hasSingleOwner(address, plan) && !this.#owned.get(address)?.epoch)
-      .filter(address => this.#context.reports().isRoutedOnly(address))
+  /** The VIPs that an isolated node must not hold; see `HeldVips`. A VIP with clients on the segment follows layer 2 alone. */
+  restrictions(
+    plan: Plan,
+    { mayAcquire, hasFilteredPeer }: RankPolicy,
+  ): Record<'awaited' | 'barred', readonly string[]> {
+    const { reports, lastResorts } = this.#context
+    const eligible = plan.advertisementsFor(this.#options.node, 'each')
+    const vipsOf = (routes: readonly Advertisement[]): readonly string[] =>
+      routes
+        .map(vipOf)
+        .filter(address => this.hasSingleOwner(address, plan) && reports().isRoutedOnly(address))
+
+    const unjustified = mayAcquire ? [] : vipsOf(eligible).filter(address => !this.#owned.has(address))
+    // An owner without a route must not answer ARP or NDP, or a healthy peer would defer to it.
+    const unrouted = hasFilteredPeer ? vipsOf(lastResorts.withheldOf(eligible)) : []
+    // Until the probes of the hosts have a result, those of ARP and NDP run alongside them.
+    if (mayAcquire === undefined) return { awaited: unjustified, barred: unrouted }
+    return { awaited: [], barred: [...unjustified, ...unrouted] }
   }
 
   /** The routes that this node announces and accepts. Call it once the held VIPs and the handovers have the plan. */
@@ -139,7 +151,10 @@ export class RankedRoutes implements RoutesView {
     return this.#selected
   }
 
-  /** After a graceful restart, a router drops each route that the first UPDATEs lack, so those cannot wait for probes. */
+  /**
+   * A node that starts as the elected one may have been the owner, so it announces the worst rank without evidence.
+   * After a graceful restart, a router drops each route that the first UPDATEs lack.
+   */
   #inherit(single: ReadonlyMap<string, Advertisement>, plan: Plan): void {
     this.#isStarting = false
     for (const [address, route] of single)

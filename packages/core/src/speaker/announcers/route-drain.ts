@@ -94,7 +94,12 @@ export class RouteDrain implements Disposable {
         session => session.negotiated?.gracefulRestart || (restarts && hasStaleRoutes(session)),
       )
       if (!hostStops && keepsAccepting) this.#retaining = new Set(restartable.map(({ peer }) => peer))
-      if (this.#begin()) changed()
+      // A session that comes up during the stop must get no routes.
+      const mayConnect = sessions().some(
+        ({ peer, state }) => state !== 'Established' && !this.#retaining.has(peer),
+      )
+      const isDraining = this.#begin()
+      if (isDraining || mayConnect) changed()
     } else if (this.#phase === 'drained') this.#onDrained?.()
     return this.#stopped
   }

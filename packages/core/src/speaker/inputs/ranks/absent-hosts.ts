@@ -17,6 +17,8 @@ interface Absence {
   routesUntil: number
   /** The latest result that counts. */
   state?: HostState | undefined
+  /** The host lost gossip while this node still had peers. It is isolated itself, and takes nothing over. */
+  wasLostFirst?: boolean
 }
 
 export interface AbsentHostsContext {
@@ -81,6 +83,10 @@ export class AbsentHosts implements Disposable {
     return [...this.#absences.values()].flatMap(({ host, state }) => (state ? [] : host))
   }
 
+  get isAnyFiltered(): boolean {
+    return [...this.#absences.values()].some(({ state }) => state === 'filtered')
+  }
+
   /** Whether no absent host runs a speaker. */
   get areAllDown(): boolean {
     return this.#isTrusted === true && [...this.#absences.values()].every(({ state }) => isDown(state))
@@ -89,8 +95,10 @@ export class AbsentHosts implements Disposable {
   /** Whether a node that is alone may take over. Undefined until the first probes have ended. */
   get allowsTakeover(): boolean | undefined {
     // On a shared link, the ARP or NDP probe of each VIP finds a speaker behind a filter.
-    const mayServeUnseen = ({ host, state }: Absence): boolean =>
-      state === 'filtered' && !this.#context.isOnLink(host.via ?? parseJoinTarget(host.address, 0).at.address)
+    const mayServeUnseen = ({ host, state, wasLostFirst }: Absence): boolean =>
+      state === 'filtered' &&
+      !wasLostFirst &&
+      !this.#context.isOnLink(host.via ?? parseJoinTarget(host.address, 0).at.address)
     return this.#isTrusted && ![...this.#absences.values()].some(mayServeUnseen)
   }
 
@@ -107,6 +115,7 @@ export class AbsentHosts implements Disposable {
       if (isSettled || isObsolete(absence.host)) this.#absences.delete(address)
     }
     if (isAlone === this.#isAlone) return
+    for (const absence of this.#absences.values()) absence.wasLostFirst = absence.state === 'filtered'
     this.#isAlone = isAlone
     this.#isTrusted = undefined
     this.#cut = undefined

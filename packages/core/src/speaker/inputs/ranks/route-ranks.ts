@@ -73,6 +73,10 @@ export class RouteRanks implements RankPolicy, Disposable {
     return !this.#isIsolated || this.#epochs.absent.allowsTakeover
   }
 
+  get hasFilteredPeer(): boolean {
+    return this.#isIsolated && this.#epochs.absent.isAnyFiltered
+  }
+
   nextOwnerEpoch(): number {
     this.#epochs.owner = epochAbove(this.#epochs.owner, this.#options.clock.date())
     return this.#epochs.owner
@@ -85,6 +89,8 @@ export class RouteRanks implements RankPolicy, Disposable {
   /** Call when a peer may have announced these VIPs, or any. This node then outranks its routes again. */
   reclaim(addresses?: ReadonlySet<string>): void {
     if (this.#isIsolated && !this.#epochs.absent.areAllDown) return
+    // Skips the epoch that the peer would have chosen within this second.
+    if (this.#context.routes.isOwner) this.nextOwnerEpoch()
     this.#context.routes.reacquire(addresses)
   }
 

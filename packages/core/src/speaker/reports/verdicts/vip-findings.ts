@@ -142,5 +142,7 @@ function isolationFor(
     return `${node} reaches no peer, and leaves the VIP to another host that answers for it`
   if (!isUnconfirmed || probe?.cause === 'verified') return undefined
   if (isAnnouncedByBgp) return undefined
+  if (observations.hasSingleOwner(address) && !observations.outcomes.of(node, address))
+    return `${node} reaches no peer, and announces no route while another host may be serving the VIP`
   return `${node} reaches no peer, and may be cut off itself${probe ? `; its VIP is ${describeVip(probe)}` : ''}`
 }
