@@ -1,7 +1,7 @@
 import { setTimeout as pause } from 'node:timers/promises'
 import { afterAll, beforeAll, expect, it, onTestFinished } from 'vitest'
 import { eventually } from '../../support/eventually.ts'
-import { DsrLab, podAddress, port, type ServiceName, vips } from '../../support/lab/dsr-lab.ts'
+import { DsrLab, podAddress, port, resetWithinMs, type ServiceName, vips } from '../../support/lab/dsr-lab.ts'
 import { type Flow, type FlowOptions, type FlowRequest, isPod, outcomesOf } from '../../support/lab/flows.ts'
 import { describeLab } from '../../support/lab/needs.ts'
 
@@ -98,7 +98,7 @@ describeLab('direct server return (DSR), compared with DNAT on the owner', ['nft
     await lab.setPods(['2.1', '3.1', '4.1'])
     for (const host of lab.speakers.nodes) await lab.sh(host, 'conntrack -F')
     const { sent, tunnelled } = await lab.countPackets(async () => {
-      expect(await outcomesOf(flows.direct, { timeoutMs: 2000 })).toEqual({ reset: 60 })
+      expect(await outcomesOf(flows.direct, { timeoutMs: resetWithinMs })).toEqual({ reset: 60 })
     })
     expect(tunnelled).toBeLessThanOrEqual(2 * sent)
   })
@@ -229,13 +229,13 @@ describeLab('direct server return (DSR), compared with DNAT on the owner', ['nft
     )
   })
 
-  it('resets the clients of the Pods on a failed owner within two seconds, and keeps all others', async () => {
+  it('resets the clients of the Pods on a failed owner, and keeps all others', async () => {
     await lab.resetPods(['1.1', '2.1', '3.1'])
     const flows = await lab.client.openMany(60, { to: vips.direct[4], port })
     const lost = flows.filter(({ first }) => first.result === podAddress('1.1'))
     const others = flows.filter(flow => !lost.includes(flow))
     await lab.speakers.disconnect('n01')
     expect(await outcomesOf(others)).toEqual({ kept: others.length })
-    expect(await outcomesOf(lost, { timeoutMs: 2000 })).toEqual({ reset: lost.length })
+    expect(await outcomesOf(lost, { timeoutMs: resetWithinMs })).toEqual({ reset: lost.length })
   })
 })

@@ -8,6 +8,7 @@ import {
   type Pod,
   podAddress,
   port,
+  resetWithinMs,
   vips,
 } from '../../support/lab/dsr-lab.ts'
 import { type Flow, isPod, outcomesOf } from '../../support/lab/flows.ts'
@@ -75,7 +76,7 @@ describeLab('direct server return (DSR) on 20 nodes', ['nft'], () => {
       await lab.speakers.disconnect(nodeName(node))
       await expectAllKept(`after the failure of node ${node}`)
       await pause(1000)
-      expect(await outcomesOf(lost, { timeoutMs: 2000 }), `Pods of node ${node}`).toEqual({
+      expect(await outcomesOf(lost, { timeoutMs: resetWithinMs }), `Pods of node ${node}`).toEqual({
         reset: lost.length,
       })
     }

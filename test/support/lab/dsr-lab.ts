@@ -16,6 +16,8 @@ export const vips = {
 export type ServiceName = keyof typeof vips
 
 export const port = 443
+/** A node drops for 10 s. Linux retransmits after about 13 and 26 s, so a late first drop needs the second. */
+export const resetWithinMs = 30_000
 export const clientAddresses = { 4: '10.88.0.2', 6: 'fd88::2' } as const
 
 /** A Pod: the number of its node, from 1, and its number on that node, 1 or 2. For example `3.1`. */

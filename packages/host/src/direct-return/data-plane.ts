@@ -44,7 +44,7 @@ export class DataPlane implements Disposable {
   areRepliesDropped = false
   readonly #options: DataPlaneOptions
   readonly #updates: Updates
-  readonly #metrics: Readonly<Record<'detours' | 'resets', Counter>>
+  readonly #metrics: Readonly<Record<'detours' | 'drops' | 'resets', Counter>>
   #tunnels: readonly Tunnel[] = []
   #mesh: Mesh | undefined
   #node: { readonly key: string; readonly mesh: Mesh; readonly rules: RulesPart } | undefined
@@ -62,6 +62,10 @@ export class DataPlane implements Disposable {
       detours: metrics.counter(
         'carillon_dsr_detour_packets_total',
         'DSR packets that this node passed on because another node may have their connection',
+      ),
+      drops: metrics.counter(
+        'carillon_dsr_dropped_packets_total',
+        'DSR packets that this node dropped because it found no node with their connection',
       ),
       resets: metrics.counter(
         'carillon_dsr_resets_total',
@@ -88,7 +92,7 @@ export class DataPlane implements Disposable {
   async load(
     mesh: Mesh,
     links: readonly Link[],
-    state: Pick<NodeRulesOptions, 'search' | 'unconfirmed' | 'expires'>,
+    state: Pick<NodeRulesOptions, 'search' | 'expires'>,
     vips: ReadonlyMap<string, VipRules>,
     how: UpdateOptions,
   ): Promise<boolean> {
@@ -156,7 +160,12 @@ export class DataPlane implements Disposable {
   async #reconcile(): Promise<number> {
     await this.#updates.idle()
     if (!this.#mesh) return 0
-    const counters = await this.ruleset.counters()
+    const counters = await this.ruleset.counters().catch(async (error: unknown) => {
+      // An update may have removed the rules between two runs of nft.
+      await this.#updates.idle()
+      if (this.#mesh) throw error
+    })
+    if (!this.#mesh) return 0
     if (counters) this.#count(counters)
     else await this.#reload()
     return counters ? 0 : 1
@@ -177,6 +186,7 @@ export class DataPlane implements Disposable {
     if (since('heard') > 0) this.areRepliesDropped = false
     else if (since('opened') >= minUnansweredConnections) this.areRepliesDropped = true
     this.#metrics.detours.inc({}, since('detours'))
+    this.#metrics.drops.inc({}, since('drops'))
     this.#metrics.resets.inc({}, since('resets'))
   }
 

@@ -5,8 +5,8 @@ import { directReturnOf } from '@carillon/model/unstable'
 /** Why a Service does not have the full benefit of DSR on this node. */
 export const reasons = {
   switchedOff: 'direct server return is not enabled: start all speakers with --direct-return',
-  noNode:
-    'connections go through the node that holds the VIP: no speaker with --direct-return runs on the nodes of the Pods',
+  noNode: 'DSR is not used: no speaker with --direct-return runs on the nodes of the Pods',
+  external: 'DSR is not used: the endpoints have no nodeName, so they count as outside the cluster',
   unroutable: 'the Pods on this node get no DSR connections: the node has no route to the network of the VIP',
   blocked: (node: string, peers: string): string =>
     `the DSR tunnel between ${node} and ${peers} does not work: new connections go to other Pods, or do not use DSR`,

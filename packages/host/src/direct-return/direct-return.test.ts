@@ -89,6 +89,17 @@ describe('DirectReturn', () => {
     expect(direct.status()).toMatchObject([{ service: 'default/web', because: expect.any(String) }])
   })
 
+  it('names an endpoint outside the cluster as an expected reason', async () => {
+    const objects = JSON.stringify(served('web', pods, asks), (key, value) =>
+      key === 'nodeName' ? undefined : value,
+    )
+    const { direct, plan } = start(JSON.parse(objects))
+    await direct.update(plan)
+    expect(direct.status()).toMatchObject([
+      { because: expect.stringContaining('outside the cluster'), expected: true },
+    ])
+  })
+
   it('serves all Services except those that opt out in the mode all', async () => {
     const refuses = { 'carillon.io/direct-return': 'false' }
     const { direct, plan } = start([...served('web', pods), ...served('wiki', pods, refuses)], 'all')

@@ -67,7 +67,7 @@ export interface DirectReturnOptions extends DataPlaneOptions, RefusalOptions {
  *
  * Clients are hashed into buckets, and a table that every node computes assigns each bucket to a node. When a table changes,
  * established connections stay where they are. Each node therefore publishes *claims*, the buckets in which it may have
- * connections, and a packet that the chosen node does not know takes a *detour* through the claimants.
+ * connections, and a packet that the chosen node does not know takes a *detour* through the claimants, or is dropped.
  *
  * Invariants:
  * - A node publishes a claim before its rules accept connections in that bucket, and withdraws it only after a conntrack scan.
@@ -76,7 +76,6 @@ export interface DirectReturnOptions extends DataPlaneOptions, RefusalOptions {
  * - A node takes no new connections until it knows the claims of its peers.
  * - A node gets new connections only while all Pods in its rules serve, by the sender's EndpointSlices. It publishes these Pods
  *   after it has loaded the rules. If no node qualifies, kube-proxy takes the connections.
- * - A node resets a connection only if it knows the claims of all nodes whose kernels respond.
  * - A node whose kernel refuses an update takes no new connections, and its outdated rules leave them to kube-proxy.
  */
 export class DirectReturn implements Disposable {
@@ -186,7 +185,9 @@ export class DirectReturn implements Disposable {
       return {
         service,
         because,
-        ...([known?.exception, reasons.noPods, reasons.unannounced].includes(because) && { expected: true }),
+        ...([known?.exception, reasons.noPods, reasons.unannounced, reasons.external].includes(because) && {
+          expected: true,
+        }),
       }
     })
   }
@@ -199,7 +200,10 @@ export class DirectReturn implements Disposable {
     if (service?.ports.every(({ endpoints }) => endpoints.length === 0))
       return service.announcers.size === 0 ? reasons.unannounced : reasons.noPods
     const served = service?.ports.filter(port => this.#routing.hasTable(port)) ?? []
-    if (served.length === 0) return reasons.noNode
+    if (served.length === 0) {
+      const isExternal = service?.ports.every(({ endpoints }) => endpoints.every(({ node }) => !node))
+      return isExternal ? reasons.external : reasons.noNode
+    }
     const addresses = [...new Set(served.map(({ address }) => address))]
     if (addresses.some(address => this.#unroutable.includes(address))) return reasons.unroutable
     const failed = new Set(addresses.flatMap(address => this.#blockedLinks(address)))
@@ -283,8 +287,7 @@ export class DirectReturn implements Disposable {
 
   /** Resolves to whether all rules are loaded. A node failure interrupts an update, and switches only the bucket tables at first. */
   async #loadRules(mesh: Mesh, clientSide: readonly Link[]): Promise<boolean> {
-    const { search, unconfirmed } = this.#peers
-    const state = { search, unconfirmed, expires: this.#inspector?.renewRules !== undefined }
+    const state = { search: this.#peers.search, expires: this.#inspector?.renewRules !== undefined }
     const provenFor = (address: string): readonly string[] => this.#paths.provenFor(address)
     const switched = this.#routing.switchTables(this.#plane.ruleset.loadedVips, provenFor)
     if (!switched) {
@@ -294,9 +297,7 @@ export class DirectReturn implements Disposable {
         isInterrupted,
       })
     }
-    const mustFlood = !switched.hasValidDetours && (search === 'claims' || search === 'settling')
-    const interim = mustFlood ? ({ ...state, search: 'switching' } as const) : state
-    await this.#plane.load(mesh, clientSide, interim, switched.vips, { isFailover: true })
+    await this.#plane.load(mesh, clientSide, state, switched, { isFailover: true })
     return false
   }
 

@@ -172,24 +172,22 @@ describe('DsrPeers', () => {
   })
 
   it.each([
-    ['stops flooding within two seconds if a failed peer stays silent', false, 'settling'],
+    ['does not wait for a failed peer that stays silent', false, 'settling'],
     ['waits for the claims of a failed peer whose kernel responds again', true, 'flood'],
   ])('after refuting a suspicion, %s', async (_, responds, search) => {
     kernels.delete('b')
     await stop('b', 'dead')
     await clock.advanceAsync(20_100)
     if (responds) kernels.add('b')
+    await clock.advanceAsync(1000)
     cluster.events.get('a')?.emit('refuted')
     await update()
-    await clock.advanceAsync(1400)
-    await update()
-    expect(a().search).toBe('flood')
     await clock.advanceAsync(200)
     await update()
     expect(a().search).toBe(search)
   })
 
-  it('does not trust the claims while it is isolated, and resets only after probing the kernels', async () => {
+  it('does not trust the claims while it is isolated, unless no kernel responds', async () => {
     cluster.standings.set('a', 'isolated')
     await update()
     expect(a().search).toBe('flood')
@@ -198,10 +196,10 @@ describe('DsrPeers', () => {
     expect(a().search).toBe('flood')
     await clock.advanceAsync(900)
     await update()
-    expect(a().search).toBe('isolated')
+    expect(a().search).toBe('settling')
   })
 
-  it('resets nothing without running peers for as long as a kernel responds', async () => {
+  it('floods without running peers for as long as a kernel responds', async () => {
     kernels.delete('c')
     for (const node of ['b', 'c']) await stop(node, 'dead')
     cluster.standings.set('a', 'isolated')
@@ -213,6 +211,6 @@ describe('DsrPeers', () => {
     kernels.delete('b')
     await clock.advanceAsync(900)
     await update()
-    expect(a().search).toBe('isolated')
+    expect(a().search).toBe('settling')
   })
 })

@@ -8,14 +8,11 @@ import type { BucketClaims } from './buckets/detours.ts'
 /**
  * How a node finds the node that has an unknown connection.
  *
- * - `claims`: it follows the claims, and resets the connection if no claimant has it.
- * - `flood`: some claims are unknown, so it copies the packet to all nodes and resets nothing.
+ * - `claims`: it follows the claims, and drops the packet if no claimant has its connection.
+ * - `flood`: some claims are unknown, so it copies the packet to all nodes.
  * - `settling`: as `claims`, but other nodes may still be flooding, so a copy of a QUIC packet must not start a new flow.
- * - `switching`: a failover has switched its tables ahead of their detours, so it floods TCP packets.
- * - `isolated`: it reaches neither a speaker nor a kernel, and cannot tell whether its peers have failed or it is cut off itself.
- *   It floods, and resets a connection only if the client keeps sending.
  */
-export type Search = 'claims' | 'flood' | 'settling' | 'switching' | 'isolated'
+export type Search = 'claims' | 'flood' | 'settling'
 
 export interface DsrPeersOptions {
   readonly node: string
@@ -50,17 +47,12 @@ const slowProbeMs = 1000
 const slowAfterMs = 10_000
 /** A peer is unreachable after this many consecutive probes without a response. */
 const maxMisses = 4
-/** A host removes its rules when its speaker stops. For this long, its TCP connections stall instead of being reset. */
+/** A host removes its rules when its speaker stops. For this long, its TCP packets are not left to local forwarding. */
 const restartMs = 15_000
 /** An unreachable peer is forgotten after this long. */
 const forgetMs = 60_000
 /** How long a node that has started or rejoined waits for the claims of its peers. */
 const syncMs = 5000
-/**
- * How long a node that has refuted a suspicion waits for absent peers whose kernels do not respond. If a partition has ended, ARP and
- * the probes succeed within a second. Otherwise the peers have failed, and their clients are waiting for resets.
- */
-const reprobeMs = 1500
 /** How much later than this node another node may stop flooding. */
 const settleMs = 2000
 
@@ -79,8 +71,6 @@ export class DsrPeers implements Disposable {
   /** Missing claims count as unknown rather than empty. */
   #isSyncing = true
   #cancelSync: (() => void) | undefined
-  /** Until this time, a sync also waits for absent peers whose kernels do not respond. */
-  #awaitsSilentUntil = 0
   #search: Search = 'flood'
   #cancelSettling: (() => void) | undefined
   #hasSynced = false
@@ -92,16 +82,16 @@ export class DsrPeers implements Disposable {
     const { node, clock, membership, changed } = options
     if (!membership) return
     this.#exchange = new BucketClaimExchange({ node, clock, membership, changed })
-    const resync = (silentMs: number): void => {
+    const resync = (): void => {
       if (!this.#isStarted || this.#closed) return
       this.#exchange?.resync()
-      this.#beginSync(silentMs)
+      this.#beginSync()
       changed()
     }
-    membership.events.on('refuted', () => resync(reprobeMs))
+    membership.events.on('refuted', resync)
     let wasIsolated = false
     membership.events.on('standing:changed', standing => {
-      if (wasIsolated || standing === 'isolated') resync(syncMs)
+      if (wasIsolated || standing === 'isolated') resync()
       wasIsolated = standing === 'isolated'
     })
   }
@@ -131,7 +121,7 @@ export class DsrPeers implements Disposable {
         })
     if (!this.#isStarted) {
       this.#isStarted = true
-      this.#beginSync(syncMs)
+      this.#beginSync()
       // Any node without a speaker may have connections from before this process started.
       for (const name of nodes)
         if (this.#exchange && !speakers.has(name))
@@ -199,10 +189,7 @@ export class DsrPeers implements Disposable {
     return JSON.stringify([running, absent])
   }
 
-  /**
-   * The peers whose speakers have just failed, and whose kernels have neither responded nor timed out. Their hosts are probably down,
-   * and detours for all their buckets would delay the failover. They get a copy of each TCP packet that would otherwise be reset.
-   */
+  /** The peers whose speakers have just failed, and whose kernels have neither responded nor timed out. */
   get unconfirmed(): readonly string[] {
     return [...this.#absent].flatMap(([name, peer]) => (this.#isUnconfirmed(peer) ? [name] : []))
   }
@@ -263,14 +250,11 @@ export class DsrPeers implements Disposable {
       isIsolated ||
       this.#isSyncing ||
       [...this.#running.keys(), ...responding].some(name => !this.#exchange?.peers.has(name))
-    if (isUnknown) {
+    const mayReachKernel = this.#running.size + responding.length > 0
+    if (isUnknown && mayReachKernel) {
       this.#cancelSettling?.()
-      // A kernel without a speaker still serves its connections, and their clients keep sending.
-      const mayReachKernel =
-        this.#running.size > 0 ||
-        [...this.#absent.values()].some(peer => this.#isUp(peer) || this.#isUnconfirmed(peer))
-      this.#search = isIsolated && !mayReachKernel ? 'isolated' : 'flood'
-    } else if (this.#search === 'flood' || this.#search === 'isolated') {
+      this.#search = 'flood'
+    } else if (this.#search === 'flood') {
       this.#search = 'settling'
       this.#cancelSettling = clock.after(settleMs, () => {
         this.#search = 'claims'
@@ -281,41 +265,25 @@ export class DsrPeers implements Disposable {
 
   #awaitsClaims(): boolean {
     const peers = this.#exchange?.peers
-    const awaitsSilent = this.#options.clock.now() < this.#awaitsSilentUntil
     return (
       [...this.#running].some(([name, hasClaims]) => hasClaims && peers?.get(name)?.isCurrent !== true) ||
       // After a partition, the peers return one by one.
-      [...this.#absent].some(
-        ([name, peer]) => !peer.hasLeft && peers?.has(name) && (awaitsSilent || this.#responds(peer)),
-      )
+      [...this.#absent].some(([name, peer]) => !peer.hasLeft && peers?.has(name) && this.#responds(peer))
     )
   }
 
-  #beginSync(silentMs: number): void {
+  #beginSync(): void {
     const { clock, changed } = this.#options
     this.#isSyncing = true
-    this.#awaitsSilentUntil = Math.max(this.#awaitsSilentUntil, clock.now() + silentMs)
     this.#cancelSync?.()
-    const timers = [
-      // One more millisecond, because a timer can expire early by rounding.
-      clock.after(this.#awaitsSilentUntil - clock.now() + 1, changed),
-      clock.after(syncMs, () => {
-        this.#isSyncing = false
-        changed()
-      }),
-    ]
-    this.#cancelSync = () => {
-      for (const cancel of timers) cancel()
-    }
+    this.#cancelSync = clock.after(syncMs, () => {
+      this.#isSyncing = false
+      changed()
+    })
   }
 
   #responds({ misses, isOlder }: AbsentPeer): boolean {
     return isOlder || misses < maxMisses
-  }
-
-  /** Unlike `#responds`, false until the first response. */
-  #isUp({ respondedAt, misses }: AbsentPeer): boolean {
-    return respondedAt !== undefined && misses < maxMisses
   }
 
   #isUnconfirmed({ hadDsr, hasLeft, isOlder, respondedAt, misses }: AbsentPeer): boolean {
@@ -323,7 +291,7 @@ export class DsrPeers implements Disposable {
   }
 
   #stateOf(peer: AbsentPeer): string {
-    return `${this.#responds(peer)} ${this.#isUp(peer)} ${this.#isUnconfirmed(peer)} ${this.#isRestarting(peer)}`
+    return `${this.#responds(peer)} ${this.#isUnconfirmed(peer)} ${this.#isRestarting(peer)}`
   }
 
   #isRestarting({ hasLeft, since }: AbsentPeer): boolean {
@@ -345,7 +313,7 @@ export class DsrPeers implements Disposable {
       const intervalMs = clock.now() - peer.since < slowAfterMs ? probeMs : slowProbeMs
       const interval = sleep(clock, intervalMs)
       const responded = await probe(name, intervalMs)
-      // The return of an unreachable peer counts at once, because a sync waits only `reprobeMs` for it.
+      // The return of an unreachable peer counts at once, because its packets are dropped until then.
       if (!responded || this.#responds(peer)) await interval
       if (this.#closed || this.#absent.get(name) !== peer) return
       peer.misses = responded ? 0 : peer.misses + 1

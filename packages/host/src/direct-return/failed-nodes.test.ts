@@ -1,7 +1,7 @@
 import { describe, expect, it } from 'vitest'
 import { BucketTables } from './buckets/bucket-table.ts'
 import type { DsrPort } from './dsr-services.ts'
-import { withoutCopiedClaims, withoutFailedNodes } from './failed-nodes.ts'
+import { withoutFailedNodes } from './failed-nodes.ts'
 import type { DetourRules } from './rules/detour-rules.ts'
 import type { VipRouting } from './rules/vip-rules.ts'
 
@@ -25,19 +25,15 @@ describe('withoutFailedNodes', () => {
   it('switches the table of a TCP port and the relay, and keeps the detours and the UDP port', () => {
     const now = routing('bc', 2048)
     const switched = withoutFailedNodes(before, now, ['a'])
-    const { relay, ports: [tcp, udp] = [] } = switched?.routing ?? {}
-    expect(switched?.hasValidDetours).toBe(true)
+    const { relay, ports: [tcp, udp] = [] } = switched ?? {}
     expect([relay, tcp?.table, tcp?.detours.firstSlot]).toEqual(['b', now.ports[0]?.table, 1024])
     expect(udp).toBe(before.ports[1])
   })
 
-  it('also switches if a Pod is added at the same time, which makes the detours invalid', () => {
+  it('also switches if a Pod is added at the same time', () => {
     const now = routing('bcc', 2048)
     const switched = withoutFailedNodes(before, now, ['a'])
-    expect([switched?.routing.ports[0]?.table, switched?.hasValidDetours]).toEqual([
-      now.ports[0]?.table,
-      false,
-    ])
+    expect(switched?.ports[0]?.table).toBe(now.ports[0]?.table)
   })
 
   it.each([
@@ -45,15 +41,5 @@ describe('withoutFailedNodes', () => {
     ['the table is unchanged', 'abc', ['a']],
   ])('switches nothing if %s', (_, nodes, failed) => {
     expect(withoutFailedNodes(before, routing(nodes, 2048), failed)).toBeUndefined()
-  })
-})
-
-it("keeps a failed node's claim only in the buckets that have a detour through another node", () => {
-  const table = { key: '', owned: new Map([['a', 0b111n]]) }
-  const claims = new Map(Object.entries({ a: 0b111n, failed: 0b011n, z: 0b110n }))
-  expect(Object.fromEntries(withoutCopiedClaims(table, claims, ['failed']))).toEqual({
-    a: 0b111n,
-    failed: 0b010n,
-    z: 0b110n,
   })
 })

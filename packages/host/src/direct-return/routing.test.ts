@@ -127,13 +127,13 @@ it('switches the bucket table once after a node failure, and keeps the detours u
   expect(before?.detours[0]?.elements['first-hop'].size).toBe(1)
 
   assignPods(routing, { ...healthy, state: 'down', unconfirmed: ['b'], takes: () => 'no' }, ['a', 'b'])
-  const { vips = new Map(), hasValidDetours } = routing.switchTables(loaded, proven) ?? {}
+  const vips = routing.switchTables(loaded, proven) ?? new Map()
   const switched = vips.get(address)
-  expect(hasValidDetours).toBe(true)
   expect(switched?.tables[0]?.elements()).toEqual([])
   expect(switched?.detours).toEqual(before?.detours)
   expect(routing.switchTables(vips, proven)).toBeUndefined()
-  expect(routing.rules(proven).get(address)?.detours[0]?.elements['first-hop'].size).toBe(0)
+  // Only its speaker may have failed, so the next step leads its buckets back to the node.
+  expect(routing.rules(proven).get(address)?.detours[0]?.elements['first-hop'].size).toBe(1)
 })
 
 describe('in a rollout', () => {

@@ -1,12 +1,12 @@
 import type { Clock } from '@carillon/runtime'
-import { sameList, sameMap } from '@carillon/runtime/unstable'
+import { sameList } from '@carillon/runtime/unstable'
 import { type TargetEndpoint, withoutFailed } from '../accept/targets.ts'
 import type { Buckets } from './buckets/bucket.ts'
 import { type BucketTable, BucketTables } from './buckets/bucket-table.ts'
 import { OwnBucketClaims } from './buckets/own-bucket-claims.ts'
 import type { DsrPeers } from './dsr-peers.ts'
 import { type DsrPort, type DsrService, podIdOf } from './dsr-services.ts'
-import { withoutCopiedClaims, withoutFailedNodes } from './failed-nodes.ts'
+import { withoutFailedNodes } from './failed-nodes.ts'
 import { type DetourRules, detourElements } from './rules/detour-rules.ts'
 import { DetourSlots } from './rules/detour-slots.ts'
 import { type PortRouting, type VipRouting, type VipRules, vipRules } from './rules/vip-rules.ts'
@@ -49,13 +49,6 @@ interface CachedRules {
   readonly inputs: readonly unknown[]
   readonly routing: VipRouting
   readonly rules: VipRules
-}
-
-/** The result of `Routing.switchTables`. */
-export interface SwitchedTables {
-  readonly vips: ReadonlyMap<string, VipRules>
-  /** Otherwise, this node must flood until it has written the detours. */
-  readonly hasValidDetours: boolean
 }
 
 interface Vip {
@@ -163,15 +156,16 @@ export class Routing {
    *
    * @param loaded the rules in the kernel, which lag behind `rules` after an interrupted update
    */
-  switchTables(loaded: ReadonlyMap<string, VipRules>, provenFor: ProvenFor): SwitchedTables | undefined {
+  switchTables(
+    loaded: ReadonlyMap<string, VipRules>,
+    provenFor: ProvenFor,
+  ): ReadonlyMap<string, VipRules> | undefined {
     if (!this.#input) return undefined
     const { mesh, peers } = this.#input
     const { unconfirmed } = peers
     if (unconfirmed.length === 0) return undefined
     const vips = new Map(loaded)
     let hasSwitched = false
-    // An interrupted update has not written the detours for its claims.
-    let hasValidDetours = sameMap(loaded, this.#currentRules())
     for (const [address, { ports }] of this.#vips) {
       const rules = loaded.get(address)
       const before = rules && this.#sources.get(rules)
@@ -180,11 +174,10 @@ export class Routing {
       const now = { address, relay, proven, ports: ports.map(one => this.#withPods(one)) }
       const switched = withoutFailedNodes(before.routing, now, unconfirmed)
       if (!switched) continue
-      vips.set(address, this.#render(switched.routing, mesh))
+      vips.set(address, this.#render(switched, mesh))
       hasSwitched = true
-      hasValidDetours &&= switched.hasValidDetours
     }
-    return hasSwitched ? { vips, hasValidDetours } : undefined
+    return hasSwitched ? vips : undefined
   }
 
   #render(routing: VipRouting, mesh: Mesh): VipRules {
@@ -225,10 +218,6 @@ export class Routing {
       this.#rules.set(address, { mesh, inputs, routing, rules: this.#render(routing, mesh) })
     }
     this.#detours.retain([...this.#rules.values()].flatMap(({ rules }) => rules.detours))
-    return this.#currentRules()
-  }
-
-  #currentRules(): ReadonlyMap<string, VipRules> {
     return new Map([...this.#rules].map(([address, { rules }]) => [address, rules]))
   }
 
@@ -252,11 +241,9 @@ export class Routing {
     before: VipRouting | undefined,
   ): DetourRules {
     const { mesh, peers } = this.#input as RoutingInput
-    const all = new Map<string, Buckets>([[mesh.node, this.claims.of(port.key)]])
+    const claims = new Map<string, Buckets>([[mesh.node, this.claims.of(port.key)]])
     for (const [node, buckets] of peers.claimsOf(port.key) ?? [])
-      if (mesh.peers.has(node) && peers.counts(node, port.protocol)) all.set(node, buckets)
-    // Without a table, and with UDP, a packet of an unknown connection is not reset, but starts a new one.
-    const claims = table && port.protocol === 'tcp' ? withoutCopiedClaims(table, all, peers.unconfirmed) : all
+      if (mesh.peers.has(node) && peers.counts(node, port.protocol)) claims.set(node, buckets)
     // A standby may have accepted a connection in any bucket.
     const kept = this.#isStandby(port, table) ? 'all' : this.claims.keptOf(port.key)
     const withdrawn = this.claims.withdrawnOf(port.key)

@@ -45,6 +45,7 @@ export const vipOf = (variant: Variant): string => vips[variants.indexOf(variant
 function serviceOf(name: string, address: string, variant: Variant): object {
   const service = parse(guide('Expose the Ingress controller'))
   const annotations = {
+    ...service.metadata.annotations,
     'metallb.io/loadBalancerIPs': address,
     ...(!variant.endsWith('DSR') && { 'carillon.io/direct-return': 'false' }),
   }

@@ -9,13 +9,13 @@ import { forwardProbeChains } from '../paths/forward-probe.ts'
 import { probeMagic } from '../return-path/probe-frame.ts'
 import { type Mesh, quotedDevices, type TunnelKind, tunnelKinds, tunnels } from '../tunnels.ts'
 import { expiryChain, isExpired, renewedSet } from './expiry.ts'
+import { isOverdue, lateResetChains, lateResetSets } from './late-reset.ts'
 import {
   type Action,
   actionOf,
   type Chain,
   type Elements,
   type FamilySyntax,
-  flowOf,
   isNotSyn,
   isSyn,
   syntaxes,
@@ -30,8 +30,6 @@ export interface NodeRulesOptions {
   /** The largest packet that fits into a tunnel without fragmentation. */
   readonly mtu: number
   readonly search: Search
-  /** See `DsrPeers.unconfirmed`. */
-  readonly unconfirmed: readonly string[]
   /** Whether the kernel can redirect outgoing packets, as replies through the tunnel need. */
   readonly hasEgressHook: boolean
   /** Whether this process renews the rules, so that they may expire without it. */
@@ -42,9 +40,10 @@ export interface NodeRulesOptions {
  * - `opened`: TCP connections opened to Pods on this node.
  * - `heard`: ACKs from clients on established connections.
  * - `detours`: packets passed on to another node because their connection is unknown here.
- * - `resets`: connections reset because no node has them.
+ * - `drops`: TCP packets dropped because no node on their detour has their connection.
+ * - `resets`: connections reset because that has lasted.
  */
-export const counterNames = ['opened', 'heard', 'detours', 'resets'] as const
+export const counterNames = ['opened', 'heard', 'detours', 'drops', 'resets'] as const
 
 export type CounterName = (typeof counterNames)[number]
 
@@ -61,7 +60,6 @@ const decide = (action: Action): string => `meta priority set ${actionOf(action)
 const isAction = (action: Action): string => `meta priority ${actionOf(action)}`
 /** QUIC packets that cannot start a connection (RFC 9000 section 17.2, RFC 9369 section 3.2). */
 const isLaterQuic = 'udp dport 443 @th,64,8 & 0xa0 != 0x80'
-const floods = (search: Search): boolean => search !== 'claims' && search !== 'settling'
 const isProbe = ({ icmp }: FamilySyntax): string => `${icmp} type echo-reply @th,64,32 ${probeMagic}`
 
 /** The declarations of all sets and maps, other than the bucket tables. Names avoid words that some version of nft reserves. */
@@ -76,7 +74,8 @@ export const declarations: readonly (readonly [TableFamily, kind: string, name: 
   ['netdev', 'map', 'as-last', 'type classid : classid;'],
   ['netdev', 'map', 'as-detour', 'type classid : classid;'],
   ['netdev', 'set', 'senders', 'type classid . ether_addr;'],
-  ...families.flatMap(({ ip, icmp, type }) => {
+  ...families.flatMap(syntax => {
+    const { ip, icmp, type } = syntax
     const flows = `type ${type} . inet_service . ${type}; flags dynamic, timeout; size 65535;`
     return [
       ['netdev', 'map', `vips-${ip}`, `type ${type} : verdict;`],
@@ -91,8 +90,7 @@ export const declarations: readonly (readonly [TableFamily, kind: string, name: 
       [ip, 'map', 'announcers', `type ${type} : classid;`],
       [ip, 'set', 'proven', `type ${type} . ifname;`],
       [ip, 'set', 'deferred', `${flows} timeout 10s;`],
-      [ip, 'set', 'flooded', `${flows} timeout 30s;`],
-      [ip, 'set', 'flooded-lately', `${flows} timeout 1s;`],
+      ...lateResetSets(syntax).map(([name, spec]) => [ip, 'set', name, spec] as const),
     ] as const
   }),
 ]
@@ -102,11 +100,7 @@ function routingChains({ search, expires }: NodeRulesOptions): readonly Chain[] 
   const ifExpired = (match: string, then = ''): readonly string[] =>
     expires ? [`${match} ${isExpired} ${decide('expired')} ${then}`] : []
   const whileUnsure = (action: Action): readonly string[] =>
-    !floods(search)
-      ? []
-      : [isNotSyn, ...(search === 'flood' ? [isLaterQuic] : [])].map(
-          match => `${match} ${decide(action)} goto receive`,
-        )
+    search === 'flood' ? [isNotSyn, isLaterQuic].map(match => `${match} ${decide(action)} goto receive`) : []
   const chains: Readonly<Record<string, readonly string[]>> = {
     [routeChain]: [
       ...tunnelKinds.map(kind => `iifname ${device(kind)} goto from-${kind}`),
@@ -183,14 +177,13 @@ function deviceChains({ links, hasEgressHook }: NodeRulesOptions): readonly Chai
 
 /** The chains that run after conntrack. They carry out the decision of `routingChains` if the connection is unknown. */
 function ipChains(syntax: FamilySyntax, options: NodeRulesOptions): readonly Chain[] {
-  const { mesh, links, mtu, search, unconfirmed } = options
+  const { mesh, links, mtu, search } = options
   const { family, ip, error, headers } = syntax
   const isElsewhere = `iifname != ${listed([...quoted(links), ...quotedDevices])} accept`
   const count = (name: CounterName, verdict = ''): string => `counter ${verdict} comment "${name}"`
   const pass = (kind: TunnelKind): string => `dup to meta priority map @to-${kind} device ${device(kind)}`
   const clamp = `tcp option maxseg size > ${mtu - headers} tcp option maxseg size set ${mtu - headers}`
   const label = `ct label set ${connectionLabel}`
-  const flow = flowOf(ip)
   const isTunnel = `${ip} saddr @nodes ${ip} daddr @nodes udp dport ${tunnelPort}`
   const chain = (name: string, hook: string | undefined, ...rules: readonly string[]): Chain => ({
     table: ip,
@@ -198,14 +191,10 @@ function ipChains(syntax: FamilySyntax, options: NodeRulesOptions): readonly Cha
     rules,
     ...(hook !== undefined && { hook }),
   })
-  const resetIfRepeated = [
-    `${flow} @flooded ${flow} != @flooded-lately ct state new goto send-reset`,
-    `${flow} != @flooded add @flooded-lately { ${flow} } add @flooded { ${flow} }`,
-  ]
-  const copiesTo = (names: Iterable<string>): readonly string[] =>
-    [...names]
-      .flatMap(name => mesh.peers.get(name) ?? [])
-      .map(peer => `dup to ${nextHopTo(peer, family, tunnels.last.range)} device ${device('last')}`)
+  const copies = Array.from(
+    mesh.peers.values(),
+    peer => `dup to ${nextHopTo(peer, family, tunnels.last.range)} device ${device('last')}`,
+  )
   return [
     // Before reassembly. `dup` sends a reply on without the checks of the forward path, which has never seen its connection.
     chain(
@@ -232,26 +221,14 @@ function ipChains(syntax: FamilySyntax, options: NodeRulesOptions): readonly Cha
       `${isAction('drop')} drop`,
       `meta priority != ${actionOf('end')} accept`,
       `${isSyn} ${count('opened', 'accept')}`,
-      `${isNotSyn} jump unconfirmed`,
-      `${error} jump unconfirmed`,
-      `${isAction('drop')} ${count('detours', 'drop')}`,
-      `${isNotSyn} ct state new ${count('resets', 'goto send-reset')}`,
       // An `invalid` packet may be a late segment of a live connection, which must not be reset.
-      `${isNotSyn} drop`,
+      `${isNotSyn} ct state new jump remember`,
+      `${isNotSyn} ct state new ${isOverdue(syntax)} ${count('resets', 'goto send-reset')}`,
+      `${isNotSyn} ${count('drops', 'drop')}`,
       `${error} drop`,
     ),
-    chain(
-      'flood',
-      undefined,
-      ...(search === 'isolated' ? resetIfRepeated : []),
-      ...(floods(search) ? copiesTo(mesh.peers.keys()) : []),
-      'drop',
-    ),
-    {
-      ...chain('unconfirmed', undefined, ...copiesTo(unconfirmed).map(copy => `${copy} ${decide('drop')}`)),
-      overlaps: true,
-    },
-    chain('send-reset', undefined, `${label} meta l4proto tcp reject with tcp reset`),
+    chain('flood', undefined, ...(search === 'flood' ? copies : []), 'drop'),
+    ...lateResetChains(syntax),
     chain(
       'pods',
       'nat hook prerouting priority -110',
@@ -326,7 +303,7 @@ export function peerElements(mesh: Mesh): readonly Elements[] {
  *
  * The chain of a VIP (`vipRules`) hashes the client to a bucket, and looks up the bucket's node. A packet from a client for another
  * node is tunnelled at once, so the ingress node keeps no state. Any other packet meets conntrack: a known connection is delivered,
- * a new one is translated to a local Pod, and the rest follow the detour of their bucket (`detoursOf`), whose last node resets them.
+ * a new one is translated to a local Pod, and the rest follow the detour of their bucket (`detoursOf`), whose last node drops them.
  *
  * Replies leave directly on the interfaces that are proven for their VIP, and otherwise through the node that announces the VIP.
  */

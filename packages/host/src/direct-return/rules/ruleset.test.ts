@@ -4,7 +4,7 @@ import type { RulesPart } from './syntax.ts'
 import type { VipRules } from './vip-rules.ts'
 
 const node = (rule: string): RulesPart => ({
-  chains: [{ table: 'ip', name: 'guard', rules: [rule], overlaps: true }],
+  chains: [{ table: 'ip', name: 'guard', rules: [rule] }],
   elements: [],
 })
 const vips = (rule: string): ReadonlyMap<string, VipRules> =>
@@ -12,7 +12,7 @@ const vips = (rule: string): ReadonlyMap<string, VipRules> =>
     ['vip', { chains: [{ table: 'ip', name: 'vip', rules: [rule] }], elements: [], tables: [], detours: [] }],
   ])
 
-it('an overlapping chain has its old and its new rules while the VIPs change', async () => {
+it('changes the chains of the node after those of the VIPs', async () => {
   let loaded = ''
   const ruleset = new Ruleset(
     async input => {
@@ -25,9 +25,6 @@ it('an overlapping chain has its old and its new rules while the VIPs change', a
   loaded = ''
   await ruleset.update(node('new'), vips('after'))
   expect(loaded.replaceAll(' ip carillon-direct', '').match(/^(flush chain|add rule) .*/gm)).toEqual([
-    'flush chain guard',
-    'add rule guard new',
-    'add rule guard old',
     'flush chain vip',
     'add rule vip after',
     'flush chain guard',

@@ -23,7 +23,7 @@ type KernelChains = Map<string, boolean>
 export interface UpdateOptions {
   /** Checked between transactions. True ends the update, and leaves the remaining VIPs with their old rules. */
   readonly isInterrupted?: () => boolean
-  /** The node's rules change before those of the VIPs, and nothing is cleaned up. */
+  /** Nothing is cleaned up. */
   readonly isFailover?: boolean
 }
 
@@ -46,20 +46,6 @@ function changesOf(
     if (before.get(address) !== rules)
       changes.push({ address, old: before.get(address) ?? noPart, now: rules })
   return changes
-}
-
-/** The node's rules while those of the VIPs change; see `Chain.overlaps`. */
-function interimOf(before: RulesPart, now: RulesPart, isFailover: boolean): RulesPart {
-  const rulesIn = ({ chains }: RulesPart, { table, name }: Chain): readonly string[] =>
-    chains.find(chain => chain.table === table && chain.name === name)?.rules ?? []
-  return {
-    elements: now.elements,
-    chains: (isFailover ? now : before).chains.map(chain =>
-      chain.overlaps
-        ? { ...chain, rules: [...new Set([...rulesIn(now, chain), ...rulesIn(before, chain)])] }
-        : chain,
-    ),
-  }
 }
 
 /** Parses the output of `list chains`. */
@@ -196,7 +182,7 @@ export class Ruleset {
       if (!this.#users.has(idOf('netdev', name)))
         this.#writeChain(transaction, { table: 'netdev', name, rules }, false)
     changeElements(transaction, before?.node ?? noPart, node)
-    const interim = before ? interimOf(before.node, node, isFailover) : node
+    const interim = { ...node, chains: (before?.node ?? node).chains }
     this.#changeChains(transaction, before?.node ?? noPart, interim)
     const written = new Map(before?.vips)
     for (const { address, old, now } of changes) {

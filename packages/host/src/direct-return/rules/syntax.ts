@@ -71,7 +71,7 @@ const actions = {
   detour: 0xca03,
   /** Like `detour`, unless the packet has come from that peer. */
   detourUnlessSender: 0xca04,
-  /** Accept a new connection here, and reset any other. */
+  /** Accept a new connection here, and drop the packets of any other; see `lateResetChains`. */
   end: 0xca05,
   /** Leave it to kube-proxy. */
   ignore: 0xca06,
@@ -95,8 +95,6 @@ export interface Chain {
   /** The type and hook of a base chain. */
   readonly hook?: string
   readonly rules: readonly string[]
-  /** New rules take effect before the rules of any VIP change, and old rules stay until all have changed. Their order must not matter. */
-  readonly overlaps?: true
 }
 
 /** Elements of a set or map. */
