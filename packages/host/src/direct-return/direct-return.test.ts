@@ -100,6 +100,17 @@ describe('DirectReturn', () => {
     ])
   })
 
+  it('keeps the rules of an earlier process from resetting before it joins', async () => {
+    left = `${currentTable}table ip carillon-direct {\n\tchain send-reset {\n\t}\n}\n`
+    const { direct, plan } = start(served('web', pods, asks))
+    await direct.prepare(plan)
+    expect(loads).toEqual([
+      expect.stringMatching(/^flush chain .* send-reset\nadd rule .* send-reset drop\n$/),
+    ])
+    await direct.update(plan)
+    expect(loads.at(-1)).toMatch(/send-reset .* reject with tcp reset/)
+  })
+
   it('serves all Services except those that opt out in the mode all', async () => {
     const refuses = { 'carillon.io/direct-return': 'false' }
     const { direct, plan } = start([...served('web', pods), ...served('wiki', pods, refuses)], 'all')

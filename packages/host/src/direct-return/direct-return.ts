@@ -224,7 +224,7 @@ export class DirectReturn implements Disposable {
     if (!plan) return
     const isPreparing = this.#isPreparing
     const found = await this.#plane.ruleset.found()
-    if (isPreparing && found === 'current') return
+    if (isPreparing && found === 'current') return await this.#plane.ruleset.suspendResets()
     if (found === 'older') this.#peers.isUpgrade = true
     const { node, speakers, isFailed, links } = this.#options
     const mesh = this.#currentMesh()

@@ -93,6 +93,18 @@ export class Ruleset {
     return this.#chains.has(idOf('netdev', routeChain)) ? 'current' : 'older'
   }
 
+  /**
+   * Makes the rules of an earlier process drop instead of reset, until the first update replaces them. They are outdated, and
+   * up to version 0.4.0 they reset at once. Call it after `found`.
+   */
+  async suspendResets(): Promise<void> {
+    const ids = Object.values(syntaxes)
+      .map(({ ip }) => idOf(ip, 'send-reset'))
+      .filter(id => this.#chains?.has(id))
+    if (this.#loaded || ids.length === 0) return
+    await this.#load(ids.map(id => `flush chain ${id}\nadd rule ${id} drop\n`).join(''))
+  }
+
   hasEgressHook(): Promise<boolean> {
     this.#hasEgressHook ??= this.#load(egressHookCheck).then(
       () => true,
