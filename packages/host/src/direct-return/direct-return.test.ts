@@ -86,6 +86,8 @@ describe('DirectReturn', () => {
     const { direct, plan } = start([...served('web', { '10.244.1.5': 'b' }, asks), ...served('wiki', pods)])
     await direct.update(plan)
     expect(loads.join('')).not.toMatch(/goto buckets-| vip-.* dnat |192\.168\.1\.241/)
+    // Only new connections go to kube-proxy.
+    expect(loads.join('')).toMatch(new RegExp(` vip-.* != syn .* set ${actionOf('end')} goto route`))
     expect(direct.status()).toMatchObject([{ service: 'default/web', because: expect.any(String) }])
   })
 

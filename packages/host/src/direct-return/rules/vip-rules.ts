@@ -74,6 +74,7 @@ function tableMapOf({ key, owned }: BucketTable, { peers }: Mesh): TableMap {
 function hashRules(
   { port, detours, isStandby }: PortRouting,
   table: TableMap | undefined,
+  { peers }: Mesh,
 ): readonly string[] {
   const { ip, error, inner } = syntaxOf(port.address)
   const then = table ? `goto ${table.name}` : `meta priority set ${actionOf('ignore')} goto ${routeChain}`
@@ -81,7 +82,12 @@ function hashRules(
     `meta mark set jhash ${client} mod ${bucketCount} seed ${port.seed} offset ${detours.firstSlot} ${next}`
   const acceptHere = `meta priority set ${actionOf('end')} goto ${routeChain}`
   const fromClient = `tcp dport ${port.port} ${isSyn} iifname != ${listed(quotedDevices)}`
+  // A peer that this node cannot reach may have the connection, and kube-proxy would get it reset at once.
+  const dropsUnknown =
+    !table && port.protocol === 'tcp' && port.endpoints.some(({ node = '' }) => peers.has(node))
+  const midStream = `tcp dport ${port.port} ${isNotSyn} ${hash(`${ip} saddr . th sport`, acceptHere)}`
   return [
+    ...(dropsUnknown ? [midStream] : []),
     ...(isStandby ? [`${fromClient} ${hash(`${ip} saddr . th sport`, acceptHere)}`] : []),
     `${port.protocol} dport ${port.port} ${hash(`${ip} saddr . th sport`)}`,
     `${error} ${inner.protocol} ${protocolNumbers[port.protocol]} ${inner.sport} ${port.port} ${hash(`${inner.daddr} . ${inner.dport}`)}`,
@@ -117,7 +123,7 @@ export function vipRules({ address, ports, relay, proven }: VipRouting, mesh: Me
     tables: tables.filter(table => table !== undefined),
     detours: ports.map(({ detours }) => detours),
     chains: [
-      { table: 'netdev', name, rules: ports.flatMap((port, i) => hashRules(port, tables[i])) },
+      { table: 'netdev', name, rules: ports.flatMap((port, i) => hashRules(port, tables[i], mesh)) },
       { table: ip, name, rules: ports.flatMap(podRules) },
     ],
     elements: [
