@@ -283,6 +283,16 @@ describe('a VIP with a single owner', () => {
     expect(site.nextHops()).toEqual(['b'])
   })
 
+  it('moves to the survivor of a pair if the check fails on both hosts', async () => {
+    const site = await rack(entry, { names: ['a', 'b'] })
+    site.sick.add('b').add('a')
+    await site.run(10_000)
+    expect(site.nextHops()).toEqual(['a'])
+    site.crash('a')
+    await site.run(2000)
+    expect([site.nextHops(), site.accepting().includes('b')]).toEqual([['b'], true])
+  })
+
   it('is refused without the option, or without an election', async () => {
     const site = await rack(undefined, { without: ['a'] })
     const problemOn = (name: string, more: object) =>

@@ -301,7 +301,8 @@ export class AnnouncerSet implements AsyncDisposable {
   ): readonly Advertisement[] {
     if (this.#routers.length === 0) return noAdvertisements
     const { node } = this.#options
-    const planned = this.#lastResorts.filter(selected ?? plan.advertisementsFor(node, 'each'), isIsolated)
+    const eligible = plan.advertisementsFor(node, 'each')
+    const planned = this.#lastResorts.filter(selected ?? eligible, eligible, isIsolated)
     return this.#drain.routes(this.#gate?.filter(planned) ?? planned, isExcluded(plan.nodes.get(node)))
   }
 

@@ -8,7 +8,7 @@ const isLastResort = ({ options }: Advertisement): boolean =>
  * it sees no peer. A route that was a last resort before the isolation stays, because the check then failed on the peers too.
  */
 export class LastResortGate {
-  /** The routes of the last plan that this node made in contact with its peers. */
+  /** The routes for which this node was eligible when it was last in contact with its peers. */
   #connected: readonly Advertisement[] = []
   #last: { readonly planned: readonly Advertisement[]; readonly passed: readonly Advertisement[] } | undefined
 
@@ -18,10 +18,18 @@ export class LastResortGate {
     return planned.filter(route => isLastResort(route) && !known.has(route.address))
   }
 
-  /** An unchanged result keeps its identity. */
-  filter(planned: readonly Advertisement[], isIsolated: boolean): readonly Advertisement[] {
+  /**
+   * An unchanged result keeps its identity.
+   *
+   * @param eligible also has the routes for which this node is only a standby
+   */
+  filter(
+    planned: readonly Advertisement[],
+    eligible: readonly Advertisement[],
+    isIsolated: boolean,
+  ): readonly Advertisement[] {
     if (!isIsolated) {
-      this.#connected = planned
+      this.#connected = eligible
       this.#last = undefined
       return planned
     }
