@@ -1,10 +1,9 @@
 import { readFileSync } from 'node:fs'
-import { mkdir, rename, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import type { RankStore, StoredRanks } from '@carillon/core/unstable'
 import type { Logger } from '@carillon/runtime'
 import { isCount, isRecord } from '@carillon/runtime/unstable'
-import { stateFolder } from './state-folder.ts'
+import { stateFolder, writeStateFile } from './state-folder.ts'
 
 const isHost = (host: unknown): boolean =>
   isRecord(host) && typeof host.address === 'string' && typeof (host.via ?? '') === 'string'
@@ -18,17 +17,13 @@ function parseRanks(text: string): StoredRanks {
 
 /** Stores the ranks of a host in `NODE.ranks.json` of the state directory. A host without `rankRoutes` writes nothing. */
 export function openRankFile(node: string, log: Logger): RankStore {
-  const folder = stateFolder()
-  const path = join(folder, `${node}.ranks.json`)
+  const path = join(stateFolder(), `${node}.ranks.json`)
   let written = Promise.resolve()
   let hasWarned = false
 
   async function save(ranks: StoredRanks): Promise<void> {
     try {
-      await mkdir(folder, { recursive: true })
-      // The flush keeps a power failure from leaving an empty file.
-      await writeFile(`${path}.new`, `${JSON.stringify(ranks)}\n`, { flush: true })
-      await rename(`${path}.new`, path)
+      await writeStateFile(path, ranks, { flush: true })
     } catch (error) {
       if (!hasWarned)
         log.warn(

@@ -1,8 +1,7 @@
 import { readFileSync } from 'node:fs'
-import { mkdir, rename, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import type { Logger } from '@carillon/runtime'
-import { stateFolder } from './state-folder.ts'
+import { stateFolder, writeStateFile } from './state-folder.ts'
 
 /** For each leased VIP, the token of the term to which the connections of this host belong. A missing token only resets them. */
 export interface TermStore {
@@ -26,11 +25,8 @@ export function openTermFile(node: string, log: Logger): TermStore {
   const tokens = readTokens(path)
   let writes = Promise.resolve()
   // A busy disk must not delay the renewals of a lease.
-  async function write(): Promise<void> {
-    await mkdir(stateFolder(), { recursive: true })
-    await writeFile(`${path}.new`, `${JSON.stringify({ tokens: Object.fromEntries(tokens) })}\n`)
-    await rename(`${path}.new`, path)
-  }
+  const write = (): Promise<void> =>
+    writeStateFile(path, { tokens: Object.fromEntries(tokens) }, { flush: false })
   const warn = (err: unknown): void =>
     log.warn({ err, path }, 'cannot store the term; a restart may reset the connections of the leased VIP')
   return {

@@ -1,9 +1,8 @@
-import { mkdirSync, readFileSync } from 'node:fs'
-import { rename, writeFile } from 'node:fs/promises'
+import { readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import type { Logger } from '@carillon/runtime'
 import { isRecord } from '@carillon/runtime/unstable'
-import { stateFolder } from '../state-folder.ts'
+import { stateFolder, writeStateFile } from '../state-folder.ts'
 import type { Role, RoleStore } from './role-log.ts'
 
 const isRole = (value: unknown): value is Role =>
@@ -24,11 +23,6 @@ export function openRoleFile(node: string, log: Logger): RoleStore {
   const path = join(stateFolder(), `${node}.roles.json`)
   return {
     earlier: readRoles(path, log),
-    async write(roles) {
-      mkdirSync(stateFolder(), { recursive: true })
-      // The flush keeps a power failure from leaving an empty file.
-      await writeFile(`${path}.new`, `${JSON.stringify({ roles })}\n`, { flush: true })
-      await rename(`${path}.new`, path)
-    },
+    write: roles => writeStateFile(path, { roles }, { flush: true }),
   }
 }

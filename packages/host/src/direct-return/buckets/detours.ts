@@ -6,7 +6,7 @@ import type { BucketTable } from './bucket-table.ts'
 export type BucketClaims = ReadonlyMap<string, Buckets>
 
 /** For each node that has any, the buckets that it claims but does not own. */
-export const unownedBucketClaims = (
+const unownedBucketClaims = (
   table: BucketTable | undefined,
   claims: BucketClaims,
 ): readonly (readonly [node: string, buckets: Buckets])[] =>
