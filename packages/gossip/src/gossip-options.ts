@@ -9,9 +9,9 @@ import {
   type MetricsLike,
   type Network,
 } from '@carillon/runtime'
-import type { Resolve } from '@carillon/runtime/unstable'
 import { checkMisspelledOptions, toLogger, toMetrics } from '@carillon/runtime/unstable'
 import type { Delegate } from './delegate.ts'
+import type { Resolve } from './join/resolve.ts'
 import type { Keyring } from './keys/keyring.ts'
 import type { ProfileName, Settings } from './profile.ts'
 

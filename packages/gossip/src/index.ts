@@ -4,7 +4,6 @@
  * @packageDocumentation
  */
 
-export type { Resolve } from '@carillon/runtime/unstable'
 export { codes } from './codes.ts'
 export type { Delegate } from './delegate.ts'
 export { type OutsiderOptions, type Reach, type ReachOptions, reach, type StreamReach } from './deprecated.ts'
@@ -18,6 +17,7 @@ export {
   type HostMonitorEvents,
   type HostMonitorOptions,
 } from './hosts/host-monitor.ts'
+export type { Resolve } from './join/resolve.ts'
 export { KeyFile, type KeyFileOptions } from './keys/key-file.ts'
 export { deriveMetalLBKey, parseKeyFile, parseKeys } from './keys/key-text.ts'
 export { Keyring } from './keys/keyring.ts'

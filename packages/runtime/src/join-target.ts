@@ -1,11 +1,8 @@
 import { canonicalAddress } from './address.ts'
 import type { Endpoint } from './network.ts'
 
-/** Resolves a host name to its addresses; empty when there are none. Rejects if the lookup fails. */
-export type Resolve = (host: string) => Promise<readonly string[]>
-
 /** The system's resolver. */
-export const dnsLookup: Resolve = async host => {
+export const dnsLookup = async (host: string): Promise<readonly string[]> => {
   const { lookup } = await import('node:dns/promises')
   return (await lookup(host, { all: true })).map(resolved => resolved.address)
 }

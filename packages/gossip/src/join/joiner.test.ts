@@ -1,10 +1,10 @@
 import { formatAddress } from '@carillon/runtime'
 import { FakeClock, RecordingLogger, seededRandom, settle } from '@carillon/runtime/testing'
-import type { Resolve } from '@carillon/runtime/unstable'
 import { describe, expect, it } from 'vitest'
 import { profiles } from '../profile.ts'
 import { Swim } from '../swim/swim.ts'
 import { Joiner } from './joiner.ts'
+import type { Resolve } from './resolve.ts'
 
 const vsn = Uint8Array.of(1, 5, 2, 0, 0, 0)
 const none = new Uint8Array()

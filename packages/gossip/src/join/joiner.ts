@@ -1,17 +1,12 @@
 import { type Logger, parseAddress } from '@carillon/runtime'
-import {
-  dnsLookup,
-  isNegativeAnswer,
-  type JoinTarget,
-  parseJoinTarget,
-  type Resolve,
-} from '@carillon/runtime/unstable'
+import { dnsLookup, isNegativeAnswer, type JoinTarget, parseJoinTarget } from '@carillon/runtime/unstable'
 import { isLive } from '../swim/member-record.ts'
 import { addressText, endpointOf, type NodeAddress, sameBytes } from '../swim/node-address.ts'
 import { shuffle } from '../swim/shuffle.ts'
 import type { Swim } from '../swim/swim.ts'
 import { NO_BYTES } from '../wire/index.ts'
 import { JoinList } from './join-list.ts'
+import type { Resolve } from './resolve.ts'
 
 interface JoinerOptions {
   readonly swim: Swim
