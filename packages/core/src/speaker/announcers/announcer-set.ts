@@ -156,7 +156,7 @@ export class AnnouncerSet implements AsyncDisposable {
       delivery?.acceptsOnStandby === false
         ? new Layer2Acceptance(delivery, layer2, context.schedule)
         : undefined
-    const sessions = (): readonly SessionStatus[] => this.#routers.flatMap(runner => runner.sessions())
+    const sessions = (): readonly SessionStatus[] => this.ranked.sessions()
     this.#retention =
       delivery &&
       new RetentionTracker({ clock, sessions, changed: retention => delivery.setRetention?.(retention) })

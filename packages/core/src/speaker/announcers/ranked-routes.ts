@@ -171,6 +171,7 @@ export class RankedRoutes implements RoutesView {
     const { node } = this.#options
     const owner = plan.addresses.get(address)?.node
     if (owner === undefined) return false
+    // An inherited route rests on no evidence, so it ends once this node is refused the VIP.
     if (owner === node && this.#context.vips.refuses(address) && epoch === 0) return false
     // The drain of a stop decides when the routes end.
     if (owner === node || plan.nodes.get(node)?.inability?.stopping) return true

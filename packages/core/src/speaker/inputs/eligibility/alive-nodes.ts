@@ -8,7 +8,7 @@ import type { Peers } from '../peers.ts'
 import type { Rejoin } from '../rejoin/rejoin.ts'
 
 /** If more nodes fall silent together, this node is most likely cut off or overloaded, and must not probe for all their VIPs. */
-const maxSmallCluster = 5
+export const maxSmallCluster = 5
 
 interface AliveNodesContext {
   readonly node: string

@@ -78,7 +78,7 @@ export class AbsentHosts implements Disposable {
 
   readonly #mayHaveRoutes = ({ routesUntil }: Absence): boolean => this.#options.clock.now() < routesUntil
 
-  /** The hosts without a result so far. */
+  /** The hosts for which no probe has completed. */
   get unprobed(): readonly Host[] {
     return [...this.#absences.values()].flatMap(({ host, state }) => (state ? [] : host))
   }

@@ -3,6 +3,7 @@ import { epochAbove, type RouteRank, type Routing } from '@carillon/model/unstab
 import type { Member } from '@carillon/runtime'
 import { Debounce } from '@carillon/runtime/unstable'
 import type { SpeakerOptions } from '../../options.ts'
+import { maxSmallCluster } from '../eligibility/alive-nodes.ts'
 import type { Peers } from '../peers.ts'
 import { AbsentHosts, type AbsentHostsContext, type Host, staleRoutesMs } from './absent-hosts.ts'
 import type { StoredRanks } from './rank-store.ts'
@@ -12,9 +13,6 @@ interface EpochsContext extends Omit<AbsentHostsContext, 'failed'> {
   /** Called when a peer has failed. It may have acquired VIPs of this node unnoticed. */
   readonly peerFailed: () => void
 }
-
-/** An isolated node with more peers is most likely cut off or overloaded, and waits for gossip to declare them dead. */
-const maxSuspectedPeers = 4
 
 /** Version 0.4.0 does not publish whether it has routes. */
 function routingOf({ rank, drained }: Partial<NodeMetadata> = {}): Routing {
@@ -91,7 +89,8 @@ export class Epochs implements Disposable {
     }
 
     this.#followLacking()
-    this.#followMembers(isIsolated && others.length <= maxSuspectedPeers ? [] : others, isIsolated)
+    // In a larger cluster, an isolated node waits for gossip to declare its peers dead.
+    this.#followMembers(isIsolated && others.length < maxSmallCluster ? [] : others, isIsolated)
     // Beside a speaker that runs unseen, a jump would take its traffic.
     if (this.#hasUnknownRival && this.absent.areAllDown) {
       this.#hasUnknownRival = false

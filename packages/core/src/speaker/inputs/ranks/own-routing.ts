@@ -5,10 +5,9 @@ import { digestOf, headOf } from '@carillon/runtime/unstable'
 /** The metadata of a member has 512 bytes. */
 const maxRouters = 8
 
-export const shortHash = (text: string, more = ''): number => headOf(digestOf(text, more)) % 1_000_000
+export const shortHash = (text: string): number => headOf(digestOf(text, '')) % 1_000_000
 
-export const peersOf = ({ options }: Advertisement): readonly PeerRoute[] =>
-  options.peers as readonly PeerRoute[]
+const peersOf = ({ options }: Advertisement): readonly PeerRoute[] => options.peers as readonly PeerRoute[]
 
 export const isEstablished = ({ state }: SessionStatus): boolean => state === 'Established'
 
