@@ -7,7 +7,7 @@ import { isReady } from './forwarding-monitor.ts'
  *
  * - `announce`: no other node will serve the VIP.
  * - `keep`: another node is elected, so the stale node serves until that node reports the VIP.
- * - `release`: the Service is gone or has no Pod, or the stale node is no longer eligible.
+ * - `release`: the Service is gone or has no Pod, or the stale node is not eligible.
  */
 export type Advice = 'announce' | 'keep' | 'release'
 

@@ -22,7 +22,7 @@ export function bgpManifests(peerAddress: string): readonly Manifest[] {
   ]
 }
 
-/** A Service to which the controller has assigned its VIP, unless it is no longer a LoadBalancer. */
+/** A LoadBalancer Service with its assigned VIP. With `isRemoved`, it has another type and no VIP. */
 export function serviceManifest(service: Service, isRemoved: boolean): Manifest {
   return {
     apiVersion: 'v1',

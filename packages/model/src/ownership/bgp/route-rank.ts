@@ -2,7 +2,7 @@ import { isCount, isRecord } from '@carillon/runtime/unstable'
 
 /**
  * What a speaker with `rankRoutes` publishes. A higher epoch gives a better route. So the routes of the
- * survivors outrank those that a router still has from a failed node.
+ * survivors outrank the stale routes of a failed node.
  */
 export interface RouteRank {
   /** For anycast VIPs. A new epoch makes routers rehash, so it rises only for a dead host that has routes. */
@@ -41,7 +41,7 @@ const clockStartMs = Date.UTC(2025, 0, 1)
 const maxClockEpoch = 0.9 * firstMed
 
 /**
- * An epoch above `known`, and above those that this node cannot know, as after a restart or a pause. Epochs
+ * An epoch above `known`, and above every epoch that this node missed during a restart or a pause. Epochs
  * rise more slowly than seconds pass, so the wall clock is ahead of them all.
  */
 export function epochAbove(known: number, now: Date): number {
