@@ -153,6 +153,7 @@ export function acceptInThread(context: AnnouncerContext): OpenInThread | undefi
           settings.lifetimeSeconds ?? usualLifetimeSeconds,
           routedLifetimeSeconds(routeState.retention),
         ),
+      retentionMs: () => routeState.retention?.ms ?? 0,
       changed: isBlocked => void onBlocked(isBlocked),
     })
 

@@ -159,7 +159,7 @@ export class LoopbackBackend implements DeliveryBackend {
       failed: error => log.error({ err: error }, 'cannot update the addresses on lo'),
       blocked: isBlocked => {
         if (isBlocked)
-          log.warn({}, 'the network thread is blocked, so the VIPs will expire: withdrawing the BGP routes')
+          log.warn({}, 'the VIPs may expire: no BGP routes are announced until the network thread responds')
         this.isExpiring = isBlocked
         this.onChange([])
       },

@@ -6,6 +6,8 @@ interface RenewalWatchContext {
   readonly ping: () => Promise<unknown>
   /** The lifetime of a routed VIP in the kernel. */
   readonly lifetimeSeconds: () => number
+  /** How long a router keeps the routes of a silent speaker. */
+  readonly retentionMs: () => number
   /** Called when the VIPs are about to expire, and when the thread runs again. */
   readonly changed: (isBlocked: boolean) => void
 }
@@ -17,7 +19,8 @@ const marginTicks = 2
 
 /**
  * Notices a blocked network thread before the VIPs that it renews expire. BGP runs in the main thread, and would keep attracting
- * their traffic. It counts ticks instead of time, so a pause of the main thread or of the whole process does not count.
+ * their traffic. It counts ticks instead of time, so a pause of the main thread or of the whole process withdraws no
+ * route that is still in use.
  */
 export class RenewalWatch {
   readonly #context: RenewalWatchContext
@@ -33,28 +36,37 @@ export class RenewalWatch {
   /** The watch runs only while this host has routed VIPs. */
   setActive(isActive: boolean): void {
     if (isActive) {
-      this.#cancel ??= this.#context.clock.after(tickMs, () => this.#tick())
+      if (!this.#cancel) this.#schedule()
       return
     }
     this.#cancel?.()
     this.#cancel = undefined
   }
 
-  #tick(): void {
-    const { clock, ping, lifetimeSeconds, changed } = this.#context
-    this.#cancel = clock.after(tickMs, () => this.#tick())
+  #schedule(): void {
+    const { clock, retentionMs } = this.#context
+    const dueAt = clock.now() + tickMs
+    const routesEndAt = dueAt + retentionMs()
+    this.#cancel = clock.after(tickMs, () => {
+      // After a pause that has ended the routes, a new session must wait for VIPs that may have expired.
+      const skipped = clock.now() > routesEndAt ? Math.floor((clock.now() - dueAt) / tickMs) : 0
+      this.#schedule()
+      this.#tick(skipped)
+    })
+  }
+
+  #tick(skipped: number): void {
+    const { ping, lifetimeSeconds, changed } = this.#context
     if (this.#missed === undefined) {
       this.#missed = 0
       // A thread that has exited is restarted, and reports the state of each VIP anew.
       const answered = (): void => this.#onAnswer()
       ping().then(answered, answered)
-      return
-    }
+    } else this.#missed++
 
-    this.#missed++
     // A VIP is renewed after a third of its lifetime.
     const limit = Math.floor((2 * lifetimeSeconds()) / 3) - marginTicks
-    if (this.#isBlocked || this.#missed < limit) return
+    if (this.#isBlocked || this.#missed + skipped < limit) return
     this.#isBlocked = true
     changed(true)
   }
