@@ -67,7 +67,7 @@ export class RouteRank {
     const { phase, isRestarting, drained, unhealthy } = this.#node
     const { noDelivery, gracefulRestart } = this.#cluster.scenario
     // Without a delivery, every stop keeps the routes for a graceful restart.
-    const keepsRoutes = isRestarting || (noDelivery && gracefulRestart)
+    const keepsRoutes = gracefulRestart && (isRestarting || noDelivery)
     // A speaker that has stopped stays drained until its next start.
     if (phase !== 'down') this.#isStopped = phase === 'closing' && !keepsRoutes
     if (unhealthy > 0 && !this.#wasUnhealthy) this.#failures++
