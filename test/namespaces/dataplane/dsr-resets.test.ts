@@ -61,6 +61,13 @@ describeLab('resets of DSR', ['nft', 'conntrack'], () => {
       rmSync(folder, { recursive: true })
     })
 
+    /** The slow node then needs two updates to catch up. */
+    async function disableDuringAnUpdate() {
+      await lab.setServices({ spec: { loadBalancerSourceRanges: ['0.0.0.0/1', '128.0.0.0/1', '::/0'] } })
+      await pause(700)
+      await lab.setServices({ direct: 'plain' })
+    }
+
     // Each row starts from the result of the previous one.
     it.each([
       { event: 'DSR is enabled', act: () => lab.setServices(), pods: ['2.1', '3.1'] },
@@ -72,7 +79,7 @@ describeLab('resets of DSR', ['nft', 'conntrack'], () => {
       },
       { event: 'a node fails', act: () => lab.speakers.disconnect('n03'), pods: ['1.1', '2.1'] },
       { event: 'the node returns', act: () => lab.speakers.reconnect('n03'), pods: ['1.1', '2.1', '3.1'] },
-      { event: 'DSR is disabled', act: () => lab.setServices({ direct: 'plain' }), pods: [] },
+      { event: 'DSR is disabled', act: disableDuringAnUpdate, pods: [] },
     ] as const)('no healthy connection breaks when $event', async ({ event, act, pods }) => {
       async function work() {
         await pause(1000)

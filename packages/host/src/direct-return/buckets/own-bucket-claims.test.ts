@@ -55,6 +55,17 @@ describe('OwnBucketClaims', () => {
     expect([claims.all().size, claims.needsScan]).toEqual([0, false])
   })
 
+  it('keeps its claims for two updates of a slow peer after DSR is disabled', async () => {
+    own(1, 2)
+    claims.update([{ key, seed, owned: undefined }], () => true)
+    clock.advance(11_000)
+    await scan()
+    expect(listBuckets(claims.of(key))).toEqual([1, 2])
+    clock.advance(1000)
+    await scan()
+    expect(claims.all().size).toBe(0)
+  })
+
   it('claims the connections that predate the rules, but not later ones of kube-proxy or those of local Pods', async () => {
     const [older, later] = [connection(1, { labels: 0n }), connection(2, { labels: 0n })]
     const local = connection(3, { labels: 0n, from: { address: '10.244.0.7', port: 3 } })

@@ -25,6 +25,8 @@ export interface OwnedPort {
 
 /** How long peers with an older table may still send new connections for a bucket, once its new owner has claimed it. */
 const tableSkewMs = 6000
+/** Without a table, no new owner shows that peers have caught up. A slow peer may need its running update and the next. */
+const lastTableSkewMs = 2 * tableSkewMs
 
 interface PortState {
   port: OwnedPort
@@ -171,7 +173,8 @@ export class OwnBucketClaims {
     this.#all = undefined
     for (const { state, buckets, inherited } of found.values()) {
       const used = buckets.size === 0 ? 0n : bucketsOf(buckets) & ~(state.port.owned ?? 0n)
-      const maySkew = state.awaitsOwner || startedAt - state.shrunkAt < tableSkewMs
+      const skewMs = state.port.owned === undefined ? lastTableSkewMs : tableSkewMs
+      const maySkew = state.awaitsOwner || startedAt - state.shrunkAt < skewMs
       const idle = maySkew ? 0n : state.kept & ~used
       state.kept = (state.kept | used) & ~idle
       if (startedAt - state.withdrawnAt >= tableSkewMs) state.withdrawn = 0n
