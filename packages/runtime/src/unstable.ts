@@ -5,6 +5,7 @@
  */
 
 export { isUnicast } from './address.ts'
+export { type AddressLike, addressText, isAddressObject } from './address-like.ts'
 export { msUntilAligned, setAlignedInterval } from './aligned-interval.ts'
 export { sumWords } from './bytes.ts'
 export { ConnectionLimiter } from './connection-limiter.ts'
