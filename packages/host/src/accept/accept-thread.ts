@@ -141,6 +141,7 @@ export function acceptInThread(context: AnnouncerContext): OpenInThread | undefi
     }
 
     async function onBlocked(isBlocked: boolean): Promise<void> {
+      if (isClosed) return
       // Some VIPs may have expired.
       if (!isBlocked) await channel?.ask('restore').catch(events.failed)
       events.blocked?.(isBlocked)
