@@ -63,7 +63,7 @@ export default defineConfig({
     experimental: { fsModuleCache: true, fsModuleCachePath: 'node_modules/.cache/vitest' },
     projects: [
       project('unit', deterministic, 'packages/*/src/**', 'test/memory/fuzz', 'bench/support/**'),
-      project('simulated', deterministic, 'test/memory/speakers'),
+      project('simulated', deterministic, 'test/memory/speakers/**'),
       project(
         'repository',
         deterministic,

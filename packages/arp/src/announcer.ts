@@ -11,7 +11,7 @@ import type {
   VipStatus,
 } from '@carillon/model'
 import { type Family, formatMac, type Link, type Links, type Logger } from '@carillon/runtime'
-import { describeVip, holdsVip, toAdvertisement } from '@carillon/runtime/unstable'
+import { type AddressLike, describeVip, holdsVip, toAdvertisements } from '@carillon/runtime/unstable'
 import { EventEmitter } from 'eventemitter3'
 import { abilityOn, sameAbility, unable, unusableReasons } from './ability.ts'
 import { announcementStatus, sameStatus } from './announcement-status.ts'
@@ -265,9 +265,9 @@ export class Layer2Announcer implements ClosableAnnouncer {
     this.#updateAbility()
   }
 
-  announce(desired: readonly (Advertisement | string)[]): void {
+  announce(desired: readonly (Advertisement | AddressLike)[]): void {
     const after = new Map<string, Advertisement>()
-    for (const entry of desired.map(toAdvertisement))
+    for (const entry of toAdvertisements<Advertisement>(desired))
       if (!after.has(entry.address)) after.set(entry.address, entry)
     this.change(
       after.values(),

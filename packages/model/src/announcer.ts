@@ -1,5 +1,5 @@
 import type { CarillonError, Clock, Family, Logger, Metrics, Network } from '@carillon/runtime'
-import type { VipStatus } from '@carillon/runtime/unstable'
+import type { AddressLike, VipStatus } from '@carillon/runtime/unstable'
 import type { EventEmitter } from 'eventemitter3'
 import type { Config, LabelMap } from './config/config.ts'
 import type { SessionStatus } from './session-status.ts'
@@ -106,7 +106,7 @@ export interface AnnouncementStatus {
   readonly vip?: VipStatus
 }
 
-export type { VipStatus }
+export type { AddressLike, VipStatus }
 
 /** Another device uses an address that this node announces. */
 export interface AddressConflict {
@@ -285,8 +285,8 @@ export interface ClosableAnnouncer extends Announcer {
 
 /** An announcer that also takes plain addresses, for use without a speaker. */
 export interface StandaloneAnnouncer extends ClosableAnnouncer {
-  /** Announces exactly `desired`: repeating it has no effect, and `[]` withdraws everything. Never throws. */
-  announce(desired: readonly (Advertisement | string)[]): void
+  /** Announces exactly `desired`: repeating it has no effect, and `[]` withdraws everything. Throws only for an argument of the wrong type. */
+  announce(desired: readonly (Advertisement | AddressLike)[]): void
 }
 
 /** `arp({ interfaces: ['eth0'] })` configures; the returned function receives the context. */

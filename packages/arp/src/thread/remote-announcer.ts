@@ -12,12 +12,13 @@ import type {
 import type { AcceptsInThread, GroupDeferral, StatusLookup, WatchesSegment } from '@carillon/model/unstable'
 import type { CarillonError, Family } from '@carillon/runtime'
 import {
+  type AddressLike,
   type Channel,
   deserializeError,
   minLogLevel,
   type ThreadConnector,
   threadConnector,
-  toAdvertisement,
+  toAdvertisements,
   vipThreadModule,
   writeTelemetry,
 } from '@carillon/runtime/unstable'
@@ -168,8 +169,8 @@ export class RemoteAnnouncer implements ForwardedAnnouncer, StatusLookup, Accept
     })
   }
 
-  announce(desired: readonly (Advertisement | string)[]): void {
-    const { change, added = [] } = this.#desired.update(desired.map(toAdvertisement)) ?? {}
+  announce(desired: readonly (Advertisement | AddressLike)[]): void {
+    const { change, added = [] } = this.#desired.update(toAdvertisements<Advertisement>(desired)) ?? {}
     if (!change) return
     this.#sendChange('announce', change)
     this.#forget(change)

@@ -1,4 +1,5 @@
 import { type AddressBytes, CarillonError, Reader, Writer } from '@carillon/runtime'
+import { refuseText } from '@carillon/runtime/unstable'
 
 /** ARP operations (RFC 826). */
 export const arpOperations = { request: 1, reply: 2 } as const
@@ -34,6 +35,7 @@ const IPV4 = 0x0800
  * ```
  */
 export function decodeArp(bytes: Uint8Array): ArpPacket {
+  refuseText({ bytes }, 'BAD_ARP')
   const r = new Reader(bytes)
   const hardware = r.u16()
   const protocol = r.u16()
@@ -53,7 +55,14 @@ export function decodeArp(bytes: Uint8Array): ArpPacket {
 
 /** Writes the 28 bytes of an ARP packet. */
 export function encodeArp(packet: ArpPacket): Uint8Array {
+  const { sender, target } = packet
+  refuseText({
+    'sender.mac': sender.mac,
+    'sender.address': sender.address,
+    'target.mac': target.mac,
+    'target.address': target.address,
+  })
   const w = new Writer(28).u16(ETHERNET).u16(IPV4).u8(6).u8(4).u16(packet.operation)
-  for (const party of [packet.sender, packet.target]) w.bytes(party.mac).bytes(party.address)
+  for (const party of [sender, target]) w.bytes(party.mac).bytes(party.address)
   return w.finish()
 }

@@ -1,4 +1,5 @@
 import { Reader, Writer } from '@carillon/runtime'
+import { refuseText } from '@carillon/runtime/unstable'
 
 /** The EtherTypes that this package handles. */
 export const etherTypes = { arp: 0x0806, ipv6: 0x86dd } as const
@@ -28,6 +29,7 @@ export interface EthernetFrame {
  * ```
  */
 export function decodeEthernet(bytes: Uint8Array): EthernetFrame {
+  refuseText({ bytes })
   const r = new Reader(bytes)
   return { destination: r.take(6), source: r.take(6), etherType: r.u16(), payload: r.rest() }
 }
@@ -35,6 +37,7 @@ export function decodeEthernet(bytes: Uint8Array): EthernetFrame {
 /** Encodes a frame without padding, which the driver adds if the medium requires it. */
 export function encodeEthernet(frame: EthernetFrame): Uint8Array {
   const { destination, source, etherType, payload } = frame
+  refuseText({ destination, source, payload })
   const w = new Writer(ETHERNET_HEADER + payload.length)
   return w.bytes(destination).bytes(source).u16(etherType).bytes(payload).finish()
 }

@@ -1,4 +1,5 @@
 import { type AddressBytes, CarillonError, Reader, Writer } from '@carillon/runtime'
+import { refuseText } from '@carillon/runtime/unstable'
 
 /** An IPv6 packet (RFC 8200 section 3); extension headers, if any, are part of the payload. */
 export interface Ipv6Packet {
@@ -27,6 +28,7 @@ export interface Ipv6Packet {
  * ```
  */
 export function decodeIpv6(bytes: Uint8Array): Ipv6Packet {
+  refuseText({ bytes }, 'BAD_IPV6')
   const r = new Reader(bytes)
   const first = r.u32()
   const version = Math.floor(first / 2 ** 28)
@@ -52,6 +54,7 @@ export function decodeIpv6(bytes: Uint8Array): Ipv6Packet {
 /** Writes a packet. Throws `BAD_LENGTH` for a payload above 65,535 bytes. */
 export function encodeIpv6(packet: Ipv6Packet): Uint8Array {
   const { payload } = packet
+  refuseText({ source: packet.source, destination: packet.destination, payload })
   if (payload.length > 0xffff) {
     throw new CarillonError('BAD_LENGTH', `${payload.length} bytes do not fit an IPv6 payload`, {
       size: payload.length,

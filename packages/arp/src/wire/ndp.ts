@@ -1,4 +1,5 @@
 import { type AddressBytes, CarillonError, Reader, Writer } from '@carillon/runtime'
+import { refuseText } from '@carillon/runtime/unstable'
 import { icmp6Checksum } from './icmp6.ts'
 
 /** ICMPv6 types of neighbour discovery (RFC 4861 section 4). */
@@ -76,6 +77,8 @@ export function decodeNdp(
   destination: AddressBytes,
 ): NeighborMessage {
   const bad = (what: string): CarillonError => new CarillonError('BAD_NDP', what, { length: bytes.length })
+  refuseText({ bytes })
+  refuseText({ source, destination }, 'BAD_NDP')
   const r = new Reader(bytes)
   const type = r.u8()
   const code = r.u8()
@@ -114,6 +117,7 @@ export function encodeNdp(
   source: AddressBytes,
   destination: AddressBytes,
 ): Uint8Array {
+  refuseText({ target: message.target, source, destination })
   const w = new Writer(32).u8(ndpTypes[message.message]).u8(0).u16(0)
   if (message.message === 'solicitation') w.u32(0)
   else
@@ -122,6 +126,7 @@ export function encodeNdp(
   for (const option of message.options) {
     const [number, body] =
       'mac' in option ? [optionNumbers[option.option], option.mac] : [option.option, option.body]
+    refuseText({ 'the mac or body of an option': body }, 'BAD_NDP')
     if ((body.length + 2) % 8 !== 0 || body.length > 255 * 8 - 2) {
       throw new CarillonError(
         'BAD_NDP',

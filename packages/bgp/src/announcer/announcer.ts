@@ -74,8 +74,14 @@ export class BgpPeersAnnouncer implements BgpAnnouncer {
     this.#context = context
     this.#log = context.log.child({ component: 'bgp' })
     const { listen, routerId, importRoutes } = options
+    const { node, clock, network, random, log, metrics } = context
     this.#speaker = new BgpSpeaker({
-      ...context,
+      node,
+      clock,
+      network,
+      random,
+      log,
+      metrics,
       ...(listen && { listen }),
       ...(importRoutes && { importRoutes }),
       ...(routerId !== undefined && { routerId }),

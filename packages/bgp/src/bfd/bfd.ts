@@ -1,10 +1,17 @@
 import type { CarillonError, Clock, Logger, Metrics, Network } from '@carillon/runtime'
-import { noMetrics, silentLogger, systemClock } from '@carillon/runtime'
+import { consoleLogger, noMetrics, silentLogger, systemClock } from '@carillon/runtime'
+import { checkMisspelledOptions } from '@carillon/runtime/unstable'
 import { systemNetwork } from '@carillon/sockets'
 import { EventEmitter } from 'eventemitter3'
 import { Engine } from './engine.ts'
 import { BfdMetrics } from './metrics.ts'
-import { type BfdSessionOptions, bfdSettings, keyText, sessionKey } from './options.ts'
+import {
+  type BfdSessionInput,
+  bfdSettings,
+  keyText,
+  sessionKey,
+  warnOfUnknownProfileFields,
+} from './options.ts'
 import { secureRandom } from './random.ts'
 import type { Report, Runner } from './report.ts'
 import type { BfdSession } from './session.ts'
@@ -41,6 +48,23 @@ export interface BfdEvents {
   'thread:failed': (error: CarillonError) => void
 }
 
+const optionNames: readonly string[] = Object.keys({
+  network: true,
+  clock: true,
+  random: true,
+  log: true,
+  metrics: true,
+} satisfies Record<keyof BfdOptions, true>)
+
+const sessionOptionNames: readonly string[] = Object.keys({
+  peer: true,
+  local: true,
+  device: true,
+  vrf: true,
+  multihop: true,
+  profile: true,
+} satisfies Record<keyof BfdSessionInput, true>)
+
 function systemNetworkModule(): Network | NetworkModule {
   const network = systemNetwork()
   return network.threadModule === undefined ? network : { module: network.threadModule }
@@ -65,6 +89,9 @@ export class Bfd extends EventEmitter<BfdEvents> implements AsyncDisposable {
     super()
     const { network = systemNetworkModule(), log = silentLogger, metrics = noMetrics } = options
     this.#log = log
+    const usageLog: Logger = options.log ?? consoleLogger('warn')
+    // An announcer's context is a valid argument, and has `node` too.
+    checkMisspelledOptions('Bfd', options, [...optionNames, 'node'], { logger: 'log' })(usageLog)
     this.#metrics = new BfdMetrics(metrics)
     const clock = options.clock ?? systemClock
     const report = (received: Report): void => this.#receive(received)
@@ -80,6 +107,7 @@ export class Bfd extends EventEmitter<BfdEvents> implements AsyncDisposable {
     this.#context = {
       clock,
       log,
+      usageLog,
       metrics: this.#metrics,
       changed: ({ id, settings }) => this.#runner.execute({ do: 'change', id, settings }),
       unused: session => this.#close(session),
@@ -91,9 +119,12 @@ export class Bfd extends EventEmitter<BfdEvents> implements AsyncDisposable {
    * the session's status and retried every second. Calls with the same peer, source and interface share one
    * session (RFC 5881 section 2), which uses the most recent profile. Throws `BAD_BFD_OPTIONS`.
    */
-  session(options: BfdSessionOptions): BfdSession {
+  session(options: BfdSessionInput): BfdSession {
     if (this.#disposed) throw new TypeError('this Bfd is closed')
     const key = sessionKey(options)
+    const { usageLog } = this.#context
+    checkMisspelledOptions('BFD session', options, sessionOptionNames, { interface: 'device' })(usageLog)
+    warnOfUnknownProfileFields(options.profile, usageLog)
     const text = keyText(key)
     const settings = bfdSettings(options.profile)
     let session = this.#byKey.get(text)

@@ -1,5 +1,6 @@
 import type { BfdProfile } from '@carillon/model'
-import { CarillonError, canonicalAddress, familyOf } from '@carillon/runtime'
+import { CarillonError, canonicalAddress, familyOf, type Logger } from '@carillon/runtime'
+import { type AddressLike, addressText, checkMisspelledOptions } from '@carillon/runtime/unstable'
 
 /** Settings of a session: core's `BfdProfile` without its name. */
 export type BfdSettings = Omit<BfdProfile, 'name'>
@@ -39,6 +40,12 @@ export interface BfdSessionOptions {
   readonly profile?: Partial<BfdSettings>
 }
 
+/** `BfdSessionOptions` whose addresses may also be an `Address4` or `Address6`. */
+export type BfdSessionInput = Omit<BfdSessionOptions, 'peer' | 'local'> & {
+  readonly peer: AddressLike
+  readonly local?: AddressLike
+}
+
 /** Identifies a session. */
 export interface SessionKey {
   /** Canonical, without a zone. */
@@ -53,7 +60,11 @@ export interface SessionKey {
 const bad = (field: string, why: string, value: string | number | boolean | undefined): CarillonError =>
   new CarillonError('BAD_BFD_OPTIONS', `BFD session: ${field}: ${why}`, { field, value })
 
-function split(field: string, text: string): { readonly address: string; readonly zone: string | undefined } {
+function split(
+  field: string,
+  given: AddressLike,
+): { readonly address: string; readonly zone: string | undefined } {
+  const text: string = addressText(given, `BFD session: ${field}`)
   const percent = text.indexOf('%')
   const address = canonicalAddress(percent < 0 ? text : text.slice(0, percent))
   const zone = percent < 0 ? undefined : text.slice(percent + 1)
@@ -65,7 +76,7 @@ function split(field: string, text: string): { readonly address: string; readonl
 export const isLinkLocal = (address: string): boolean => /^fe[89ab]/.test(address)
 
 /** Validates and normalizes the session key. Throws `BAD_BFD_OPTIONS`. */
-export function sessionKey(options: BfdSessionOptions): SessionKey {
+export function sessionKey(options: BfdSessionInput): SessionKey {
   const { multihop = false, vrf } = options
   const peer = split('peer', options.peer)
   const local = options.local === undefined ? undefined : split('local', options.local)
@@ -113,7 +124,11 @@ export function bfdSettings(profile: Partial<BfdSettings> = {}): BfdSettings {
     const value = profile[field] ?? defaultBfdSettings[field]
     const [min, max] = ranges[field]
     if (Number.isInteger(value) && value >= min && value <= max) return value
-    throw bad(`profile.${field}`, `${value} is not a whole number from ${min} to ${max}`, value)
+    throw bad(
+      `profile.${field}`,
+      `${typeof value === 'string' ? `the string "${value}"` : value} is not a whole number from ${min} to ${max}`,
+      value,
+    )
   }
   return Object.freeze({
     receiveIntervalMs: number('receiveIntervalMs'),
@@ -125,4 +140,11 @@ export function bfdSettings(profile: Partial<BfdSettings> = {}): BfdSettings {
     minimumTtl: number('minimumTtl'),
     ...(profile.stallTimeoutMs !== undefined && { stallTimeoutMs: profile.stallTimeoutMs }),
   })
+}
+
+const profileFields: readonly string[] = [...Object.keys(defaultBfdSettings), 'name', 'stallTimeoutMs']
+
+/** Logs a warning for the fields that `bfdSettings` ignores. */
+export function warnOfUnknownProfileFields(profile: object | undefined, log: Logger): void {
+  if (profile) checkMisspelledOptions('BFD profile', profile, profileFields)(log)
 }

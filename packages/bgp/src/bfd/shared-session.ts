@@ -1,6 +1,6 @@
 import type { Clock, Logger } from '@carillon/runtime'
 import type { BfdMetrics } from './metrics.ts'
-import { type BfdSettings, bfdSettings, type SessionKey } from './options.ts'
+import { type BfdSettings, bfdSettings, type SessionKey, warnOfUnknownProfileFields } from './options.ts'
 import { initialState } from './protocol.ts'
 import type { Report, Snapshot } from './report.ts'
 import { BfdSession, type SessionOwner } from './session.ts'
@@ -14,6 +14,8 @@ const WARN_AFTER_MS = 8000
 export interface SharedSessionContext {
   readonly clock: Clock
   readonly log: Logger
+  /** For mistakes in a call, which are printed even without a logger. */
+  readonly usageLog: Logger
   readonly metrics: BfdMetrics
   changed(session: SharedSession): void
   /** The last handle was closed. Resolves once the session is closed. */
@@ -72,6 +74,7 @@ export class SharedSession implements SessionOwner {
   }
 
   change(profile: Partial<BfdSettings> | undefined): void {
+    warnOfUnknownProfileFields(profile, this.#context.usageLog)
     this.#settings = bfdSettings(profile)
     this.#context.changed(this)
   }

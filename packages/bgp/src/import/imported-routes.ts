@@ -53,7 +53,7 @@ export class ImportedRoutes {
   /** Throws `BAD_OPTIONS`. */
   constructor({ prefixes, table = defaultImportTable }: ImportOptions, context: ImportContext) {
     this.#context = context
-    this.#tableId = table
+    this.#tableId = Number(table)
     this.received = new AdjRibIn(prefixFilter(prefixes), context.clock, () => this.#scheduleSync(debounceMs))
     this.wait = new ImportWait(context.clock, new Set(prefixes.map(familyOf)))
   }

@@ -6,6 +6,7 @@ import {
   maskAddress,
   tryParseAddress,
 } from '@carillon/runtime'
+import { checkArgument } from '@carillon/runtime/unstable'
 import type { Prefix } from '../wire/message.ts'
 
 interface Range {
@@ -33,6 +34,7 @@ function readRange(text: string): Range {
 
 /** Builds the predicate that decides whether a prefix is imported. Throws `BAD_OPTIONS`. */
 export function prefixFilter(texts: readonly string[]): (prefix: Prefix) => boolean {
+  checkArgument(Array.isArray(texts), 'importRoutes.prefixes', 'an array of prefixes')
   const ranges = texts.map(readRange)
   return ({ address, length }) =>
     ranges.some(

@@ -76,8 +76,11 @@ export class Routes {
   #declared = false
   #parameters: RouteParameters | undefined
 
-  constructor(pool: PathAttributesPool) {
-    this.#rib = new AdjRibOut(route => pool.of(route.localPref ?? 0, route.communities ?? none, route))
+  constructor(pool: PathAttributesPool, check?: (route: BgpRoute) => void) {
+    this.#rib = new AdjRibOut(route => {
+      check?.(route)
+      return pool.of(Number(route.localPref ?? 0), route.communities ?? none, route)
+    })
   }
 
   /** Replaces all routes. Throws `BAD_ROUTE`, and then changes nothing. */

@@ -1,23 +1,34 @@
 import { isDeepStrictEqual } from 'node:util'
-import type { BfdProfile, Shutdown } from '@carillon/model'
+import type { Shutdown } from '@carillon/model'
 import { CarillonError, type Link, type Links, type Logger } from '@carillon/runtime'
-import { compareText, type EnvironmentOptions, uptimeMsOf, withDefaults } from '@carillon/runtime/unstable'
+import {
+  type AddressLike,
+  addressText,
+  checkArgument,
+  checkMisspelledOptions,
+  compareText,
+  type EnvironmentOptions,
+  isList,
+  uptimeMsOf,
+  withDefaults,
+} from '@carillon/runtime/unstable'
 import { systemNetwork } from '@carillon/sockets'
 import { EventEmitter } from 'eventemitter3'
-import { defaultBfdSettings } from '../bfd/options.ts'
 import { ImportedRoutes } from '../import/imported-routes.ts'
 import { PathAttributesPool } from '../rib/index.ts'
 import type { CloseReason } from '../session/close-reason.ts'
 import { OwnConnections } from '../session/own-connections.ts'
-import { type BgpRoute, type RouteChanges, type RouteStatus, Routes } from '../session/routes.ts'
+import { type RouteStatus, Routes } from '../session/routes.ts'
 import { Session, type SessionListener } from '../session/session.ts'
 import type { SessionContext } from '../session/session-context.ts'
 import type { SessionStatus } from '../session/status.ts'
 import { Discovery } from '../unnumbered/discovery.ts'
 import { Listeners } from './listeners.ts'
 import { BgpMetrics } from './metrics.ts'
-import type { BgpSpeakerEvents, BgpSpeakerOptions } from './options.ts'
+import { type BgpSpeakerEvents, type BgpSpeakerOptions, warnOfIgnoredOptions } from './options.ts'
 import { type BgpPeer, type PeerSettings, peerSettings } from './peer.ts'
+import { type PeerInput, readPeer } from './peer-input.ts'
+import { type RouteInput, RouteReader } from './route-reader.ts'
 
 /**
  * An announce-only BGP-4 speaker. Peers and routes are declared, and the speaker sends each peer the
@@ -31,6 +42,7 @@ export class BgpSpeaker implements AsyncDisposable {
   readonly #sessions = new Map<string, Session>()
   readonly #routes = new Map<string, Routes>()
   readonly #pool = new PathAttributesPool()
+  readonly #routeReader: RouteReader
   readonly #listeners: Listeners
   /** Neighbour discovery of unnumbered sessions. */
   readonly #discoveries = new Map<Session, Discovery>()
@@ -49,6 +61,8 @@ export class BgpSpeaker implements AsyncDisposable {
     const options = { ...given, ...withDefaults(given), network: given.network ?? systemNetwork() }
     this.#options = options
     this.#log = options.log.child({ component: 'bgp' })
+    warnOfIgnoredOptions(options, this.#log)
+    this.#routeReader = new RouteReader(this.#log)
     const { clock, network, random, bfd } = options
     this.#metrics = new BgpMetrics(options.metrics, clock)
     this.#listeners = new Listeners({
@@ -146,10 +160,11 @@ export class BgpSpeaker implements AsyncDisposable {
    * removed peer, the routes are withdrawn and the session ends. Omitted fields of a BFD profile have their defaults.
    * Throws `BAD_PEER`, and then changes nothing.
    */
-  setPeers(peers: readonly (Omit<BgpPeer, 'bfd'> & { readonly bfd?: Partial<BfdProfile> })[]): void {
+  setPeers(peers: readonly PeerInput[]): void {
+    checkArgument(isList(peers), 'setPeers: peers', 'an array of peers')
     const wanted = new Map<string, PeerSettings>()
-    for (const { bfd, ...given } of peers) {
-      const peer = { ...given, ...(bfd && { bfd: { name: given.name, ...defaultBfdSettings, ...bfd } }) }
+    for (const given of peers) {
+      const peer: BgpPeer = readPeer(given, this.#log)
       const { routerId } = this.#options
       const settings = peerSettings(routerId === undefined ? peer : { routerId, ...peer })
       if (wanted.has(peer.name))
@@ -188,9 +203,9 @@ export class BgpSpeaker implements AsyncDisposable {
    * Declares all routes for a peer. Previously announced routes that are not in the list are withdrawn.
    * Throws `BAD_ROUTE`, and then changes nothing.
    */
-  setRoutes(peer: string, routes: readonly BgpRoute[]): void {
+  setRoutes(peer: string, routes: readonly RouteInput[]): void {
     if (this.#closed) return
-    this.#routesOf(peer).declare(routes)
+    this.#routesOf(peer).declare(this.#routeReader.read(routes, 'setRoutes: routes'))
     this.#sessions.get(peer)?.sendPending()
   }
 
@@ -198,24 +213,37 @@ export class BgpSpeaker implements AsyncDisposable {
    * Changes some routes for a peer, at a cost that does not depend on the number of its other routes. Throws
    * `BAD_ROUTE` for the first invalid route; the changes before it are kept.
    */
-  changeRoutes(peer: string, changes: RouteChanges): void {
+  changeRoutes(
+    peer: string,
+    changes: { readonly announce?: readonly RouteInput[]; readonly withdraw?: readonly AddressLike[] },
+  ): void {
     if (this.#closed) return
+    checkArgument(Boolean(changes), 'changeRoutes: changes', 'an object with announce or withdraw')
+    checkMisspelledOptions('changeRoutes', changes, ['announce', 'withdraw'])(this.#log)
+    const { announce = [], withdraw = [] } = changes
+    if (!isList(withdraw)) {
+      const message: string = 'changeRoutes: withdraw must be an array of prefixes'
+      throw typeof withdraw === 'string' ? new CarillonError('BAD_ROUTE', message) : new TypeError(message)
+    }
     try {
-      this.#routesOf(peer).change(changes)
+      this.#routesOf(peer).change({
+        announce: this.#routeReader.read(announce, 'changeRoutes: announce'),
+        withdraw: [...withdraw].map(prefix => addressText(prefix, 'changeRoutes: each item of withdraw')),
+      })
     } finally {
       this.#sessions.get(peer)?.sendPending()
     }
   }
 
   /** State of a route for a peer; undefined when it is not declared. Throws `BAD_ROUTE`. */
-  route(peer: string, prefix: string): RouteStatus | undefined {
-    return this.#routes.get(peer)?.stateOf(prefix)
+  route(peer: string, prefix: AddressLike): RouteStatus | undefined {
+    return this.#routes.get(peer)?.stateOf(addressText(prefix, 'route: prefix'))
   }
 
   #routesOf(peer: string): Routes {
     const known = this.#routes.get(peer)
     if (known) return known
-    const routes = new Routes(this.#pool)
+    const routes = new Routes(this.#pool, this.#routeReader.checkFields)
     this.#routes.set(peer, routes)
     return routes
   }

@@ -72,7 +72,8 @@ export class Listeners implements AsyncDisposable {
     const { network, clock, log, refused, listen } = this.#options
     const accept = (stream: Stream): boolean => this.#accept(stream, device)
     const context = { network, clock, log, refused, accept }
-    const listener = new Listener(context, { ...listenDefaults, ...listen }, device || undefined)
+    const { address = listenDefaults.address, port = listenDefaults.port } = listen ?? {}
+    const listener = new Listener(context, { address, port: Number(port) }, device || undefined)
     this.#listeners.set(device, listener)
     return listener
   }

@@ -1,4 +1,5 @@
 import type { CarillonError, Clock, Logger, Metrics, Network } from '@carillon/runtime'
+import { checkMisspelledOptions } from '@carillon/runtime/unstable'
 import type { ImportOptions } from '../import/imported-routes.ts'
 import type { BfdWatcher } from '../session/bfd-watch.ts'
 import type { SessionStatus } from '../session/status.ts'
@@ -48,4 +49,30 @@ export interface BgpSpeakerEvents {
   'routes:sent': (peer: string) => void
   /** The next hops changed, so the state of any route to the peer may have changed. */
   'routes:changed': (peer: string) => void
+}
+
+const optionNames: readonly string[] = Object.keys({
+  clock: true,
+  network: true,
+  random: true,
+  log: true,
+  metrics: true,
+  node: true,
+  routerId: true,
+  listen: true,
+  importRoutes: true,
+  hostUptimeMs: true,
+  bfd: true,
+} satisfies Record<keyof BgpSpeakerOptions, true>)
+
+/** Logs a warning for each option that has no effect. */
+export function warnOfIgnoredOptions(options: BgpSpeakerOptions, log: Logger): void {
+  const { listen, importRoutes, bfd } = options
+  checkMisspelledOptions('BgpSpeaker', options, optionNames, { logger: 'log', port: 'listen' })(log)
+  if (listen && typeof listen === 'object')
+    checkMisspelledOptions('listen', listen, ['address', 'port'], { host: 'address' })(log)
+  else if (listen && listen !== true)
+    log.warn({}, 'listen must be an object, such as { port: 179 }; using its defaults')
+  if (importRoutes) checkMisspelledOptions('importRoutes', importRoutes, ['prefixes', 'table'])(log)
+  if (bfd && typeof bfd !== 'function') log.warn({}, 'bfd must be the result of bfdWatcher(new Bfd())')
 }

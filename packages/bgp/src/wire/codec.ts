@@ -1,6 +1,6 @@
 import { CarillonError, Reader, Writer } from '@carillon/runtime'
 import { notification, WireFault } from './fault.ts'
-import { HEADER, maxLength, readHeader, writeHeader } from './header.ts'
+import { HEADER, maxLength, readHeader, refuseTextMessage, writeHeader } from './header.ts'
 import type { Dialect, Message } from './message.ts'
 import { readNotification, writeNotification } from './notification.ts'
 import { readOpen, writeOpen } from './open.ts'
@@ -42,6 +42,7 @@ export const decodeMessage = (bytes: Uint8Array, dialect: Dialect): Decoded => d
 
 /** As `decodeMessage`, with options. */
 export function decodeWith(bytes: Uint8Array, dialect: Dialect, options: DecodeOptions): Decoded {
+  refuseTextMessage(bytes, 'bytes')
   if (bytes.length < HEADER)
     throw new WireFault(
       'BAD_HEADER',

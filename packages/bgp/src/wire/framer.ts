@@ -1,4 +1,4 @@
-import { HEADER, readHeader } from './header.ts'
+import { HEADER, readHeader, refuseTextMessage } from './header.ts'
 
 const nothing: Uint8Array = new Uint8Array(0)
 
@@ -51,6 +51,7 @@ export class Framer {
    * undefined before the next chunk.
    */
   push(chunk: Uint8Array): void {
+    refuseTextMessage(chunk, 'chunk')
     const left = this.#chunk.subarray(this.#offset)
     this.#offset = 0
     if (left.length === 0) this.#chunk = chunk

@@ -75,6 +75,16 @@ export function readHeader(bytes: Uint8Array, at: number, extendedMessage: boole
   return { length, type }
 }
 
+/** Throws `BAD_HEADER` for text in place of bytes, such as the data of a socket with an encoding. */
+export function refuseTextMessage(value: unknown, name: string): void {
+  if (typeof value === 'string')
+    throw new WireFault(
+      'BAD_HEADER',
+      `${name} must be a Uint8Array, not a string`,
+      notification('header', 'notSynchronized'),
+    )
+}
+
 const marker = new Uint8Array(16).fill(0xff)
 
 /** Writes the header into the first octets of a message. */

@@ -2,7 +2,7 @@ import { constants, existsSync } from 'node:fs'
 import { access, lstat, statfs } from 'node:fs/promises'
 import { dirname, join, relative, resolve, sep } from 'node:path'
 import { CarillonError } from '@carillon/runtime'
-import { whyUnreadable } from '@carillon/runtime/unstable'
+import { checkArgument, whyUnreadable } from '@carillon/runtime/unstable'
 import { fileProblem } from './file-problem.ts'
 import type { ManifestFile, ManifestFiles } from './files.ts'
 import { Inputs, identityOfPath, isStandardInput, nameOfInput, TooLarge } from './input.ts'
@@ -66,6 +66,7 @@ export function manifestsOnDisk(
   paths: readonly string[],
   { recursive = false }: DiskOptions = {},
 ): ManifestFiles {
+  checkArgument(Array.isArray(paths), 'manifestsOnDisk: paths', 'an array of paths')
   const inputs = new Inputs()
   const watched = paths.filter(path => !isStandardInput(path))
 

@@ -1,7 +1,7 @@
 import { emptySnapshot, type Problem, type Snapshot } from '@carillon/model'
 import { collectFromFiles } from '@carillon/model/unstable'
-import { CarillonError, type Clock } from '@carillon/runtime'
-import type { UnknownRecord } from '@carillon/runtime/unstable'
+import { CarillonError, type Clock, consoleLogger } from '@carillon/runtime'
+import { checkArgument, checkMisspelledOptions, type UnknownRecord } from '@carillon/runtime/unstable'
 import { EventEmitter } from 'eventemitter3'
 import { AppliedTimes, writtenAt } from './applied-times.ts'
 import type { ManifestFile, ManifestFiles } from './files.ts'
@@ -40,6 +40,15 @@ export interface ManifestsOptions {
    */
   readonly translations?: readonly ManifestTranslation[]
 }
+
+const optionNames: readonly string[] = Object.keys({
+  files: true,
+  clock: true,
+  settleMs: true,
+  halfWrittenMs: true,
+  rereadMs: true,
+  translations: true,
+} satisfies Record<keyof ManifestsOptions, true>)
 
 /** Notifications about one file arrive 50 to 100 ms apart, however often it is written. */
 const defaultSettleMs = 120
@@ -101,11 +110,18 @@ export class ManifestSource implements Source {
   #closed = false
 
   constructor(options: ManifestsOptions) {
+    checkMisspelledOptions('ManifestSource', options, optionNames)(consoleLogger('warn'))
+    checkArgument(
+      typeof options.files?.read === 'function',
+      'ManifestSource: files',
+      'a ManifestFiles, such as manifestsOnDisk(paths)',
+    )
+    checkArgument(options.clock !== undefined, 'ManifestSource: clock', 'a Clock, such as systemClock')
     this.#files = options.files
     this.#clock = options.clock
-    this.#settleMs = options.settleMs ?? defaultSettleMs
-    this.#halfWrittenMs = options.halfWrittenMs ?? 2000
-    this.#rereadMs = options.rereadMs ?? 30_000
+    this.#settleMs = Number(options.settleMs ?? defaultSettleMs)
+    this.#halfWrittenMs = Number(options.halfWrittenMs ?? 2000)
+    this.#rereadMs = Number(options.rereadMs ?? 30_000)
     this.#translations = options.translations ?? []
     const kinds = this.#translations.flatMap(translation => translation.kinds)
     this.#reader = new ManifestReader(object => kinds.some(kind => hasKind(kind, object)))

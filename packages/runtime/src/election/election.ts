@@ -1,4 +1,6 @@
 import { canonicalAddress } from '../address.ts'
+import { type AddressLike, addressText } from '../address-like.ts'
+import { checkArgument, isList } from '../argument-checks.ts'
 import { compareText } from '../util/compare-text.ts'
 import { digestOf } from './digest.ts'
 
@@ -20,20 +22,35 @@ export interface RankedCandidate {
 const bytesOf = (digest: string): Uint8Array =>
   Uint8Array.from(digest.match(/../g) ?? [], digits => Number.parseInt(digits, 16))
 
+function toCandidate(given: Candidate | string, at: number): Candidate {
+  if (typeof given === 'string') return { node: given }
+  if (given?.node === undefined)
+    throw new TypeError(`candidates[${at}] must be a node's name, or have the field node`)
+  return given
+}
+
 /**
  * The candidates for an address in order: higher score first, then smaller SHA-256 of `node#address` with the
  * address in canonical text. Every node with the same candidates gets the same order, and so does MetalLB.
  */
-export function rank(address: string, candidates: Iterable<Candidate | string>): readonly RankedCandidate[] {
-  const text = canonicalAddress(address) ?? address
-  return Array.from(candidates, (one): Candidate => (typeof one === 'string' ? { node: one } : one))
+export function rank(
+  address: AddressLike,
+  candidates: Iterable<Candidate | string>,
+): readonly RankedCandidate[] {
+  const given: string = addressText(address, 'address')
+  const text = canonicalAddress(given) ?? given
+  checkArgument(isList(candidates), 'candidates', 'a list of nodes')
+  return Array.from(candidates, toCandidate)
     .map(({ node, score = 0 }) => ({ node, score, digest: digestOf(node, text) }))
     .sort((a, b) => b.score - a.score || compareText(a.digest, b.digest))
     .map(({ node, score, digest }) => ({ node, score, digest: bytesOf(digest) }))
 }
 
 /** The failover order for an address: the node names from `rank`. */
-export function failoverOrder(address: string, candidates: Iterable<Candidate | string>): readonly string[] {
+export function failoverOrder(
+  address: AddressLike,
+  candidates: Iterable<Candidate | string>,
+): readonly string[] {
   return rank(address, candidates).map(({ node }) => node)
 }
 
@@ -48,7 +65,7 @@ export function failoverOrder(address: string, candidates: Iterable<Candidate | 
  * console.log(elect('192.168.1.240', ['node-a', 'node-b']))
  * ```
  */
-export function elect(address: string, candidates: Iterable<Candidate | string>): string | undefined {
+export function elect(address: AddressLike, candidates: Iterable<Candidate | string>): string | undefined {
   return rank(address, candidates)[0]?.node
 }
 

@@ -1,6 +1,22 @@
 import type { AnnouncerContext } from '@carillon/model'
-import { type LoggerLike, type MetricsLike, noMetrics, silentLogger, systemClock } from '@carillon/runtime'
-import { toLogger, toMetrics } from '@carillon/runtime/unstable'
+import {
+  consoleLogger,
+  type LoggerLike,
+  type MetricsLike,
+  noMetrics,
+  silentLogger,
+  systemClock,
+} from '@carillon/runtime'
+import { checkMisspelledOptions, toLogger, toMetrics } from '@carillon/runtime/unstable'
+
+const optionNames: readonly string[] = Object.keys({
+  node: true,
+  network: true,
+  clock: true,
+  random: true,
+  log: true,
+  metrics: true,
+} satisfies Record<keyof AnnouncerContext, true>)
 
 /**
  * Creates the context for running an announcer without a speaker. Defaults to the system clock,
@@ -14,6 +30,8 @@ export function announcerContext(
     },
 ): AnnouncerContext {
   const { log = silentLogger, metrics = noMetrics } = given
+  const warn = checkMisspelledOptions('announcerContext', given, optionNames, { name: 'node', logger: 'log' })
+  warn(toLogger(given.log ?? consoleLogger('warn')))
   return {
     clock: systemClock,
     random: Math.random,

@@ -9,7 +9,14 @@ import type {
 } from '@carillon/model'
 import { roleOf } from '@carillon/model/unstable'
 import { CarillonError, canonicalAddress, type Family } from '@carillon/runtime'
-import { backOffMs, copyPlain, redactUrlsIn, retryBackOff, toAdvertisement } from '@carillon/runtime/unstable'
+import {
+  type AddressLike,
+  backOffMs,
+  copyPlain,
+  redactUrlsIn,
+  retryBackOff,
+  toAdvertisements,
+} from '@carillon/runtime/unstable'
 import { EventEmitter } from 'eventemitter3'
 import {
   type AnnouncerDefinition,
@@ -90,13 +97,13 @@ class DefinedAnnouncer implements StandaloneAnnouncer, PostponesRelease {
     this.#dispatch()
   }
 
-  announce(desired: readonly (Advertisement | string)[]): void {
+  announce(desired: readonly (Advertisement | AddressLike)[]): void {
     if (this.#closed) return
     const before = this.#desired
     const after = new Set<Entry>()
     const added: Entry[] = []
     this.#desired = after
-    for (const advertisement of desired.map(toAdvertisement)) {
+    for (const advertisement of toAdvertisements<Advertisement>(desired)) {
       const entry = this.#entryOf(advertisement)
       if (after.has(entry)) continue
       after.add(entry)
