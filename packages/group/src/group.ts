@@ -3,6 +3,7 @@ import type { Gossip, KeyFile } from '@carillon/gossip'
 import { CarillonError, type Clock, type Logger, type MembershipState } from '@carillon/runtime'
 import { within } from '@carillon/runtime/unstable'
 import { EventEmitter } from 'eventemitter3'
+import { ArgumentChecks } from './argument-checks.ts'
 import {
   checkHandOverOptions,
   checkLeadOptions,
@@ -67,6 +68,7 @@ export class Group<Schema extends GroupSchema = GroupSchema>
   /** The name of this member. */
   readonly name: string
   readonly #components: GroupComponents
+  readonly #checks: ArgumentChecks
   readonly #messaging: Messaging
   readonly #candidacies: ReadinessGate
   readonly #leaders: LeaderWatch
@@ -79,6 +81,7 @@ export class Group<Schema extends GroupSchema = GroupSchema>
     this.#components = components
     this.name = components.name
     const { gossip, memberList, elections, log } = components
+    this.#checks = new ArgumentChecks(log)
     this.#messaging = new Messaging({
       ...components,
       hasListener: () => this.listenerCount('message') > 0,
@@ -140,10 +143,11 @@ export class Group<Schema extends GroupSchema = GroupSchema>
    * Resolves once `quorum.ready` is true. In a rolling restart, await it before you stop the next member. Rejects with the reason
    * of `signal`, with an `AbortError` after `leave`, and with a `TypeError` without the `quorum` option.
    */
-  async waitForQuorum({ signal }: { readonly signal?: AbortSignal | undefined } = {}): Promise<void> {
+  async waitForQuorum(options: { readonly signal?: AbortSignal | undefined } = {}): Promise<void> {
     const { quorum } = this.#components.elections
     if (!quorum) throw new TypeError('waitForQuorum requires the option quorum')
-    await quorum.untilReady(signal)
+    this.#checks.optionNames('waitForQuorum', options, ['signal'])
+    await quorum.untilReady(options.signal)
   }
 
   /** The group itself, for consistency with the classes that have an `events` emitter. */
@@ -174,11 +178,13 @@ export class Group<Schema extends GroupSchema = GroupSchema>
    * ```
    */
   owner(key: string): string {
+    this.#checks.key(key)
     return this.#components.memberList.placement.first(key) ?? ''
   }
 
   /** The first `count` members in a key's failover order, starting with the owner. */
   owners(key: string, count: number): readonly string[] {
+    this.#checks.key(key)
     return this.#components.memberList.placement.order(key).slice(0, count)
   }
 
@@ -242,11 +248,13 @@ export class Group<Schema extends GroupSchema = GroupSchema>
   async handOver(task: string, options: HandOverOptions = {}): Promise<void> {
     checkHandOverOptions(options)
     if (this.#left) throw this.#leftError()
+    this.#checks.task(task)
     await this.#components.elections.handOver(task, options)
   }
 
   /** The leader of a task, as seen by this member. */
   leader(task: string): string | undefined {
+    this.#checks.task(task)
     return this.#leaders.watch(task)
   }
 
@@ -258,6 +266,7 @@ export class Group<Schema extends GroupSchema = GroupSchema>
    * 20 MB.
    */
   send(member: string | GroupMember<Schema>, message: MessageOf<Schema>): Promise<boolean> {
+    this.#checks.payload('message', message)
     return this.#messaging.send(nameOf(member), message)
   }
 
@@ -292,6 +301,8 @@ export class Group<Schema extends GroupSchema = GroupSchema>
     options: AskOptions = {},
   ): Promise<Answer> {
     if (this.#left) throw this.#leftError()
+    this.#checks.askOptions('ask', options)
+    this.#checks.payload('question', question)
     return (await this.#messaging.requests.ask(nameOf(member), undefined, question, options)) as Answer
   }
 
@@ -300,6 +311,7 @@ export class Group<Schema extends GroupSchema = GroupSchema>
    * with `handle`, early requests wait for the handler.
    */
   answer<Question = unknown>(handler: AnswerHandler<Question>): void {
+    this.#checks.answerHandler(handler)
     this.#messaging.handlers.set(undefined, handler as AnswerHandler)
   }
 
@@ -328,6 +340,8 @@ export class Group<Schema extends GroupSchema = GroupSchema>
   ): Promise<ResponseOf<Schema, Name>> {
     checkRequestName(name)
     if (this.#left) throw this.#leftError()
+    this.#checks.askOptions('request', options)
+    this.#checks.payload('request', request)
     return (await this.#messaging.requests.ask(nameOf(member), name, request, options)) as ResponseOf<
       Schema,
       Name
@@ -345,6 +359,8 @@ export class Group<Schema extends GroupSchema = GroupSchema>
   ): Promise<GroupResponses<ResponseOf<Schema, Name>>> {
     checkRequestName(name)
     if (this.#left) throw this.#leftError()
+    this.#checks.askOptions('requestAll', options)
+    this.#checks.payload('request', request)
     return (await this.#messaging.requests.askAll(name, request, options)) as GroupResponses<
       ResponseOf<Schema, Name>
     >

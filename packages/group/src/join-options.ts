@@ -95,6 +95,7 @@ export const optionAliases: Readonly<Record<string, string>> = {
   tags: 'data',
   logger: 'log',
   registry: 'metrics',
+  key: 'keyFile',
   keys: 'keyring',
   secretKey: 'keyring',
 }

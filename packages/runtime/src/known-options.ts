@@ -13,7 +13,7 @@ export function checkKnownOptions(
   known: readonly string[],
   aliases: Aliases = {},
 ): void {
-  const [name] = unknownNames(options, known)
+  const [name] = unknownNames(subject, options, known)
   if (name === undefined) return
   const meant = intendedName(name, known, aliases)
   if (meant !== undefined) throw new TypeError(misspelled(subject, name, meant))
@@ -30,7 +30,7 @@ export function checkMisspelledOptions(
   known: readonly string[],
   aliases: Aliases = {},
 ): (log: Logger) => void {
-  const unknown = unknownNames(options, known)
+  const unknown = unknownNames(subject, options, known)
   const hints = new Map<string, string>()
   for (const name of unknown) {
     const meant = intendedName(name, known, aliases)
@@ -44,8 +44,13 @@ export function checkMisspelledOptions(
   }
 }
 
-const unknownNames = (options: object, known: readonly string[]): string[] =>
-  Object.keys(options).filter(name => !known.includes(name) && Reflect.get(options, name) !== undefined)
+function unknownNames(subject: string, options: object, known: readonly string[]): string[] {
+  if (options === undefined || options === null || (typeof options === 'string' && options !== ''))
+    throw new TypeError(`${subject}: options must be an object, not ${options ? 'text' : options}`)
+  return Object.keys(options).filter(
+    name => !known.includes(name) && Reflect.get(options, name) !== undefined,
+  )
+}
 
 const intendedName = (name: string, known: readonly string[], aliases: Aliases): string | undefined =>
   Object.hasOwn(aliases, name) ? aliases[name] : nearest(name, known)

@@ -21,7 +21,13 @@ import {
 } from './environment.ts'
 import { GatedSource } from './gated-source.ts'
 import { openGuestNode } from './guest-node.ts'
-import { checkSettings, electionOptionsOf, settingNames, settingsOf } from './library-settings.ts'
+import {
+  checkSettings,
+  electionOptionsOf,
+  settingNames,
+  settingsOf,
+  warnOfTextSwitches,
+} from './library-settings.ts'
 import { libraryMessages } from './messages.ts'
 import type { VipSpeaker } from './vip-speaker.ts'
 import type { Optional } from './virtual-address.ts'
@@ -123,6 +129,7 @@ export async function createSpeaker<Data = unknown>(
   checkOptions(options)
   const environment = environmentOf(options)
   const { clock, log, announcers, healthCheckIntervalMs } = environment
+  warnOfTextSwitches(options, log)
   const { peers = [], advertise, keyFile, label, profile = 'fast', source, standalone = !source } = options
   const { accept = !source && hasLoopback(options) } = options
   const bind = { address: '0.0.0.0', port: 7946, ...definedFields(options.bind ?? {}) }

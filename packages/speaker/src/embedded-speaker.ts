@@ -1,11 +1,14 @@
 import type { SpeakerStatus } from '@carillon/core'
 import { handoversBySpeaker } from '@carillon/core/unstable'
 import { canonicalAddress, type Logger } from '@carillon/runtime'
+import { type AddressLike, addressText, isAddressObject } from '@carillon/runtime/unstable'
 import { ListInput } from './addresses/list-input.ts'
 import type { ListWarnings } from './addresses/list-warnings.ts'
+import { rawEntries } from './addresses/raw-entries.ts'
 import { type AddressExplanation, explainAddress } from './explain-address.ts'
 import type { GatedSource } from './gated-source.ts'
 import { type HttpHandler, httpHandler } from './http-handler.ts'
+import { nearMisses } from './near-misses.ts'
 import type { CloseOptions } from './node/lifecycle.ts'
 import type { AddressEvent } from './ownership.ts'
 import { plainStatus } from './plain-status.ts'
@@ -15,7 +18,7 @@ import { SpeakerEmitter } from './speaker-emitter.ts'
 import type { AddressState, DrainOutage } from './states/address-state.ts'
 import { Observer, type ObserverParts } from './states/observer.ts'
 import type { VipSpeaker, VipSpeakerEvents } from './vip-speaker.ts'
-import type { AddressEntry, InvalidAddress, ListOptions, NodeDescription } from './virtual-address.ts'
+import type { AddressInput, InvalidAddress, ListOptions, NodeDescription } from './virtual-address.ts'
 
 /** The parts that `createSpeaker` has opened. */
 export interface VipSpeakerParts extends ObserverParts {
@@ -38,6 +41,7 @@ export class EmbeddedSpeaker extends SpeakerEmitter implements VipSpeaker {
   readonly #started: Promise<void>
   /** Resolves the pending calls of `drain`. */
   readonly #drains: (() => void)[] = []
+  readonly #warned = new Set<string>()
   #closed: Promise<void> | undefined
 
   constructor(parts: VipSpeakerParts) {
@@ -93,12 +97,20 @@ export class EmbeddedSpeaker extends SpeakerEmitter implements VipSpeaker {
     return [...this.#observer.states.values()]
   }
 
-  setAddresses(addresses: Iterable<AddressEntry>, options: ListOptions = {}): readonly InvalidAddress[] {
+  setAddresses(addresses: Iterable<AddressInput>, options: ListOptions = {}): readonly InvalidAddress[] {
     const { list } = this.#plain('setAddresses')
-    if (this.#closed) list.set(addresses)
-    else this.#input?.set(addresses, options)
+    const entries = rawEntries(addresses)
+    if (typeof options === 'number' || typeof options === 'bigint')
+      this.#warnOnce('setAddresses: options is ignored, because it is not an object such as { revision }')
+    if (this.#closed) list.set(entries)
+    else this.#input?.set(entries, options)
     this.#warn()
     return list.invalid
+  }
+
+  #warnOnce(message: string): void {
+    if (!this.#warned.has(message)) this.#parts.log.warn({}, message)
+    this.#warned.add(message)
   }
 
   #warn(): void {
@@ -118,7 +130,8 @@ export class EmbeddedSpeaker extends SpeakerEmitter implements VipSpeaker {
 
   setNodes(nodes: Iterable<NodeDescription>): void {
     const { discovered, node } = this.#parts
-    const { objects, hostnames, addresses } = readNodes(nodes)
+    const { objects, hostnames, addresses, mistakes } = readNodes(nodes)
+    for (const mistake of mistakes) this.#warnOnce(mistake)
     this.#plain('setNodes').source.setNodes(objects, hostnames)
     const others = addresses.filter(({ name }) => name !== this.name).map(({ address }) => address)
     const before = new Set(discovered.splice(0, discovered.length, ...others))
@@ -137,7 +150,8 @@ export class EmbeddedSpeaker extends SpeakerEmitter implements VipSpeaker {
     return plain
   }
 
-  state(keyOrAddress: string): AddressState | undefined {
+  state(given: AddressLike): AddressState | undefined {
+    const keyOrAddress = queryText(given)
     const { states } = this.#observer
     const address = canonicalAddress(keyOrAddress) ?? ''
     return (
@@ -146,7 +160,8 @@ export class EmbeddedSpeaker extends SpeakerEmitter implements VipSpeaker {
     )
   }
 
-  owner(keyOrAddress: string): string | undefined {
+  owner(given: AddressLike): string | undefined {
+    const keyOrAddress = queryText(given)
     const { plan } = this.#parts.node.speaker
     const address = this.#addressOf(keyOrAddress)
     return address === undefined
@@ -154,7 +169,8 @@ export class EmbeddedSpeaker extends SpeakerEmitter implements VipSpeaker {
       : plan?.addresses.get(address)?.node
   }
 
-  explain(keyOrAddress: string): AddressExplanation | undefined {
+  explain(given: AddressLike): AddressExplanation | undefined {
+    const keyOrAddress = queryText(given)
     const { node, messages } = this.#parts
     const { plan } = node.speaker
     const state = this.state(keyOrAddress)
@@ -220,6 +236,9 @@ export class EmbeddedSpeaker extends SpeakerEmitter implements VipSpeaker {
   }
 
   close(options?: Pick<CloseOptions, 'restart'>): Promise<void> {
+    for (const mistake of nearMisses('close', options, ['restart'])) this.#warnOnce(mistake)
+    if (typeof (options?.restart ?? false) !== 'boolean')
+      this.#warnOnce('close: restart is ignored, because it is not true or false')
     // Programs pass this method as a signal or event listener, so any other argument is ignored.
     this.#closed ??= this.#close(options?.restart === true)
     return this.#closed
@@ -239,4 +258,9 @@ export class EmbeddedSpeaker extends SpeakerEmitter implements VipSpeaker {
   [Symbol.asyncDispose](): Promise<void> {
     return this.close()
   }
+}
+
+function queryText(value: unknown): string {
+  if (typeof value === 'string' || isAddressObject(value)) return addressText(value, 'keyOrAddress')
+  throw new TypeError(`keyOrAddress must be a key or an IP address, not a value of type ${typeof value}`)
 }

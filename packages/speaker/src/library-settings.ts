@@ -1,4 +1,5 @@
 // The options of `createSpeaker` that are rows of `speakerSettings`.
+import type { Logger } from '@carillon/runtime'
 import {
   findSettingConflict,
   type SpeakerSetting,
@@ -39,6 +40,13 @@ export function checkSettings(options: Options): void {
   if (!conflict) return
   const { own, other, libraryReason } = conflict
   throw new TypeError(`${own.name} and ${other.name} cannot be combined: ${libraryReason}`)
+}
+
+/** Warns of text such as `'false'` for a switch that `checkSettings` must accept, because earlier releases did. */
+export function warnOfTextSwitches(options: Options, log: Logger): void {
+  for (const { name, type } of rows)
+    if (type === 'boolean' && typeof options[name] === 'string')
+      log.warn({}, `createSpeaker: ${name} must be true or false, not text`)
 }
 
 function checkRange(name: string, setting: SpeakerSetting, value: unknown): void {

@@ -1,12 +1,13 @@
 import type { EventEmitter as NodeEventEmitter } from 'node:events'
 import type { SpeakerStatus } from '@carillon/core'
 import type { EventEmitter } from '@carillon/runtime'
+import type { AddressLike } from '@carillon/runtime/unstable'
 import type { AddressExplanation } from './explain-address.ts'
 import type { HttpHandler } from './http-handler.ts'
 import type { AddressEvent, OwnershipEvents } from './ownership.ts'
 import type { AnyPeerOptions } from './routers.ts'
 import type { AddressState, DrainOutage } from './states/address-state.ts'
-import type { AddressEntry, InvalidAddress, ListOptions, NodeDescription } from './virtual-address.ts'
+import type { AddressInput, InvalidAddress, ListOptions, NodeDescription } from './virtual-address.ts'
 
 /** Events of a `VipSpeaker`. */
 export interface VipSpeakerEvents extends OwnershipEvents {
@@ -32,6 +33,11 @@ type Listener<Name> = Name extends keyof VipSpeakerEvents
   ? VipSpeakerEvents[Name]
   : Parameters<NodeEventEmitter['addListener']>[1]
 
+/** One function for a union of events. TypeScript infers no parameter from a union of function types. */
+type SharedListener<Name extends keyof VipSpeakerEvents> = (
+  event: Parameters<VipSpeakerEvents[Name]>[0],
+) => void
+
 /** A member of a cluster of speakers that announces virtual IPs (VIPs). Create it with `createSpeaker`. */
 export interface VipSpeaker<Data = unknown> extends AsyncDisposable, NodeEventEmitter {
   /** The name of this node. */
@@ -48,28 +54,36 @@ export interface VipSpeaker<Data = unknown> extends AsyncDisposable, NodeEventEm
   readonly states: readonly AddressState[]
   /** Serves `/healthz`, `/readyz` and the read-only `/api/v1/status`, which `carillon status` and `explain` query. */
   readonly httpHandler: HttpHandler
+  once<Name extends keyof VipSpeakerEvents>(name: Name, listener: SharedListener<Name>): this
   once<Name extends keyof VipSpeakerEvents>(name: Name, listener: VipSpeakerEvents[Name]): this
+  on<Name extends keyof VipSpeakerEvents>(name: Name, listener: SharedListener<Name>): this
   on<Name extends keyof VipSpeakerEvents>(name: Name, listener: VipSpeakerEvents[Name]): this
   off<Name extends keyof VipSpeakerEvents>(name: Name, listener: VipSpeakerEvents[Name]): this
+  addListener<Name extends keyof VipSpeakerEvents>(name: Name, listener: SharedListener<Name>): this
   addListener<Name extends string | symbol>(name: EventName<Name>, listener: Listener<Name>): this
   removeListener<Name extends string | symbol>(name: EventName<Name>, listener: Listener<Name>): this
+  prependListener<Name extends keyof VipSpeakerEvents>(name: Name, listener: SharedListener<Name>): this
   prependListener<Name extends string | symbol>(name: EventName<Name>, listener: Listener<Name>): this
+  prependOnceListener<Name extends keyof VipSpeakerEvents>(name: Name, listener: SharedListener<Name>): this
   prependOnceListener<Name extends string | symbol>(name: EventName<Name>, listener: Listener<Name>): this
   /**
    * Replaces the complete list of addresses, and returns its invalid entries. This node joins the cluster, and becomes eligible,
    * only after the first call.
    */
-  setAddresses(addresses: Iterable<AddressEntry<Data>>, options?: ListOptions): readonly InvalidAddress[]
+  setAddresses(
+    addresses: Iterable<AddressInput<Data>> & object,
+    options?: ListOptions,
+  ): readonly InvalidAddress[]
   /** Replaces the labels of all nodes, for `nodeSelector`. Nodes with an IP are also used as `peers`. Call it before `setAddresses`. */
   setNodes(nodes: Iterable<NodeDescription>): void
   /** Replaces the `peers` of `bgp({ asn })`. Unchanged sessions stay up. Throws `BAD_OPTIONS`, and then changes nothing. */
   setPeers(peers: readonly AnyPeerOptions[]): void
   /** Whether a key or an address is really announced, and why not. Undefined if it is not in the list. */
-  state(keyOrAddress: string): AddressState | undefined
+  state(keyOrAddress: AddressLike): AddressState | undefined
   /** The node that is elected for a key or an address. */
-  owner(keyOrAddress: string): string | undefined
+  owner(keyOrAddress: AddressLike): string | undefined
   /** Why that node is elected, and the others are not. Undefined for an unknown key, and before `ready`. */
-  explain(keyOrAddress: string): AddressExplanation | undefined
+  explain(keyOrAddress: AddressLike): AddressExplanation | undefined
   /** Members, announcers, BGP sessions, faults and recent events, as `carillon status --json` shows them. */
   status(): SpeakerStatus
   /** The VIPs that would go down with `drain`. Empty if another node can serve each VIP of this node. */

@@ -1,4 +1,5 @@
 import type { LabelMap } from '@carillon/model'
+import type { AddressLike } from '@carillon/runtime/unstable'
 
 /** Options that may be passed as `undefined`, even under `exactOptionalPropertyTypes`. */
 export type Optional<Options> = { readonly [Name in keyof Options]?: Options[Name] | undefined }
@@ -79,6 +80,12 @@ export interface VirtualAddressGroup<Data = unknown> extends Omit<VirtualAddress
 
 /** An entry of `setAddresses`. */
 export type AddressEntry<Data = unknown> = VirtualAddress<Data> | VirtualAddressGroup<Data>
+
+/** What `setAddresses` accepts: an entry, or only its IP. Each IP is text, or an `Address4` or `Address6` of `ip-address`. */
+export type AddressInput<Data = unknown> =
+  | AddressLike
+  | (Omit<VirtualAddress<Data>, 'address'> & { readonly address: AddressLike })
+  | (Omit<VirtualAddressGroup<Data>, 'addresses'> & { readonly addresses: readonly AddressLike[] })
 
 /** Options of `setAddresses`. */
 export interface ListOptions {

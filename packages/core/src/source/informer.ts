@@ -48,6 +48,11 @@ export function followInformer(
   options: InformerOptions = {},
 ): InformerSubscription {
   const settings = { ...informerSettings('followInformer', options), onList: onList as OnList }
+  if (![informers].flat().every(informer => typeof informer?.on === 'function'))
+    throw new TypeError(
+      'followInformer: informer must be a result of makeInformer(), or a list of such results',
+    )
+  if (typeof onList !== 'function') settings.log.warn({}, 'followInformer: onList must be a function')
   if (!Array.isArray(informers)) return new InformerFollower(informers as InformerLike<unknown>, settings)
   if (informers.length === 0 || new Set(informers).size < informers.length)
     throw new TypeError('followInformer needs an informer, or a list of distinct informers')

@@ -3,10 +3,10 @@ import { isRevision } from '@carillon/model/unstable'
 import { changedKeys, checkKnownOptions } from '@carillon/runtime/unstable'
 import type { AddressHealth } from '../address-health.ts'
 import { expectOption } from '../environment.ts'
-import type { AddressEntry, HealthCheck, InvalidAddress, ListOptions } from '../virtual-address.ts'
+import type { HealthCheck, InvalidAddress, ListOptions } from '../virtual-address.ts'
 import type { AddressList } from './address-list.ts'
 import type { AddressSource } from './address-source.ts'
-import type { Entry } from './entry-reader.ts'
+import type { Entry, RawEntry } from './entry-reader.ts'
 import { PendingEntries } from './pending-entries.ts'
 
 interface ListInputContext {
@@ -35,7 +35,7 @@ export class ListInput {
     context.health.onResults = keys => this.#activate(keys)
   }
 
-  set(entries: Iterable<AddressEntry>, options: ListOptions): void {
+  set(entries: Iterable<RawEntry>, options: ListOptions): void {
     const { speaker, list, source } = this.#context
     checkKnownOptions('setAddresses', options, ['revision'], { resourceVersion: 'revision' })
     const revision = options.revision?.toString()

@@ -119,6 +119,8 @@ const rules: Readonly<Record<keyof AnnouncerDefinition, Rule>> = {
 
 /** Throws `BAD_OPTIONS` if an option is unknown, missing or invalid. */
 export function checkDefinition(definition: AnnouncerDefinition): void {
+  if (definition === undefined || definition === null)
+    throw new TypeError('defineAnnouncer: definition must be an object such as { name, claim }')
   const invalid = (field: string, problem: string): CarillonError =>
     new CarillonError('BAD_OPTIONS', `defineAnnouncer: ${field} ${problem}`, { field })
   for (const field of Object.keys(definition)) {
