@@ -1,9 +1,12 @@
 import type { AddressFault, VipVerdict } from '@carillon/core'
 import { type Messages, type Outcome, severity } from '@carillon/core/unstable'
-import type { Plan } from '@carillon/model'
+import type { Plan, ServicePlan } from '@carillon/model'
 import { describeUnannounced } from '@carillon/model/unstable'
 
-/** The state of a key, which is the same on all connected nodes. A Kubernetes condition takes `reason` and `message` as they are. */
+/**
+ * The state of a key, on which all connected nodes converge. A Kubernetes condition takes `reason` and `message` as they are. Do not
+ * write a `pending` state: it describes what this node knows, and the VIP may be up.
+ */
 export interface AddressState {
   readonly key: string
   /** After an invalid edit: the addresses of the last valid entry, which are still announced. */
@@ -13,7 +16,7 @@ export interface AddressState {
   /** The elected node. Undefined if no node is eligible, or if the addresses use only BGP. */
   readonly owner: string | undefined
   /**
-   * - `Electing` (pending): this node has not applied the entry, for example before it has joined, or because its list is outdated.
+   * - `Electing` (pending): this node has not applied the entry or its latest edit, for example before it has joined, or because its list is outdated.
    * - `Announcing` (pending): the owner has not reported success yet.
    * - `Invalid`: the entry has a mistake.
    * - `NoEligibleNode`: no node can announce an address.
@@ -78,7 +81,7 @@ export function conditionOf(address: string, serviceKey: string, observations: O
   if (!service) return electing
   if (service.reason) return failed('Invalid', service.reason.message)
   // BGP peers differ between nodes, so reports count before this node's plan.
-  const routed = routedCondition(address, observations)
+  const routed = routedCondition(address, service, observations)
   if (routed) return routed
   if (service.unannounced.includes(address)) {
     const why = describeUnannounced(plan, service, address, observations.messages.unannounced)
@@ -92,12 +95,33 @@ export function conditionOf(address: string, serviceKey: string, observations: O
 }
 
 /** One node with a route is enough. Undefined if no node has tried. */
-function routedCondition(address: string, observations: Observations): Condition | undefined {
+function routedCondition(
+  address: string,
+  service: ServicePlan,
+  observations: Observations,
+): Condition | undefined {
   return [...observations.plan.nodes.keys()]
-    .filter(node => observations.outcomeOf(node, address))
+    .filter(node => {
+      const outcome = observations.outcomeOf(node, address)
+      return outcome && (outcome.state === 'failed' || mayRoute(node, service, observations.plan))
+    })
     .sort()
     .map(node => reportedBy(node, address, observations))
     .sort((a, b) => severity[a.state] - severity[b.state])[0]
+}
+
+/** False for a node that the plan excludes, whose report stems from an earlier plan. */
+function mayRoute(node: string, service: ServicePlan, plan: Plan): boolean {
+  if (service.protocols.includes('bgp')) {
+    const verdict = service.verdict(node, 'bgp')
+    return verdict.speak || verdict.because === 'noPeer'
+  }
+  // A divergent peer may have a BGP announcer that this node lacks.
+  if (!plan.nodes.get(node)?.apart) return false
+  const verdict = service.verdict(node)
+  return (
+    verdict.speak || (verdict.because !== 'noMatchingAdvertisement' && verdict.because !== 'noLocalEndpoints')
+  )
 }
 
 function reportedBy(node: string, address: string, { outcomeOf }: Observations): Condition {

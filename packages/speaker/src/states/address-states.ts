@@ -1,5 +1,5 @@
 import type { AddressFault, Speaker, VipVerdict } from '@carillon/core'
-import { severity, worstVerdict } from '@carillon/core/unstable'
+import { type Outcome, severity, worstVerdict } from '@carillon/core/unstable'
 import type { Plan } from '@carillon/model'
 import { changedKeys, sameList } from '@carillon/runtime/unstable'
 import type { AddressList } from '../addresses/address-list.ts'
@@ -12,11 +12,13 @@ import {
   failed,
   type Observations,
 } from './address-state.ts'
+import type { EntryEdits } from './entry-edits.ts'
 
 interface AddressStatesContext extends Pick<Observations, 'outcomeOf' | 'messages'> {
   readonly speaker: Speaker
   /** Absent if the keys are the Services of the program's `source`. */
   readonly plain: { readonly list: AddressList; readonly source: AddressSource } | undefined
+  readonly edits: EntryEdits
   readonly changed: (state: AddressState) => void
 }
 
@@ -28,6 +30,8 @@ interface Inputs {
   readonly faults: Observations['faults']
   readonly verdicts: Speaker['verdicts']
 }
+
+const unconfirmed: Outcome = { state: 'pending', message: 'may not have applied the edited entry yet' }
 
 const probedFaults: readonly AddressFault['code'][] = ['conflict', 'silent', 'misdirected']
 
@@ -93,7 +97,7 @@ export class AddressStates {
     before: Inputs | undefined,
     { plan, entries, errors, faults, verdicts }: Inputs,
   ): ReadonlySet<string> {
-    const keys = new Set(entries && changedKeys(before?.entries, entries))
+    const keys = new Set(entries && this.#context.edits.update(entries))
     for (const key of errors ? changedKeys(before?.errors, errors) : []) keys.add(key)
     if (!plan) return keys
     for (const id of changedKeys(before?.plan?.services, plan.services))
@@ -137,7 +141,7 @@ export class AddressStates {
   #worstOf(key: string, addresses: readonly string[], observations: Observations): Condition {
     let worst: Condition | undefined
     for (const address of addresses) {
-      const condition = conditionOf(address, this.#context.plain?.source.idOf(address) ?? key, observations)
+      const condition = this.#conditionOf(key, address, observations)
       if (!worst || severity[condition.state] > severity[worst.state]) worst = condition
     }
     return (
@@ -146,6 +150,18 @@ export class AddressStates {
         message: observations.plan.services.get(key)?.reason?.message ?? electing.message,
       }
     )
+  }
+
+  #conditionOf(key: string, address: string, observations: Observations): Condition {
+    const { speaker, plain, edits } = this.#context
+    if (plain && edits.isUnplanned(key, address, observations.plan)) return electing
+    const id = plain?.source.idOf(address) ?? key
+    if (!edits.isRollingOut(key)) return conditionOf(address, id, observations)
+    const outcomeOf: Observations['outcomeOf'] = node => {
+      const outcome = observations.outcomeOf(node, address)
+      return node === speaker.node || outcome?.state !== 'announced' ? outcome : unconfirmed
+    }
+    return conditionOf(address, id, { ...observations, outcomeOf })
   }
 
   #set(key: string, addresses: readonly string[], { state, reason, message }: Condition): void {

@@ -9,6 +9,7 @@ import { type AddressEvent, Ownership } from '../ownership.ts'
 import type { VipSpeakerEvents } from '../vip-speaker.ts'
 import type { AddressState } from './address-state.ts'
 import { AddressStates } from './address-states.ts'
+import { EntryEdits } from './entry-edits.ts'
 import { FailedAnnouncements } from './failed-announcements.ts'
 
 export interface ObserverParts {
@@ -36,6 +37,7 @@ export class Observer {
   readonly #adopt: ObserverCallbacks['adopt']
   readonly #ownership: Ownership
   readonly #states: AddressStates
+  readonly #edits: EntryEdits
   readonly #failures: FailedAnnouncements | undefined
   readonly #updates: Debounce
   /** The outcomes of this node, as last read. */
@@ -61,7 +63,9 @@ export class Observer {
       failOverAfterMs === undefined
         ? undefined
         : new FailedAnnouncements(clock, failOverAfterMs, causes => health.setFailed(causes))
+    this.#edits = new EntryEdits(clock, health, this.invalidate)
     this.#states = new AddressStates({
+      edits: this.#edits,
       speaker,
       plain,
       messages,
@@ -133,6 +137,7 @@ export class Observer {
     this.#isStopped = true
     this.#isStale = false
     this.#updates.cancel()
+    this.#edits[Symbol.dispose]()
     this.#failures?.[Symbol.dispose]()
     this.#states.byKey.clear()
   }
