@@ -32,6 +32,11 @@ export function revisionOf(informer: InformerLike<unknown>): string | undefined 
   return isRevision(version) ? version : undefined
 }
 
+/** Names an informer in logs by its API path, which client-node declares as private. */
+function logFieldsOf(informer: object): { readonly informer?: string } {
+  return 'path' in informer && typeof informer.path === 'string' ? { informer: informer.path } : {}
+}
+
 interface FollowerOptions<T> {
   readonly log: Logger
   readonly clock: Clock
@@ -98,7 +103,7 @@ export class InformerFollower<T> implements InformerSubscription {
       const isListed = this.#failure === undefined || Boolean(this.#informer.latestResourceVersion?.())
       if (isListed && !this.#isSynced && !signal.aborted) this.#deliver()
       if (this.#failure === undefined && !signal.aborted) {
-        if (failures > 0) log.info({}, 'the informer has reconnected')
+        if (failures > 0) log.info(logFieldsOf(this.#informer), 'the informer has reconnected')
         failures = 0
         await new Promise<void>(resolve => {
           this.#wake = resolve
@@ -108,7 +113,7 @@ export class InformerFollower<T> implements InformerSubscription {
       if (signal.aborted) return
       if (++failures === 1) {
         log.warn(
-          { reason: this.#failure },
+          { ...logFieldsOf(this.#informer), reason: this.#failure },
           'the informer failed and is restarted; the last list stays active',
         )
         this.#guarded(() => onOutage?.(String(this.#failure)))

@@ -1,6 +1,6 @@
 import { EventEmitter } from 'node:events'
-import { FakeClock } from '@carillon/runtime/testing'
-import { expect, expectTypeOf, it } from 'vitest'
+import { FakeClock, RecordingLogger } from '@carillon/runtime/testing'
+import { expect, expectTypeOf, it, vi } from 'vitest'
 import { followInformer } from './informer.ts'
 import { informersOf } from './informer-revisions.ts'
 import { decodeRevision } from './list-revision.ts'
@@ -59,6 +59,21 @@ it('joins several informers once all have synced, with the highest revision', as
   ])
   await subscription.close()
   expect([names.isRunning, counts.isRunning]).toEqual([false, false])
+})
+
+it('names the informer that has failed', async () => {
+  const log = new RecordingLogger()
+  const warn = vi.spyOn(log, 'warn')
+  const clock = new FakeClock()
+  const informers = ['/api/v1/nodes', '/api/v1/pods'].map(path => Object.assign(new Informer(), { path }))
+  await using subscription = followInformer(informers, () => {}, { clock, log })
+  for (const informer of informers) informer.set('1')
+  await subscription.synced
+  informers[1]?.emit('error', new Error('Forbidden'))
+  await clock.run(10)
+  expect(warn.mock.calls.map(([fields]) => fields)).toEqual([
+    { informer: '/api/v1/pods', reason: 'Forbidden' },
+  ])
 })
 
 async function follow(...versions: string[]) {
