@@ -2,6 +2,7 @@ import { parseAddress } from '@carillon/core'
 import { FakeClock, MemoryNetwork, seededRandom, settle } from '@carillon/core/testing'
 import { Gossip } from '@carillon/gossip'
 import { encodeStream, nodeStates } from '@carillon/gossip/wire'
+import { silentLogger } from '@carillon/runtime'
 import { SharedCores, type SimulatedProcess } from './shared-cores.ts'
 
 /** What the members have used since their start, as the mean per member. Counts datagrams only, not TCP push/pull. */
@@ -65,6 +66,7 @@ export class Simulation implements AsyncDisposable {
       const [name, address] = [`node-${index}`, addressOf(index)]
       const process = machine.spawn(this.#network.host(name, address))
       const gossip = await Gossip.create({
+        log: silentLogger,
         name,
         network: process.network,
         clock: process.clock,

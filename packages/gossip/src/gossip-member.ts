@@ -5,6 +5,7 @@ import type { GuardedEmitter } from './guarded-emitter.ts'
 import type { MemberKeys } from './keys/keyring.ts'
 import type { TrafficStats } from './message-counters.ts'
 import type { MemberInfo } from './swim/member-info.ts'
+import type { TellOptions } from './user-messages.ts'
 
 /** Statistics of a member since it started. */
 export interface GossipStats extends TrafficStats {
@@ -31,7 +32,7 @@ export interface GossipMember extends AsyncDisposable {
   publish(meta: Uint8Array): void
   takePart(yes: boolean): void
   broadcast(payload: Uint8Array): void
-  tell(member: string, payload: Uint8Array, options: { readonly reliable?: boolean }): Promise<boolean>
+  tell(member: string, payload: Uint8Array, options: TellOptions): Promise<boolean>
   leave(timeoutMs: number): Promise<void>
 }
 

@@ -9,11 +9,13 @@ import {
   type MetricsLike,
   type Network,
 } from '@carillon/runtime'
-import { checkMisspelledOptions, toLogger, toMetrics } from '@carillon/runtime/unstable'
+import { checkKnownOptions, checkMisspelledOptions, toLogger, toMetrics } from '@carillon/runtime/unstable'
 import type { Delegate } from './delegate.ts'
+import { guardDelegate } from './guarded-delegate.ts'
 import type { Resolve } from './join/resolve.ts'
+import { checkKeyOptions, type KeyOptions } from './keys/key-options.ts'
 import type { Keyring } from './keys/keyring.ts'
-import type { ProfileName, Settings } from './profile.ts'
+import { checkProfile, type ProfileName, profiles, type Settings } from './profile.ts'
 
 /** Options of `Gossip.create`. */
 export interface GossipOptions {
@@ -87,7 +89,10 @@ export interface GossipOptions {
   readonly clock?: Clock
   /** Returns a random number in [0, 1). */
   readonly random?: () => number
-  /** `console`, pino, winston or a `Logger`. */
+  /**
+   * `console`, pino, winston or a `Logger`.
+   * @default warnings and errors on the console
+   */
   readonly log?: LoggerLike
   /** A prom-client registry or a `Metrics`. */
   readonly metrics?: MetricsLike
@@ -109,6 +114,8 @@ const optionNames = Object.keys({
   profile: true,
   settings: true,
   keyring: true,
+  key: true,
+  keyFile: true,
   label: true,
   verifyIncoming: true,
   verifyOutgoing: true,
@@ -124,7 +131,7 @@ const optionNames = Object.keys({
   resolve: true,
   join: true,
   meta: true,
-} satisfies Record<keyof GossipOptions, true>)
+} satisfies Record<keyof GossipOptions | keyof KeyOptions, true>)
 
 const aliases = {
   seeds: 'join',
@@ -134,7 +141,6 @@ const aliases = {
   logger: 'log',
   registry: 'metrics',
   keys: 'keyring',
-  keyFile: 'keyring',
   secretKey: 'keyring',
 }
 
@@ -146,16 +152,67 @@ function checkStallTimeout(ms: unknown): void {
   )
 }
 
-/** Adapts `log` and `metrics`. Throws a `TypeError` for an invalid option, and warns of unknown options. */
-export function adaptOptions(options: GossipOptions): AdaptedOptions {
-  const warn = checkMisspelledOptions('Gossip.create', options, optionNames, aliases)
-  checkStallTimeout(options.stallTimeoutMs)
-  const { log, metrics, ...rest } = options
-  const adapted = {
-    ...rest,
-    ...(log && { log: toLogger(log) }),
-    ...(metrics && { metrics: toMetrics(metrics) }),
+/** Reads a number, which may be text from an environment variable. Throws a `TypeError` that names `argument` for other text. */
+export function toNumber<Value>(argument: string, value: Value): Value | number {
+  if (typeof value !== 'string') return value
+  if (value.trim() !== '' && !Number.isNaN(Number(value))) return Number(value)
+  throw new TypeError(`${argument} must be a number, not ${inspect(value)}`)
+}
+
+/** Adapts an option that has the fields of `example`: converts numeric text, and warns of unknown fields. */
+function adaptFields<Fields extends object>(
+  option: string,
+  given: Fields,
+  example: object,
+  log: Logger,
+): Fields {
+  const names = Object.keys(example)
+  if (typeof given !== 'object') {
+    log.warn({ fields: names }, `${option} must be an object, and is ignored`)
+    return given
   }
-  warn(adapted.log ?? consoleLogger('warn'))
-  return adapted
+  checkMisspelledOptions(option, given, names)(log)
+  const entries = Object.entries(given).map(([name, value]): readonly [string, unknown] => {
+    const expected: unknown = Reflect.get(example, name)
+    const path = `${option}.${name}`
+    if (value && expected instanceof Object) return [name, adaptFields(path, value, expected, log)]
+    return [name, typeof expected === 'number' ? toNumber(path, value) : value]
+  })
+  return Object.fromEntries(entries) as Fields
+}
+
+const defaultBind: Endpoint = { address: '0.0.0.0', port: 7946 }
+
+function adaptBind(given: Endpoint, log: Logger): Endpoint {
+  if (typeof given !== 'object') throw new TypeError('bind must be an object with address and port')
+  const bind = adaptFields('bind', given, defaultBind, log)
+  if (bind.address !== undefined) return bind
+  // A field such as `host` would otherwise bind to all addresses.
+  checkKnownOptions('bind', bind, Object.keys(defaultBind), { host: 'address' })
+  return { ...defaultBind, ...bind, address: defaultBind.address }
+}
+
+/**
+ * Adapts the options to the types of a member, and omits `key` and `keyFile`. Throws a `TypeError` for an invalid option, and
+ * warns of unknown options.
+ */
+export function adaptOptions(options: GossipOptions & KeyOptions): AdaptedOptions & { readonly log: Logger } {
+  const { log: givenLog, metrics, key, keyFile, ...rest } = options
+  const { bind, advertise, settings, join, delegate } = options
+  checkKeyOptions(options)
+  checkStallTimeout(options.stallTimeoutMs)
+  const needsProfile = Object.keys(profiles.lan).some(name => !Object.hasOwn(settings ?? {}, name))
+  if (needsProfile) checkProfile('profile', options.profile)
+  const log = toLogger(givenLog || consoleLogger('warn'))
+  checkMisspelledOptions('Gossip.create', options, optionNames, aliases)(log)
+  return {
+    ...rest,
+    log,
+    ...(metrics && { metrics: toMetrics(metrics) }),
+    ...(bind && { bind: adaptBind(bind, log) }),
+    ...(advertise && { advertise: adaptFields('advertise', advertise, defaultBind, log) }),
+    ...(settings && { settings: adaptFields('settings', settings, profiles.fast, log) }),
+    ...(typeof join === 'string' && { join: [join] }),
+    ...(delegate && { delegate: guardDelegate(delegate, log.child({ component: 'gossip' })) }),
+  }
 }

@@ -1,3 +1,4 @@
+import { silentLogger } from '@carillon/runtime'
 import { FakeClock, MemoryNetwork, seededRandom } from '@carillon/runtime/testing'
 import { afterEach, beforeEach, expect, it } from 'vitest'
 import { Gossip } from './gossip.ts'
@@ -18,6 +19,7 @@ afterEach(async () => {
 
 async function member(name: string, address: string): Promise<Gossip> {
   const gossip = await Gossip.create({
+    log: silentLogger,
     name,
     network: network.host(`${name} at ${address}`, address),
     bind: { address, port },

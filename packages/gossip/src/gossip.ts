@@ -1,15 +1,19 @@
 import { hostname } from 'node:os'
-import type { Endpoint, Membership, MembershipEvents, MembershipState } from '@carillon/runtime'
-import { CarillonError, silentLogger } from '@carillon/runtime'
+import type { Endpoint, Logger, Membership, MembershipEvents, MembershipState } from '@carillon/runtime'
+import { CarillonError } from '@carillon/runtime'
+import { checkMisspelledOptions, isMarkedUrgent } from '@carillon/runtime/unstable'
 import { systemNetwork } from '@carillon/sockets'
 import type { EventEmitter } from 'eventemitter3'
 import { failoverTimes } from './detector/failover-times.ts'
 import type { GossipEvents } from './gossip-events.ts'
 import type { GossipMember, GossipStats, OpenMember } from './gossip-member.ts'
-import { type AdaptedOptions, adaptOptions, type GossipOptions } from './gossip-options.ts'
+import { adaptOptions, type GossipOptions, toNumber } from './gossip-options.ts'
 import { GuardedEmitter } from './guarded-emitter.ts'
+import type { KeyFile } from './keys/key-file.ts'
+import { type KeyOptions, openKeys } from './keys/key-options.ts'
 import { memberKeysOf } from './keys/keyring.ts'
 import { LocalMember } from './local-member.ts'
+import { toPayload } from './payload.ts'
 import { type Settings, settingsOf } from './profile.ts'
 import type { MemberInfo } from './swim/member-info.ts'
 import { RemoteMember } from './thread/remote-member.ts'
@@ -31,13 +35,18 @@ const maxMetaBytes = 512
 export class Gossip extends GuardedEmitter<GossipEvents> implements Membership, AsyncDisposable {
   readonly #member: GossipMember
   readonly #settings: Settings
+  readonly #log: Logger
+  readonly #keyFile: KeyFile | undefined
   #hasLeft = false
+  #closing: Promise<void> | undefined
+  /** Set as soon as the sockets begin to close. */
+  #disposal: Promise<void> | undefined
 
-  private constructor(options: AdaptedOptions, open: OpenMember) {
-    const { log = silentLogger } = options
-    const own = log.child({ component: 'gossip' })
-    super(error => own.error({ err: error }, 'a gossip event listener threw an error'))
-    this.#settings = settingsOf(options)
+  private constructor(settings: Settings, log: Logger, open: OpenMember, keyFile: KeyFile | undefined) {
+    super(error => log.error({ err: error }, 'a gossip event listener threw an error'))
+    this.#settings = settings
+    this.#log = log
+    this.#keyFile = keyFile
     this.#member = open(this)
   }
 
@@ -49,15 +58,23 @@ export class Gossip extends GuardedEmitter<GossipEvents> implements Membership, 
 
   /**
    * Opens the sockets and starts as a cluster of one. `name` defaults to the host name, and `network` to the system's. Rejects if a
-   * socket cannot be opened or an option is misspelled.
+   * socket cannot be opened or `keyFile` cannot be read, and with a `TypeError` for an invalid option. An unknown option logs a
+   * warning, unless it would leave gossip unencrypted. `key` and `keyFile` work as in `createSpeaker`.
    */
-  static async create(given: Partial<GossipOptions> = {}): Promise<Gossip> {
-    const { name = hostname(), network = systemNetwork() } = given
-    const options = adaptOptions({ ...given, name, network })
-    checkMeta(options.meta)
-    const keys = options.keyring && { keyring: memberKeysOf(options.keyring) }
-    const open = (await RemoteMember.open(options)) ?? (await LocalMember.open({ ...options, ...keys }))
-    return new Gossip(options, open)
+  static async create(given: Partial<GossipOptions> & KeyOptions = {}): Promise<Gossip> {
+    const { name = hostname(), network = systemNetwork(), meta, key, keyFile } = given
+    const adapted = adaptOptions({ ...given, name, network, ...(meta && { meta: toMeta(meta) }) })
+    const { log } = adapted
+    const secret = key === undefined && keyFile === undefined ? undefined : await openKeys(given, log)
+    const options = { ...adapted, ...(secret && { keyring: secret.keyring }) }
+    try {
+      const keys = options.keyring && { keyring: memberKeysOf(options.keyring) }
+      const open = (await RemoteMember.open(options)) ?? (await LocalMember.open({ ...options, ...keys }))
+      return new Gossip(settingsOf(options), log.child({ component: 'gossip' }), open, secret?.file)
+    } catch (error) {
+      await secret?.file.close()
+      throw error
+    }
   }
 
   // ---- state
@@ -107,7 +124,7 @@ export class Gossip extends GuardedEmitter<GossipEvents> implements Membership, 
    * name" is an answer; a timeout or a server failure is not, and is retried without limit.
    */
   joinListResolved(): Promise<void> {
-    return this.#member.joinListResolved()
+    return this.#disposal ?? this.#member.joinListResolved()
   }
 
   /**
@@ -120,27 +137,30 @@ export class Gossip extends GuardedEmitter<GossipEvents> implements Membership, 
 
   /** Resolves when no name conflict is pending: immediately if there is none, otherwise within a second. */
   nameSettled(): Promise<void> {
-    return this.#member.nameSettled()
+    return this.#disposal ?? this.#member.nameSettled()
   }
 
   // ---- actions
 
   /**
    * Runs one push/pull with each target and resolves with the number that responded. Failed targets are not retried. Rejects with
-   * `MEMBER_LEFT` after `leave`.
+   * `MEMBER_LEFT` after `leave`. Only the option `join` heals a long network partition.
    */
   join(...targets: readonly string[]): Promise<number> {
     if (this.#hasLeft) return Promise.reject(memberLeft())
-    return this.#member.join(...targets)
+    return this.#member.join(...targets.flat())
   }
 
   /** Sets the metadata and broadcasts it at once; up to 512 bytes. Throws `MESSAGE_TOO_LARGE`. */
   publish(meta: Uint8Array): void {
-    checkMeta(meta)
-    this.#member.publish(meta)
+    const bytes = toMeta(meta)
+    if (!this.#disposal) this.#member.publish(bytes)
   }
 
-  /** The same as `publish`. */
+  /**
+   * The same as `publish`.
+   * @deprecated Use `publish`.
+   */
   updateMeta(meta: Uint8Array): void {
     this.publish(meta)
   }
@@ -150,17 +170,26 @@ export class Gossip extends GuardedEmitter<GossipEvents> implements Membership, 
    * pings, runs push/pull and tracks the membership. With `true`, it rejoins immediately.
    */
   takePart(yes: boolean): void {
-    this.#member.takePart(yes)
+    if (!this.#disposal) this.#member.takePart(yes)
   }
 
   /** Sends a user message to all other members, one datagram each; up to about a kilobyte, best effort. */
   broadcast(payload: Uint8Array): void {
-    this.#member.broadcast(payload)
+    if (!this.#disposal) this.#member.broadcast(toPayload('payload', payload))
   }
 
-  /** Sends a user message of up to 20 MB to one member over TCP. Resolves to false if it was not delivered. */
-  send(member: string, message: Uint8Array): Promise<boolean> {
-    return this.tell(member, message, { reliable: true })
+  /**
+   * Sends a user message to one member over TCP: use it for messages that must arrive. A burst is queued per member. Resolves to
+   * true only if the peer has taken the message. Resolves to false and logs the cause if the message exceeds 20 MB, or the member is
+   * unknown or has left. Resolves to false after `close`, and never rejects.
+   */
+  async send(member: string, message: Uint8Array): Promise<boolean> {
+    try {
+      return await this.#deliver(member, toPayload('message', message), true)
+    } catch (error) {
+      this.#log.warn({ err: error, member }, 'cannot send a message')
+      return false
+    }
   }
 
   /** Calls `handle` for each user message, as the event `user:message` does. */
@@ -168,13 +197,23 @@ export class Gossip extends GuardedEmitter<GossipEvents> implements Membership, 
     this.on('user:message', handle)
   }
 
-  /** Sends a user message to one member over UDP, or over TCP if `reliable`. Resolves to false on failure. */
+  /**
+   * Sends a user message to one member in a UDP datagram: use it for small messages that may be lost. True means sent, not received.
+   * Resolves to false if the datagram exceeds about 64 KB, if the member is unknown or has left, and after `close`. With `reliable`,
+   * it works like `send`, but rejects with `MESSAGE_TOO_LARGE`.
+   */
   async tell(
     member: string,
     payload: Uint8Array,
     options: { readonly reliable?: boolean } = {},
   ): Promise<boolean> {
-    return this.#member.tell(member, payload, options)
+    checkMisspelledOptions('tell', options, ['reliable'])(this.#log)
+    return this.#deliver(member, toPayload('payload', payload), Boolean(options.reliable))
+  }
+
+  #deliver(member: string, payload: Uint8Array, reliable: boolean): Promise<boolean> {
+    if (this.#disposal) return Promise.resolve(false)
+    return this.#member.tell(member, payload, { reliable, isUrgent: isMarkedUrgent(payload) })
   }
 
   /**
@@ -182,18 +221,25 @@ export class Gossip extends GuardedEmitter<GossipEvents> implements Membership, 
    * `timeoutMs`. This node still answers pings until it is closed. Leaving is final; `takePart(false)` can be undone.
    */
   async leave(timeoutMs = 1000): Promise<void> {
+    const ms = toNumber('timeoutMs', timeoutMs)
     this.#hasLeft = true
-    await this.#member.leave(timeoutMs)
+    if (!this.#disposal) await this.#member.leave(ms)
   }
 
-  /** Leaves the cluster gracefully and closes the sockets. */
-  async close(): Promise<void> {
-    await this.leave()
-    await this[Symbol.asyncDispose]()
+  /** Leaves the cluster gracefully and closes the sockets. Further calls wait for the first. */
+  close(): Promise<void> {
+    this.#closing ??= this.leave().finally(() => this[Symbol.asyncDispose]())
+    return this.#closing
   }
 
   /** Closes the sockets without leaving, so peers declare this node dead. Call `leave` first to avoid that. */
-  async [Symbol.asyncDispose](): Promise<void> {
+  [Symbol.asyncDispose](): Promise<void> {
+    this.#disposal ??= this.#dispose()
+    return this.#disposal
+  }
+
+  async #dispose(): Promise<void> {
+    void this.#keyFile?.close()
     await this.#member[Symbol.asyncDispose]()
     this.removeAllListeners()
   }
@@ -205,8 +251,9 @@ const memberLeft = (): CarillonError =>
     'this member has left the cluster: close it and create a new one, or use takePart(false) to leave temporarily',
   )
 
-function checkMeta(meta: Uint8Array | undefined): void {
-  if (!meta || meta.length <= maxMetaBytes) return
+function toMeta(given: unknown): Uint8Array {
+  const meta = toPayload('meta', given)
+  if (meta.length <= maxMetaBytes) return meta
   const message = `member metadata is ${meta.length} bytes; the limit is ${maxMetaBytes}`
   throw new CarillonError('MESSAGE_TOO_LARGE', message, { bytes: meta.length })
 }

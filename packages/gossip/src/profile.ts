@@ -170,6 +170,12 @@ export const profiles: {
 /** A preset in `profiles`. */
 export type ProfileName = keyof typeof profiles
 
+/** Throws a `TypeError` that names `option` unless `name` is a preset. */
+export function checkProfile(option: string, name: string | undefined): void {
+  if (name === undefined || Object.hasOwn(profiles, name)) return
+  throw new TypeError(`${option} is one of ${Object.keys(profiles).join(', ')}, not ${JSON.stringify(name)}`)
+}
+
 /** Merges a member's setting overrides into its profile. */
 export const settingsOf = ({
   profile = 'fast',

@@ -2,6 +2,7 @@ import { mkdtemp, rename, rm, writeFile } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { Gossip } from '@carillon/gossip'
+import { silentLogger } from '@carillon/runtime'
 import { systemNetwork } from '@carillon/sockets'
 import type { Page } from 'playwright-core'
 import { afterAll, beforeAll, expect, it } from 'vitest'
@@ -71,6 +72,7 @@ describeLab('the dashboard of ten nodes with a thousand addresses', ['chromium']
     const port = Number(at.split(':')[1])
     const member = (name: string, i: number): Promise<Gossip> =>
       Gossip.create({
+        log: silentLogger,
         name,
         network: systemNetwork(),
         bind: { address: `127.0.1.${i + 1}`, port },

@@ -70,6 +70,10 @@ it.each(examples.filter(({ runs }) => runs))('$file of $short prints its output'
   expect(result).toEqual({ printed: example.output, code: 0, signal: null })
 })
 
+/** Whether and when gossip prints these warnings depends on the timing of the peer's start and failure. */
+const membershipWarnings =
+  /^(this node is isolated|this process was paused|cannot join 10\.0\.0\.2:7946: no response)[^{]*\{[^}]*\}\n/gm
+
 const birdConfig = `
 router id 10.0.0.254;
 protocol device {}
@@ -113,7 +117,7 @@ describeLab('with real sockets', ['arping', 'ndisc6', 'bird', 'serf', 'unshare']
       stream.on('data', chunk => {
         printed += chunk
       })
-    return { child, printed: () => printed, exit: once(child, 'close') }
+    return { child, printed: () => printed.replace(membershipWarnings, ''), exit: once(child, 'close') }
   }
 
   const startExample = (host: keyof typeof hosts, { short, file }: Example) =>

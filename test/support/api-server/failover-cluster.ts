@@ -1,5 +1,6 @@
 import { Gossip, HostMonitor } from '@carillon/gossip'
 import { Client, type HttpRequest, KubernetesSource, PodFailover } from '@carillon/kubernetes'
+import { silentLogger } from '@carillon/runtime'
 import { FakeClock, MemoryNetwork, seededRandom } from '@carillon/runtime/testing'
 import { KubeApiServer } from '@carillon/test-apiserver'
 import type { Json } from './json.ts'
@@ -133,7 +134,7 @@ export class FailoverCluster implements AsyncDisposable {
     const network = this.network.host(name, address)
     this.#hosts.set(name, network)
     const options = { name, network, bind: { address, port }, clock: this.clock, random: this.#random }
-    this.#speakers.push(await Gossip.create({ ...options, join: [addressOf('n1')] }))
+    this.#speakers.push(await Gossip.create({ log: silentLogger, ...options, join: [addressOf('n1')] }))
   }
 
   async #observe(by: string, { method, path, body }: HttpRequest, status: number): Promise<void> {

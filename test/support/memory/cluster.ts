@@ -1,6 +1,7 @@
 import { env } from 'node:process'
 import { FakeClock, MemoryNetwork, seededRandom, settle } from '@carillon/core/testing'
 import { Gossip, type GossipOptions, type MemberInfo } from '@carillon/gossip'
+import { silentLogger } from '@carillon/runtime'
 import { it } from 'vitest'
 import { Freezer } from './freezer.ts'
 
@@ -60,6 +61,7 @@ export class Cluster {
     const freezer = new Freezer(own.clock ?? this.clock, this.network.host(host, address))
     const first = this.all[0]
     const gossip = await Gossip.create({
+      log: silentLogger,
       name,
       network: freezer.network,
       clock: freezer.clock,

@@ -1,5 +1,6 @@
 // Prints the address that a gossip member advertises, for several join and bind options.
 import { Gossip } from '@carillon/gossip'
+import { silentLogger } from '@carillon/runtime'
 import { systemNetwork } from '@carillon/sockets'
 
 const resolve = async (): Promise<string[]> => ['192.168.50.2']
@@ -13,7 +14,7 @@ const cases: readonly { readonly join?: readonly string[]; readonly bind?: strin
 const advertised: string[] = []
 for (const { join = [], bind = '0.0.0.0' } of cases) {
   const options = { name: 'a', network: systemNetwork(), thread: false, bind: { address: bind, port: 0 } }
-  await using member = await Gossip.create({ ...options, join, resolve })
+  await using member = await Gossip.create({ log: silentLogger, ...options, join, resolve })
   advertised.push(member.local.address)
 }
 process.stdout.write(JSON.stringify(advertised))

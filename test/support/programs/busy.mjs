@@ -6,11 +6,13 @@ import { arp } from '@carillon/arp'
 import { announcerContext } from '@carillon/core'
 import { openWireChannel } from '@carillon/core/internal'
 import { Gossip } from '@carillon/gossip'
+import { silentLogger } from '@carillon/runtime'
 import { systemNetwork } from '@carillon/sockets'
 
 const [address, peer, own, next, crash] = process.argv.slice(2)
 const network = systemNetwork()
 const gossip = await Gossip.create({
+  log: silentLogger,
   name: 'busy',
   network,
   bind: { address, port: 7946 },

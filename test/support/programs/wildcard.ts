@@ -2,6 +2,7 @@
 import { BgpSpeaker } from '@carillon/bgp'
 import { announcerContext } from '@carillon/core'
 import { Gossip } from '@carillon/gossip'
+import { silentLogger } from '@carillon/runtime'
 import { systemNetwork } from '@carillon/sockets'
 
 const network = systemNetwork()
@@ -22,8 +23,8 @@ await active.start()
 await up
 
 const members = [
-  await Gossip.create({ name: 'a', network, bind: any }),
-  await Gossip.create({ name: 'b', network, bind: any }),
+  await Gossip.create({ log: silentLogger, name: 'a', network, bind: any }),
+  await Gossip.create({ log: silentLogger, name: 'b', network, bind: any }),
 ] as const
 const joined = await members[0].join(`127.0.0.1:${members[1].local.port}`)
 process.stdout.write(JSON.stringify({ session: active.sessions()[0]?.state, joined }))

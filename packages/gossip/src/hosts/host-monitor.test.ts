@@ -1,4 +1,4 @@
-import { type Endpoint, formatAddress, type Network } from '@carillon/runtime'
+import { type Endpoint, formatAddress, type Network, silentLogger } from '@carillon/runtime'
 import { FakeClock, MemoryNetwork, seededRandom } from '@carillon/runtime/testing'
 import { afterEach, expect, it, vi } from 'vitest'
 import { Gossip } from '../gossip.ts'
@@ -93,7 +93,9 @@ class Cluster {
         profile,
         join: ['10.0.0.1'],
       }
-      const speaker = await (speakers === 'real' ? Gossip.create(options) : answer(host, address))
+      const speaker = await (speakers === 'real'
+        ? Gossip.create({ log: silentLogger, ...options })
+        : answer(host, address))
       cluster.speakers.set(name, speaker)
       cluster.hosts.set(name, host)
       open.push(speaker)

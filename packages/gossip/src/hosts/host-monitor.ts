@@ -1,6 +1,15 @@
-import { type CarillonError, type Clock, type Endpoint, type Logger, silentLogger } from '@carillon/runtime'
+import {
+  type CarillonError,
+  type Clock,
+  consoleLogger,
+  type Endpoint,
+  type Logger,
+  silentLogger,
+} from '@carillon/runtime'
+import { checkMisspelledOptions, toLogger } from '@carillon/runtime/unstable'
 import { EventEmitter } from 'eventemitter3'
-import { type ProfileName, profiles } from '../profile.ts'
+import { checkKeyring } from '../keys/keyring.ts'
+import { checkProfile, type ProfileName, profiles } from '../profile.ts'
 import { type MonitorAck, toleratedSilenceMs } from '../swim/monitor-ack.ts'
 import type { NonMemberOptions } from '../transport/non-member-options.ts'
 import { HostPinger } from './host-pinger.ts'
@@ -30,6 +39,18 @@ export interface HostMonitorOptions extends NonMemberOptions {
    */
   readonly fallbackProfile?: ProfileName
 }
+
+const optionNames: readonly (keyof HostMonitorOptions)[] = [
+  'network',
+  'keyring',
+  'label',
+  'clock',
+  'random',
+  'log',
+  'otherPorts',
+  'isConnected',
+  'fallbackProfile',
+]
 
 /** A host with a speaker. */
 export interface HostAddress {
@@ -115,12 +136,20 @@ export class HostMonitor implements AsyncDisposable {
 
   private constructor(options: HostMonitorOptions) {
     this.#options = options
-    this.#log = (options.log ?? silentLogger).child({ component: 'hosts' })
+    this.#log = toLogger(options.log ?? silentLogger).child({ component: 'hosts' })
   }
 
   /** Opens the sockets. Rejects when that fails. */
   static async open(options: HostMonitorOptions): Promise<HostMonitor> {
+    checkProfile('fallbackProfile', options.fallbackProfile)
+    if (options.keyring) checkKeyring(options.keyring)
     const monitor = new HostMonitor(options)
+    const warn = checkMisspelledOptions('HostMonitor.open', options, optionNames, {
+      key: 'keyring',
+      keyFile: 'keyring',
+      profile: 'fallbackProfile',
+    })
+    warn(options.log ? monitor.#log : consoleLogger('warn'))
     monitor.#pinger = await HostPinger.open(options, {
       onAck: (...answer) => monitor.#onAck(...answer),
       onSilenceReported: name => monitor.#onSilenceReported(name),
@@ -130,6 +159,7 @@ export class HostMonitor implements AsyncDisposable {
 
   /** Replaces the list of monitored hosts. A host that is removed, or whose address changes, loses its state. */
   follow(hosts: readonly HostAddress[]): void {
+    if (this.#isClosed) return
     const next = hosts.map(({ name, at }): [string, MonitoredHost] => {
       const known = this.#hosts.get(name)
       const same = known?.at.address === at.address && known.at.port === at.port

@@ -1,11 +1,18 @@
 import { readFileSync } from 'node:fs'
-import { CarillonError, type Clock, type Logger, silentLogger, systemClock } from '@carillon/runtime'
-import { msUntilAligned, whyUnreadable } from '@carillon/runtime/unstable'
+import {
+  CarillonError,
+  type Clock,
+  consoleLogger,
+  type Logger,
+  silentLogger,
+  systemClock,
+} from '@carillon/runtime'
+import { checkMisspelledOptions, msUntilAligned, toLogger, whyUnreadable } from '@carillon/runtime/unstable'
 import { sameBytes } from '../swim/node-address.ts'
 import { type AccidentalKey, accidentalKeyOf } from './accidental-key.ts'
 import { type FileKeys, fileKeysOf, minSecretLength } from './file-keys.ts'
 import { hashedKeyOf } from './key-text.ts'
-import { type Fallback, type Keyring, setFallbacks } from './keyring.ts'
+import { checkBytes, checkKeyring, type Fallback, type Keyring, setFallbacks } from './keyring.ts'
 
 /** Options of `KeyFile.open`. */
 export interface KeyFileOptions {
@@ -43,6 +50,18 @@ export interface KeyFileOptions {
   /** Reads the file. */
   readonly read?: (path: string) => Promise<Uint8Array>
 }
+
+const optionNames: readonly (keyof KeyFileOptions)[] = [
+  'path',
+  'keyring',
+  'format',
+  'pollMs',
+  'settleMs',
+  'keepMs',
+  'clock',
+  'log',
+  'read',
+]
 
 interface Entry {
   readonly key: Uint8Array
@@ -90,12 +109,18 @@ export class KeyFile implements AsyncDisposable {
   private constructor(options: KeyFileOptions) {
     this.#options = options
     this.#clock = options.clock ?? systemClock
-    this.#log = (options.log ?? silentLogger).child({ component: 'key-file' })
+    this.#log = toLogger(options.log ?? silentLogger).child({ component: 'key-file' })
   }
 
   /** Reads the file into the keyring and starts polling it. Rejects with `KEY_FILE_UNREADABLE` or `BAD_KEY`. */
   static async open(options: KeyFileOptions): Promise<KeyFile> {
+    checkKeyring(options.keyring)
     const file = new KeyFile(options)
+    const log = options.log ? file.#log : consoleLogger('warn')
+    checkMisspelledOptions('KeyFile.open', options, optionNames, { keyFile: 'path', file: 'path' })(log)
+    const { format = 'keys' } = options
+    if (format !== 'keys' && format !== 'metallb')
+      log.warn({ format }, 'KeyFile.open: format is keys or metallb; using keys')
     file.#load(await file.#read())
     if (file.#content.length === 0)
       file.#log.warn({ path: options.path }, 'the secret is empty: gossip is not encrypted')
@@ -172,12 +197,15 @@ export class KeyFile implements AsyncDisposable {
 
   async #read(): Promise<Uint8Array> {
     const { path, read = fromFile } = this.#options
+    let content: Uint8Array
     try {
-      return Uint8Array.from(await read(path))
+      content = await read(path)
     } catch (error) {
       const message = `the key file ${path} cannot be read: ${whyUnreadable(error)}`
       throw new CarillonError('KEY_FILE_UNREADABLE', message, { path }, { cause: error })
     }
+    checkBytes(content, 'the result of read')
+    return Uint8Array.from(content)
   }
 
   #load(content: Uint8Array): void {

@@ -1,6 +1,6 @@
 import { createHash } from 'node:crypto'
 import { CarillonError } from '@carillon/runtime'
-import { checkLength, keyLengths } from './keyring.ts'
+import { checkBytes, checkLength, keyLengths } from './keyring.ts'
 
 /** Length of a key derived from a secret, in bytes. */
 const derivedLength = 32
@@ -8,10 +8,11 @@ const derivedLength = 32
 /**
  * Derives the key from a secret as Carillon and MetalLB up to 0.16.1 do: appends the SHA-256 of the empty string and takes
  * the first 32 bytes. The secret is used verbatim, including a trailing newline. Returns undefined for an
- * empty secret, which disables encryption.
+ * empty secret, which disables encryption. Throws `BAD_KEY` for text.
  */
 export function deriveMetalLBKey(secret: Uint8Array): Uint8Array | undefined {
   if (secret.length === 0) return undefined
+  checkBytes(secret, 'the secret')
   const key = new Uint8Array(secret.length + derivedLength)
   key.set(secret)
   key.set(createHash('sha256').digest(), secret.length)

@@ -1,4 +1,5 @@
 import { CarillonError } from '@carillon/runtime'
+import { isByteList } from '../payload.ts'
 import { sameBytes } from '../swim/node-address.ts'
 import type { SecretKeys } from '../wire/options.ts'
 
@@ -103,7 +104,7 @@ export const withFirst = (first: Uint8Array, keys: readonly Uint8Array[]): reado
 export class Keyring {
   #keys: readonly Uint8Array[] = []
 
-  /** `keys`: the primary first. Throws `BAD_KEY` for a length other than 16, 24 or 32 bytes. */
+  /** `keys`: the primary first. Throws `BAD_KEY` for text, or a length other than 16, 24 or 32 bytes. */
   constructor(keys: Iterable<Uint8Array> = []) {
     for (const key of keys) this.add(key)
   }
@@ -118,6 +119,7 @@ export class Keyring {
   }
 
   has(key: Uint8Array): boolean {
+    checkBytes(key)
     return this.#keys.some(existing => sameBytes(existing, key))
   }
 
@@ -129,6 +131,7 @@ export class Keyring {
 
   /** Makes `key` the primary key. Throws `BAD_KEY` if it has not been added. */
   use(key: Uint8Array): void {
+    checkBytes(key)
     const found = this.#keys.find(existing => sameBytes(existing, key))
     if (found === undefined)
       throw new CarillonError('BAD_KEY', 'the key to use is not in the keyring; add it first, on every node')
@@ -137,6 +140,7 @@ export class Keyring {
 
   /** Removes a key, if it is there. Throws `BAD_KEY` for the primary. */
   remove(key: Uint8Array): void {
+    checkBytes(key)
     const { primary } = this
     if (primary !== undefined && sameBytes(primary, key))
       throw new CarillonError(
@@ -157,8 +161,22 @@ export class Keyring {
   }
 }
 
+/** Throws a `TypeError` unless the option `keyring` has a list of keys. */
+export function checkKeyring(keyring: Keyring | undefined): void {
+  if (!Array.isArray(keyring?.keys))
+    throw new TypeError('keyring must be a Keyring, such as new Keyring([key])')
+}
+
+/** Throws `BAD_KEY` for anything but bytes. Text is refused because its encoding is unknown. */
+export function checkBytes(value: unknown, argument = 'the key'): void {
+  if (isByteList(value)) return
+  const advice = typeof value === 'string' ? ': convert it with Buffer.from(text, encoding)' : ''
+  throw new CarillonError('BAD_KEY', `${argument} must be a Uint8Array, not of type ${typeof value}${advice}`)
+}
+
 /** Throws `BAD_KEY` for an invalid AES key length. The error message starts with `prefix`. */
 export function checkLength(key: Uint8Array, prefix = 'the key has'): void {
+  checkBytes(key)
   if (keyLengths.includes(key.length)) return
   const wanted = 'a key has 16, 24 or 32 bytes (AES-128, AES-192, AES-256)'
   throw new CarillonError('BAD_KEY', `${prefix} ${key.length} bytes; ${wanted}`, { length: key.length })

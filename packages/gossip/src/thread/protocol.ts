@@ -2,6 +2,7 @@ import type { Endpoint, MembershipState } from '@carillon/runtime'
 import type { Telemetry } from '@carillon/runtime/unstable'
 import type { GossipStats, MemberOptions } from '../gossip-member.ts'
 import type { MemberInfo } from '../swim/member-info.ts'
+import type { TellOptions } from '../user-messages.ts'
 
 /** The keys of a keyring, the primary first. */
 export interface SerializedKeys {
@@ -59,7 +60,7 @@ export interface WorkerProcedures {
   publish(meta: Uint8Array): void
   takePart(yes: boolean): void
   broadcast(payload: Uint8Array): void
-  tell(member: string, payload: Uint8Array, options: { readonly reliable?: boolean }): Promise<boolean>
+  tell(member: string, payload: Uint8Array, options: TellOptions): Promise<boolean>
   leave(timeoutMs: number): Promise<void>
   useKeys(keys: SerializedKeys): void
   close(): Promise<void>

@@ -17,6 +17,7 @@ import type { AdaptedOptions } from '../gossip-options.ts'
 import type { GuardedEmitter } from '../guarded-emitter.ts'
 import { type Keyring, memberKeysOf, onKeysChanged, snapshotOf } from '../keys/keyring.ts'
 import type { MemberInfo } from '../swim/member-info.ts'
+import type { TellOptions } from '../user-messages.ts'
 import { MemberCache } from './member-cache.ts'
 import type {
   ChangeBatch,
@@ -246,7 +247,7 @@ export class RemoteMember implements GossipMember {
     this.#channel.tell('broadcast', payload.slice())
   }
 
-  tell(member: string, payload: Uint8Array, options: { readonly reliable?: boolean }): Promise<boolean> {
+  tell(member: string, payload: Uint8Array, options: TellOptions): Promise<boolean> {
     return this.#channel.ask('tell', member, payload.slice(), options).catch(error => {
       // This member has closed while the message was on its way.
       if (error.code === 'THREAD_ENDED') return false
