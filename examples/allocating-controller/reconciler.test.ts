@@ -43,3 +43,39 @@ test('the statuses follow allocation, a crash and a deletion', async () => {
   store.delete('db')
   assert.deepEqual(await statuses(), [web, '10.0.0.101,fd00::102 a Announced'])
 })
+
+test('the restart of a Pod changes no condition of a healthy object', async () => {
+  const clock = new FakeClock()
+  const network = new MemoryNetwork({ clock, random: seededRandom(1) })
+  const machines = ['a', 'b', 'c'].map((name, i) => network.machine(name, `10.0.0.${i + 1}`))
+  const options = { peers: ['10.0.0.1', '10.0.0.2'], log: new RecordingLogger() }
+  const start = (machine: (typeof machines)[number]) =>
+    createSpeaker({ ...machine.spawn().options, ...options, name: machine.name })
+  const speakers = await Promise.all(machines.map(start))
+  const pools = [new AddressPool(['10.0.0.100-10.0.0.120'])]
+  const store = new Map<string, VirtualIP>()
+  for (let i = 0; i < 12; i++) store.set(`ip-${i}`, { metadata: { name: `ip-${i}` } })
+  const conditions = () => [...store.values()].map(({ status }) => status?.conditions[0])
+  /** Runs the controller for five seconds, with `a` as its leader. */
+  async function run(afterPass = () => {}): Promise<void> {
+    for (let pass = 0; pass < 500; pass++) {
+      const objects = [...store.values()]
+      for (const speaker of speakers) speaker.setAddresses(entriesOf(objects))
+      assert.ok(speakers[0])
+      for (const object of reconcile(objects, pools, speakers[0])) store.set(object.metadata.name, object)
+      afterPass()
+      await clock.run(10)
+    }
+  }
+
+  await run()
+  const before = conditions()
+  assert.ok(before.every(condition => condition?.status === 'True'))
+  for (const [i, machine] of machines.entries()) {
+    const closed = speakers[i]?.close()
+    await run(() => assert.deepEqual(conditions(), before))
+    await closed
+    speakers[i] = await start(machine)
+    await run(() => assert.deepEqual(conditions(), before))
+  }
+})

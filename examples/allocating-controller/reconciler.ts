@@ -37,6 +37,9 @@ export function reconcile(
     const refusal = grants.find(grant => grant?.because)?.because
     const state = speaker.state(object.metadata.name)
     const current = state && isDeepStrictEqual(state.addresses, addresses) ? state : undefined
+    // `pending` describes this node, which may have just restarted, so the stored condition stays.
+    const isUnknown = !refusal && (!current || current.state === 'pending')
+    if (isUnknown && isDeepStrictEqual(addresses, object.status?.addresses)) return []
     const reason = refusal ? 'PoolExhausted' : (current?.reason ?? 'Allocated')
     const ready = reason === 'Announced' ? 'True' : 'False'
     const [before] = object.status?.conditions ?? []
