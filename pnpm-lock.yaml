@@ -22,6 +22,9 @@ importers:
       fastify:
         specifier: 5.12.8
         version: 5.12.8
+      ip-address:
+        specifier: 10.7.6
+        version: 10.7.6
       js-yaml:
         specifier: 5.6.0
         version: 5.6.0
@@ -353,6 +356,9 @@ importers:
       eventemitter3:
         specifier: 5.0.4
         version: 5.0.4
+      ip-address:
+        specifier: 10.7.6
+        version: 10.7.6
 
   packages/sockets:
     dependencies:

@@ -53,6 +53,26 @@ const keepPlaces = {
 }
 
 /**
+ * Writes `ip-address` and its licence to one file in lib/, to which the source maps refer, and returns its path.
+ * Loading its separate modules would slow down every import of the package.
+ *
+ * @param {typeof import('../../packages/cli/node_modules/esbuild/lib/main.js')} esbuild
+ */
+async function copyIpAddress(esbuild) {
+  const { resolve } = createRequire(at('packages/runtime/package.json'))
+  const outfile = join(lib, 'ip-address.cjs')
+  await esbuild.build({
+    entryPoints: [resolve('ip-address')],
+    outfile,
+    bundle: true,
+    format: 'cjs',
+    banner: { js: `/*! ip-address\n${readFileSync(resolve('ip-address/LICENSE'), 'utf8')}*/` },
+    logLevel: 'warning',
+  })
+  return outfile
+}
+
+/**
  * Replaces the modules of some packages by lib/bundle/. Each entry point keeps its path, and re-exports its bundle.
  *
  * @param {readonly string[]} packages folders in lib/
@@ -74,6 +94,7 @@ export async function bundleLibrary(packages, exported) {
     platform: 'node',
     target: 'node20.19',
     packages: 'external',
+    alias: { 'ip-address': await copyIpAddress(esbuild) },
     // V8 keeps the source text in memory, with two bytes per character unless it is Latin-1. Stack traces keep their names.
     minifySyntax: true,
     minifyWhitespace: true,

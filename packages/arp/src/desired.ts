@@ -35,7 +35,7 @@ export function readAdvertisement(
   if (!isUnicast(bytes)) return reject('NOT_ANNOUNCEABLE', 'it is not a unicast address')
   const interfaces = readInterfaces(advertisement.options.interfaces)
   if (!interfaces) return reject('BAD_OPTIONS', "options.interfaces must be 'all' or a list of names")
-  const owned = known?.owned ?? new OwnedAddress(address, interfaces)
+  const owned = known?.owned ?? new OwnedAddress(address, interfaces, bytes)
   owned.interfaces = interfaces
   return { advertisement, owned, rejection: undefined, status }
 }

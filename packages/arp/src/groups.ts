@@ -1,9 +1,14 @@
-import { type AddressBytes, type Clock, formatAddress, type Icmp6, type Network } from '@carillon/runtime'
-import { solicitedNodeGroup } from './wire/ndp.ts'
+import type { AddressBytes, Clock, Icmp6, Network } from '@carillon/runtime'
 
 // A join takes the kernel 50 µs or more, so thousands of joins are batched to avoid blocking the event loop.
 const BATCH_SIZE = 100
 const BATCH_INTERVAL_MS = 5
+
+/** The canonical text of an address's group. `formatAddress` would delay the failover of thousands of VIPs. */
+function groupOf(address: AddressBytes): string {
+  const hex = (high = 0, low = 0): string => ((high << 8) | low).toString(16)
+  return `ff02::1:${hex(0xff, address[13])}:${hex(address[14], address[15])}`
+}
 
 /**
  * The solicited-node multicast groups of one interface (RFC 4861 section 7.2.1). A group is joined with its
@@ -37,14 +42,14 @@ export class SolicitedNodeGroups implements AsyncDisposable {
   }
 
   add(address: AddressBytes): void {
-    const group = formatAddress(solicitedNodeGroup(address))
+    const group = groupOf(address)
     const members = this.#members.get(group) ?? 0
     if (members === 0) this.#toJoin.add(group)
     this.#members.set(group, members + 1)
   }
 
   remove(address: AddressBytes): void {
-    const group = formatAddress(solicitedNodeGroup(address))
+    const group = groupOf(address)
     const members = this.#members.get(group) ?? 0
     if (members > 1) this.#members.set(group, members - 1)
     else if (this.#members.delete(group) && !this.#toJoin.delete(group)) this.#socket.leave(group)

@@ -4,10 +4,10 @@ import { type AddressBytes, parseAddress } from '@carillon/runtime'
 export class OwnedAddress {
   readonly text: string
   /**
-   * Cached only for IPv6, where every request is compared with these bytes. For IPv4, a typed array would
+   * Bytes for IPv6, where every request is compared with them. A number for IPv4, where a typed array would
    * take ten times the memory of its four bytes.
    */
-  readonly #bytes: AddressBytes | undefined
+  readonly #value: AddressBytes | number
   /** Interfaces on which the address may be announced. */
   interfaces: 'all' | ReadonlySet<string>
   requests = 0
@@ -19,15 +19,15 @@ export class OwnedAddress {
   /** Whether the address is queued for the next counter flush. */
   counted = false
 
-  constructor(text: string, interfaces: 'all' | ReadonlySet<string>) {
+  constructor(text: string, interfaces: 'all' | ReadonlySet<string>, bytes: AddressBytes = parseAddress(text)) {
     this.text = text
-    const bytes = parseAddress(text)
-    if (bytes.length === 16) this.#bytes = bytes
+    this.#value = bytes.length === 16 ? bytes : lastWord(bytes, 4)
     this.interfaces = interfaces
   }
 
   get bytes(): AddressBytes {
-    return this.#bytes ?? parseAddress(this.text)
+    const value = this.#value
+    return typeof value === 'number' ? Uint8Array.of(value >>> 24, value >>> 16, value >>> 8, value) : value
   }
 }
 

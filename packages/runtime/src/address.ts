@@ -1,3 +1,4 @@
+import { Address4, Address6 } from 'ip-address'
 import { CarillonError } from './errors.ts'
 
 /** An address family: IPv4 or IPv6. */
@@ -6,56 +7,30 @@ export type Family = 4 | 6
 /** An IP address as bytes: 4 of them or 16. Compare as text (`formatAddress`) or byte by byte. */
 export type AddressBytes = Uint8Array
 
-const v4Text = /^(\d{1,3})\.(\d{1,3})\.(\d{1,3})\.(\d{1,3})$/
+/** Excludes zones and prefix lengths, which `ip-address` accepts, and spares most names the cost of an exception. */
+const literalCharacters = /^[\da-f:.]+$/i
 
-function parseV4(text: string): Uint8Array | undefined {
-  const match = v4Text.exec(text)
-  if (!match) return undefined
-  const bytes = new Uint8Array(4)
-  for (let i = 0; i < 4; i++) {
-    const part = match[i + 1] as string
-    // Leading zeros are refused, as in Go's net package: some programs read them as octal.
-    if (part.length > 1 && part.startsWith('0')) return undefined
-    const value = Number(part)
-    if (value > 255) return undefined
-    bytes[i] = value
+function parseLiteral(text: string): Address4 | Address6 | undefined {
+  const Address = text.includes(':') ? Address6 : Address4
+  const literal = literalCharacters.exec(text)?.[0]
+  if (literal === undefined) return undefined
+  try {
+    return new Address(literal)
+  } catch {
+    return undefined
   }
-  return bytes
 }
 
-function parseV6(text: string): Uint8Array | undefined {
-  const halves = text.split('::')
-  if (halves.length > 2) return undefined
-  const words = (half: string): number[] | undefined => {
-    if (half === '') return []
-    const parts = half.split(':')
-    const out: number[] = []
-    for (const [i, part] of parts.entries()) {
-      if (i === parts.length - 1 && part.includes('.')) {
-        const v4 = parseV4(part)
-        if (!v4) return undefined
-        const [a, b, c, d] = v4 as unknown as [number, number, number, number]
-        out.push((a << 8) | b, (c << 8) | d)
-      } else if (/^[0-9a-fA-F]{1,4}$/.test(part)) out.push(Number.parseInt(part, 16))
-      else return undefined
-    }
-    return out
+/** Reads the parsed groups, because `toByteArray` takes a detour through a bigint. */
+function bytesOf({ parsedAddress: groups }: Address4 | Address6): AddressBytes {
+  if (groups.length === 4) {
+    const octets = new Uint8Array(4)
+    for (let i = 0; i < 4; i++) octets[i] = Number(groups[i])
+    return octets
   }
-  const head = words(halves[0] as string)
-  if (!head) return undefined
-  let all = head
-  if (halves.length === 2) {
-    // An embedded IPv4 part may only come last, so never before "::".
-    if ((halves[0] as string).includes('.')) return undefined
-    const tail = words(halves[1] as string)
-    if (!tail) return undefined
-    const zeros = 8 - head.length - tail.length
-    if (zeros < 1) return undefined
-    all = [...head, ...new Array<number>(zeros).fill(0), ...tail]
-  }
-  if (all.length !== 8) return undefined
   const bytes = new Uint8Array(16)
-  for (const [i, word] of all.entries()) {
+  for (let i = 0; i < 8; i++) {
+    const word = Number.parseInt(groups[i] as string, 16)
     bytes[2 * i] = word >>> 8
     bytes[2 * i + 1] = word & 0xff
   }
@@ -67,8 +42,8 @@ function parseV6(text: string): Uint8Array | undefined {
  * address, as Go's `net.IP` does, so that one address has one text. Returns undefined for anything else.
  */
 export function tryParseAddress(text: string): AddressBytes | undefined {
-  const bytes = text.includes(':') ? parseV6(text) : parseV4(text)
-  return bytes && unmap(bytes)
+  const address = parseLiteral(text)
+  return address && unmap(bytesOf(address))
 }
 
 /** As `tryParseAddress`, but throws `BAD_ADDRESS`. */
@@ -93,27 +68,12 @@ export function familyOf(address: AddressBytes | string): Family {
 
 /** Canonical text: dotted quad, or RFC 5952 (lower case, the first longest run of zero words as "::"). */
 export function formatAddress(bytes: AddressBytes): string {
+  // `Address4` is constructed from this same text.
   if (bytes.length === 4) return `${bytes[0]}.${bytes[1]}.${bytes[2]}.${bytes[3]}`
-  const words: number[] = []
-  for (let i = 0; i < 16; i += 2) words.push(((bytes[i] as number) << 8) | (bytes[i + 1] as number))
-  let best = -1
-  let bestLength = 1
-  for (let i = 0; i < 8; ) {
-    if (words[i] !== 0) {
-      i++
-      continue
-    }
-    let end = i
-    while (end < 8 && words[end] === 0) end++
-    if (end - i > bestLength) {
-      best = i
-      bestLength = end - i
-    }
-    i = end
-  }
-  const hex = (part: number[]): string => part.map(word => word.toString(16)).join(':')
-  if (best < 0) return hex(words)
-  return `${hex(words.slice(0, best))}::${hex(words.slice(best + bestLength))}`
+  const groups: string[] = []
+  for (let i = 0; i < 16; i += 2)
+    groups.push((((bytes[i] as number) << 8) | (bytes[i + 1] as number)).toString(16))
+  return new Address6(groups.join(':')).correctForm()
 }
 
 /** The canonical text of an address in any spelling; undefined when it is not an address. */
