@@ -1,6 +1,5 @@
 import type { Clock, Membership } from '@carillon/runtime'
-import { Timers } from '@carillon/runtime/unstable'
-import { PeerConnections, type Sender } from './peer-connections.ts'
+import { ConnectionLimiter, markUrgent, type Sender, Timers } from '@carillon/runtime/unstable'
 
 /** A message, and the state that the peer has once it arrives. */
 export interface Outgoing<State> {
@@ -27,7 +26,7 @@ export interface SingleMessage {
 
 export interface PeerDeliveryOptions<State> {
   readonly clock: Clock
-  /** Sends the messages. All deliveries with the same membership share one limit: see `PeerConnections`. */
+  /** Sends the messages. All deliveries with the same membership share one limit: see `ConnectionLimiter`. */
   readonly membership: Pick<Membership, 'send'> | undefined
   /** For messages that clients or a failover wait for. They do not queue behind bulk reports. */
   readonly isUrgent?: boolean
@@ -47,9 +46,6 @@ interface Outbox<State> {
   sending: number
 }
 
-/** After this time a connection no longer counts, so that unreachable peers cannot block the others. */
-const slowMs = 250
-
 const nothing = { state: undefined, hasFailed: false } as const
 
 /**
@@ -63,18 +59,17 @@ export class PeerDelivery<State = never> implements Disposable {
   readonly #outboxes = new Map<string, Outbox<State>>()
   /** The peers that may lack some state, and the single messages, in the order in which they are served. */
   readonly #due = new Set<string | SingleMessage>()
-  readonly #connections: PeerConnections
+  readonly #connections: ConnectionLimiter
   readonly #sender: Sender
-  /** The connections that still count against the limit, by the function that releases them. */
-  readonly #counted: Timers<() => void>
+  /** The connections that are open, by the function that releases them. */
+  readonly #open = new Set<() => void>()
   readonly #retries: Timers<string | SingleMessage>
   #isClosed = false
 
   constructor(options: PeerDeliveryOptions<State>) {
     this.#options = options
-    this.#connections = PeerConnections.of(options.membership)
+    this.#connections = ConnectionLimiter.of(options.membership, options.clock)
     this.#sender = { isUrgent: options.isUrgent ?? false, resume: () => this.#sendDue() }
-    this.#counted = new Timers(options.clock)
     this.#retries = new Timers(options.clock)
   }
 
@@ -142,6 +137,7 @@ export class PeerDelivery<State = never> implements Disposable {
     if (!outgoing) return
 
     outbox.delivered = { state: outgoing.state, hasFailed: false }
+    markUrgent(outgoing.message)
     outbox.sending++
     this.#retries.cancel(name)
     const release = this.#openConnection()
@@ -159,18 +155,18 @@ export class PeerDelivery<State = never> implements Disposable {
 
   async #sendSingle(message: SingleMessage): Promise<void> {
     const release = this.#openConnection()
-    const hasArrived = await this.#options.membership?.send?.(message.to, message.write())
+    const hasArrived = await this.#options.membership?.send?.(message.to, markUrgent(message.write()))
 
     if (hasArrived === false && !this.#isClosed && message.shouldRetry?.()) this.#retryLater(message)
     release()
   }
 
-  /** Counts a connection against the node's limit, until the returned function is called or `slowMs` has passed. */
+  /** Counts a connection against the node's limit, until the returned function is called. */
   #openConnection(): () => void {
     const release = this.#connections.open(this.#sender)
-    this.#counted.set(release, slowMs, release)
+    this.#open.add(release)
     return () => {
-      this.#counted.cancel(release)
+      this.#open.delete(release)
       release()
     }
   }
@@ -190,7 +186,7 @@ export class PeerDelivery<State = never> implements Disposable {
     this.#retries.cancelAll()
 
     // The other deliveries of this node may still run, and need the connections.
-    for (const release of this.#counted.pending.keys()) release()
-    this.#counted.cancelAll()
+    for (const release of this.#open) release()
+    this.#open.clear()
   }
 }

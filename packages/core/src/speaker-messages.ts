@@ -1,5 +1,5 @@
 import type { Membership } from '@carillon/runtime'
-import { parseRecord, type UnknownRecord } from '@carillon/runtime/unstable'
+import { markUrgent, parseRecord, type UnknownRecord } from '@carillon/runtime/unstable'
 
 /**
  * The topics of messages between speakers, each with its maximum message size in bytes.
@@ -101,6 +101,6 @@ type Message =
   | { readonly says: Topic }
   | { readonly [topic in LegacyTopic]: { readonly [field in topic]: unknown } }[LegacyTopic]
 
-/** Encodes a message for sending to another speaker. */
+/** Encodes a message for sending to another speaker. It never waits for a program's own messages. */
 export const encodeMessage = <Sent extends Message>(message: Sent): Uint8Array =>
-  new TextEncoder().encode(JSON.stringify(message))
+  markUrgent(new TextEncoder().encode(JSON.stringify(message)))

@@ -25,6 +25,7 @@ import { Acceptor } from './transport/acceptor.ts'
 import { Dialer } from './transport/dialer.ts'
 import { PacketReceiver } from './transport/packet-receiver.ts'
 import { NetworkTransport } from './transport/transport.ts'
+import { UserMessages } from './user-messages.ts'
 import { encodeLabel, NO_BYTES, type SecretKeys, type WireOptions } from './wire/index.ts'
 
 /** Longest process pause that needs no liveness check, in milliseconds, for profiles without the fast failure detector. */
@@ -40,6 +41,7 @@ export interface Components {
   readonly counters: MessageCounters
   readonly transport: NetworkTransport
   readonly dialer: Dialer
+  readonly userMessages: UserMessages
   readonly acceptor: Acceptor
   readonly receiver: PacketReceiver
   readonly swim: Swim
@@ -274,6 +276,7 @@ export function assemble(
     counters,
     transport,
     dialer,
+    userMessages: new UserMessages({ swim, dialer, wire, clock, log, timeoutMs }),
     acceptor,
     receiver,
     swim,

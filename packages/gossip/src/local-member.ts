@@ -8,10 +8,9 @@ import type { GuardedEmitter } from './guarded-emitter.ts'
 import { AddressWatch } from './join/address-watch.ts'
 import { advertisedAddress } from './join/advertised-address.ts'
 import { info, type MemberInfo } from './swim/member-info.ts'
-import { isLive } from './swim/member-record.ts'
 import { endpointOf, sameBytes } from './swim/node-address.ts'
 import { openPort } from './transport/open-port.ts'
-import { encodeMessage } from './wire/index.ts'
+import type { TellOptions } from './user-messages.ts'
 
 /** A member that runs in the calling thread. */
 export class LocalMember implements GossipMember {
@@ -201,31 +200,18 @@ export class LocalMember implements GossipMember {
   }
 
   broadcast(payload: Uint8Array): void {
-    const bytes = encodeMessage({ type: 'user', payload })
-    const { swim } = this.#components
-    for (const record of swim.members.all())
-      if (record.name !== swim.name && (isLive(record) || swim.observers.has(record)))
-        swim.dissemination.sendRaw(record, [bytes], record)
+    this.#components.userMessages.broadcast(payload)
   }
 
-  async tell(
-    member: string,
-    payload: Uint8Array,
-    options: { readonly reliable?: boolean },
-  ): Promise<boolean> {
-    const { swim, dialer, settings } = this.#components
-    const record = swim.members.get(member)
-    if (!record) return false
-    if (options.reliable) return dialer.sendUserMessage(record, payload, settings.tcpTimeoutMs)
-    swim.dissemination.sendRaw(record, [encodeMessage({ type: 'user', payload })], record)
-    return true
+  tell(member: string, payload: Uint8Array, options: TellOptions): Promise<boolean> {
+    return this.#components.userMessages.tell(member, payload, options)
   }
 
   async leave(timeoutMs: number): Promise<void> {
-    const { duplicateName, clock, swim } = this.#components
+    const { duplicateName, clock, swim, userMessages } = this.#components
     if (duplicateName.at) await duplicateName.yielded()
     const sent = sleep(clock, timeoutMs)
-    swim.leave(sent.wake)
+    swim.leave(() => userMessages.queue.whenDrained(sent.wake))
     swim.own.announce()
     await sent
   }
@@ -237,6 +223,7 @@ export class LocalMember implements GossipMember {
     this.#stallWatchdog?.stop()
     const components = this.#components
     components.transport.close()
+    components.userMessages.queue.close()
     components.dialer.close()
     components.notifier.close()
     components.joiner.stop()

@@ -1,9 +1,7 @@
 import type { Gossip } from '@carillon/gossip'
 import { CarillonError, type Clock, type Logger } from '@carillon/runtime'
-import { ConnectionLimiter } from '@carillon/runtime/unstable'
+import { markUrgent } from '@carillon/runtime/unstable'
 import { isRecord } from './member-data.ts'
-
-const maxConnections = 4
 
 /** A JSON message between members. The first release reads only `from` and `message`. */
 export interface Frame {
@@ -31,11 +29,9 @@ const decoder = new TextDecoder()
 export class Transport {
   readonly #options: TransportOptions
   readonly #handlers: FrameHandler[] = []
-  readonly #connections: ConnectionLimiter
 
   constructor(options: TransportOptions) {
     this.#options = options
-    this.#connections = new ConnectionLimiter(options.clock, maxConnections)
     options.gossip.on('user:message', payload => this.#receive(payload))
   }
 
@@ -54,7 +50,7 @@ export class Transport {
     const payload = encoder.encode(frame)
     if (to === this.#options.name) return this.#loopBack(payload)
     try {
-      return await this.#connections.run(() => this.#options.gossip.send(to, payload))
+      return await this.#options.gossip.tell(to, payload, { reliable: true })
     } catch (error) {
       if (error instanceof CarillonError && error.code === 'MESSAGE_TOO_LARGE') throw error
       // The gossip layer is closing.
@@ -78,7 +74,7 @@ export class Transport {
     const { gossip, name } = this.#options
     if (to === name) this.#loopBack(payload)
     // The send rejects while the gossip layer is closing.
-    else void gossip.tell(to, payload).catch(() => {})
+    else void gossip.tell(to, markUrgent(payload)).catch(() => {})
   }
 
   #loopBack(payload: Uint8Array): true {

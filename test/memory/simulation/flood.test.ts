@@ -139,22 +139,24 @@ clusterTest(
 )
 
 clusterTest(
-  'idle streams are limited to 32 per host, time out after 10 s, and do not block joins',
+  'idle streams are limited to 32 served and 1,024 waiting per host, time out, and do not block joins',
   { profile: 'fast' },
   async cluster => {
     const node = await cluster.add('node-0', { join: [] })
     const idler = cluster.network.host('idler', '10.9.0.1')
-    const opened = Array.from({ length: 200 }, () => idler.connect(target(node)))
+    const opened = Array.from({ length: 1200 }, () => idler.connect(target(node)))
     await cluster.run(10)
     const streams = await Promise.all(opened)
     const closed = (): number => streams.filter(({ destroyed }) => destroyed).length
     await cluster.run(100)
-    expect(closed()).toBe(200 - 32)
-    expect(node.gossip.stats().dropped).toEqual({ tooManyStreams: 200 - 32 })
+    expect(closed()).toBe(1200 - 1056)
+    expect(node.gossip.stats().dropped).toEqual({ tooManyStreams: 1200 - 1056 })
     await cluster.add('node-1')
     await cluster.until('node-1 has joined', 1000, () => cluster.hasConverged())
     await cluster.run(10_000)
-    expect(closed()).toBe(200)
+    expect(closed()).toBeGreaterThanOrEqual(1200 - 32)
+    await cluster.run(10_000)
+    expect(closed()).toBe(1200)
   },
 )
 

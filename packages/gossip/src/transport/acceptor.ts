@@ -11,10 +11,8 @@ import {
   streamLimits,
   type WireOptions,
 } from '../wire/index.ts'
+import { refuse, StreamAdmission } from './stream-admission.ts'
 
-/** Limits on concurrent streams: in total, as in memberlist, and per address, so that one peer cannot use them all. */
-const maxStreams = 128
-const maxStreamsPerAddress = 32
 /** Limit on the bytes received on all open streams. Fits three tables of the maximum size. */
 const maxBytes = 64 * 1024 * 1024
 
@@ -41,33 +39,36 @@ interface AcceptorOptions {
 /** Serves incoming streams, limited in number, bytes and time. */
 export class Acceptor {
   readonly #options: AcceptorOptions
-  /** Open streams by address. */
-  readonly #open = new Map<string, number>()
-  #total = 0
+  readonly #admission: StreamAdmission
   /** Bytes received on the open streams. */
   #bytes = 0
   #closed = false
 
   constructor(options: AcceptorOptions) {
     this.#options = options
+    this.#admission = new StreamAdmission({
+      clock: options.clock,
+      timeoutMs: options.timeoutMs,
+      serve: stream => this.#serve(stream),
+      refused: ({ remote }) => options.counters.dropped('tooManyStreams', remote),
+    })
   }
 
   /** Refuses every further stream. */
   close(): void {
     this.#closed = true
+    this.#admission.close()
   }
 
   accept(stream: Stream): void {
+    stream.on('error', () => stream.destroy())
+    if (this.#closed) refuse(stream)
+    else this.#admission.offer(stream)
+  }
+
+  #serve(stream: Stream): void {
     const { keyNegotiator, clock, counters, timeoutMs } = this.#options
     const { remote } = stream
-    const ofAddress = this.#open.get(remote.address) ?? 0
-    if (this.#closed || this.#total >= maxStreams || ofAddress >= maxStreamsPerAddress) {
-      counters.dropped('tooManyStreams', remote)
-      stream.destroy()
-      return
-    }
-    this.#total++
-    this.#open.set(remote.address, ofAddress + 1)
     counters.stream()
     const keys = keyNegotiator.forRequest()
     const wire = keys ? { ...this.#options.wire, keys } : this.#options.wire
@@ -75,10 +76,9 @@ export class Acceptor {
     let read = false
     let bytes = 0
     // Cuts off peers that send or read too slowly.
-    let cancel = clock.after(timeoutMs, () => stream.destroy())
-    stream.on('error', () => stream.destroy())
+    let cancel = clock.after(timeoutMs, () => refuse(stream))
     stream.once('close', () => {
-      this.#onClose(remote.address, bytes)
+      this.#bytes -= bytes
       cancel()
     })
     stream.on('data', (chunk: Uint8Array) => {
@@ -86,7 +86,7 @@ export class Acceptor {
       if (this.#bytes + chunk.length > maxBytes) {
         counters.dropped('streamsFull', remote)
         read = true
-        stream.destroy()
+        refuse(stream)
         return
       }
       bytes += chunk.length
@@ -99,7 +99,7 @@ export class Acceptor {
       if ('message' in result) void this.#respond(stream, result.message, wire)
       else {
         counters.dropped(result.dropped, remote)
-        if (result.answer === undefined) stream.destroy()
+        if (result.answer === undefined) refuse(stream)
         else stream.end(encodeStream('acceptor', { type: 'err', error: result.answer }, wire))
       }
     })
@@ -107,14 +107,6 @@ export class Acceptor {
     stream.once('end', () => {
       if (!read) stream.destroy()
     })
-  }
-
-  #onClose(address: string, bytes: number): void {
-    this.#total--
-    this.#bytes -= bytes
-    const left = (this.#open.get(address) ?? 1) - 1
-    if (left > 0) this.#open.set(address, left)
-    else this.#open.delete(address)
   }
 
   async #respond(stream: Stream, message: StreamMessage, wire: WireOptions): Promise<void> {
@@ -133,6 +125,7 @@ export class Acceptor {
           stream.end(encodeStream('acceptor', { type: 'ack', seqNo: message.seqNo, payload: NO_BYTES }, wire))
         return
       case 'user':
+        if (this.#closed) return refuse(stream)
         stream.end()
         user(message.payload)
         return

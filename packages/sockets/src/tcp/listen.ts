@@ -9,10 +9,10 @@ import { applyOptions, requireTtl } from '../options.ts'
 import { openSocket } from '../wildcard.ts'
 import { descriptorOf } from './descriptor.ts'
 import { md5Changes, md5Signature } from './md5.ts'
-import { withEndpoints } from './stream.ts'
+import { offer, withEndpoints } from './stream.ts'
 import { tcpInfoOf } from './tcp-info.ts'
 
-const BACKLOG = 511
+const BACKLOG = 2048
 
 /**
  * Listens for TCP connections, which wait in the backlog until `accept` is called. On `::` the socket is
@@ -82,7 +82,10 @@ class TcpStreams implements Streams {
       })
       const local = end(socket.localAddress, socket.localPort)
       const stream = withEndpoints(socket, local, end(socket.remoteAddress, socket.remotePort))
-      handle(Object.assign(stream, { limitTtl: this.#limiter(socket) }, tcpInfoOf(this.#native, socket)))
+      offer(
+        Object.assign(stream, { limitTtl: this.#limiter(socket) }, tcpInfoOf(this.#native, socket)),
+        handle,
+      )
     })
   }
 
@@ -103,7 +106,7 @@ class TcpStreams implements Streams {
   #serve(): Server {
     // Node gets a duplicate, so that the original descriptor stays available for `setMd5Keys`.
     const fd = check(this.#socket.duplicate(), 'dup', this.#context)
-    const server = createServer({ allowHalfOpen: true })
+    const server = createServer({ allowHalfOpen: true, pauseOnConnect: true })
     this.#server = server
     // An accept error, such as EMFILE. Node continues with the next connection.
     server.on('error', () => {})

@@ -14,3 +14,11 @@ export function withEndpoints(socket: Socket, local: Endpoint, remote: Endpoint)
   socket.setNoDelay(true)
   return Object.assign(socket, { local, remote })
 }
+
+/** Passes on a socket of a server with `pauseOnConnect`. If `handle` pauses it, its data waits in the kernel, not in this process. */
+export function offer(stream: SystemStream, handle: (stream: Stream) => void): void {
+  // As on a new socket, a `data` listener starts the flow.
+  Object.assign(stream, { readableFlowing: null })
+  handle(stream)
+  if (stream.readableFlowing !== false) stream.read(0)
+}

@@ -63,6 +63,17 @@ describeInterop('application data over gossip', () => {
     })
   }
 
+  it('exchanges 1,000 messages at once with memberlist, in both directions', async () => {
+    await using lab = await GossipLab.build('burst', ['we', 'go'])
+    const carillon = await lab.start('embedded', 'we', {})
+    const go = await lab.start('go', 'go', { join: ['we'] })
+    await lab.waitForMembers(['go', 'we'])
+    const [results] = await Promise.all([carillon.request('burst', 'go'), go.request('burst', 'we')])
+    expect(results).toEqual(Array(1000).fill(true))
+    for (const peer of [carillon, go])
+      for (let i = 0; i < 1000; i++) await waitForText(peer, 'message', `burst ${i}`)
+  })
+
   it.concurrent('exchanges metadata with serf', async () => {
     await using lab = await GossipLab.build('serf-data', ['we', 'serf'])
     const carillon = await lab.start('embedded', 'we', { meta: 'watchman', besideSerf: true })

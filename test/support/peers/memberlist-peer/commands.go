@@ -19,6 +19,7 @@ import (
 //	meta TEXT                       new metadata, gossiped to all members
 //	state TEXT                      new user state, for the next push/pull
 //	send NODE packet|stream TEXT    a user message
+//	burst NODE                      1,000 reliable messages at once
 //	broadcast TEXT                  a user message to all, by gossip
 //	key add|use|remove HEX          changes the keyring
 //	owners ADDR ...                 the owner of each address by MetalLB's layer 2 election
@@ -68,6 +69,13 @@ func perform(
 	case "send":
 		if len(words) == 4 {
 			return true, send(members, words[1], words[2], []byte(words[3]))
+		}
+	case "burst":
+		if len(words) == 2 {
+			for i := 0; i < 1000; i++ {
+				go send(members, words[1], "stream", []byte(fmt.Sprint("burst ", i)))
+			}
+			return true, nil
 		}
 	case "owners":
 		return owners(members, words[1:]), nil

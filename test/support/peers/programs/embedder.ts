@@ -80,6 +80,10 @@ async function perform(line: string): Promise<unknown> {
       return true
     case 'send':
       return gossip.tell(first, Buffer.from(more.join(' ')), { reliable: second === 'stream' })
+    case 'burst':
+      return Promise.all(
+        Array.from({ length: 1000 }, (_, i) => gossip.send(first, Buffer.from(`burst ${i}`))),
+      )
     case 'key':
       if (first === 'add') keyring.add(keyOf(second))
       else if (first === 'use') keyring.use(keyOf(second))
