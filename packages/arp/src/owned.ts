@@ -19,7 +19,11 @@ export class OwnedAddress {
   /** Whether the address is queued for the next counter flush. */
   counted = false
 
-  constructor(text: string, interfaces: 'all' | ReadonlySet<string>, bytes: AddressBytes = parseAddress(text)) {
+  constructor(
+    text: string,
+    interfaces: 'all' | ReadonlySet<string>,
+    bytes: AddressBytes = parseAddress(text),
+  ) {
     this.text = text
     this.#value = bytes.length === 16 ? bytes : lastWord(bytes, 4)
     this.interfaces = interfaces

@@ -51,7 +51,14 @@ it('the core packages have only the expected third-party dependencies', () => {
   }
   const foreign = (name: string): readonly string[] =>
     [...needs(name)].filter(one => !one.startsWith('@carillon/')).sort()
-  expect(foreign('@carillon/core')).toEqual(['argparse', 'chokidar', 'eventemitter3', 'ip-address', 'js-yaml', 'readdirp'])
+  expect(foreign('@carillon/core')).toEqual([
+    'argparse',
+    'chokidar',
+    'eventemitter3',
+    'ip-address',
+    'js-yaml',
+    'readdirp',
+  ])
   for (const name of ['gossip', 'arp', 'bgp', 'sockets'])
     expect(foreign(`@carillon/${name}`)).toEqual(['eventemitter3', 'ip-address'])
 })
