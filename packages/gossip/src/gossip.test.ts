@@ -90,3 +90,15 @@ it('a node that reuses the address of a dead member replaces it, and the old nam
   await clock.advanceAsync(1000)
   for (const one of [a, d, again]) expect([...one.alive()].sort()).toEqual(['a', 'b', 'c', 'd'])
 })
+
+it.each(['c2VjcmV0=', Buffer.from('c2VjcmV0')])(
+  'shows no key that is passed in place of its path',
+  async keyFile => {
+    const error = await Gossip.create({ keyFile: keyFile as string }).catch(error => error)
+    expect(error.code).toBe('KEY_FILE_UNREADABLE')
+    expect([error.message, error.cause]).toEqual([
+      'keyFile must be the path of a file, not its content',
+      undefined,
+    ])
+  },
+)

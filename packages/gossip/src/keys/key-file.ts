@@ -201,6 +201,9 @@ export class KeyFile implements AsyncDisposable {
     try {
       content = await read(path)
     } catch (error) {
+      // The program has passed the file's content, which no message may show.
+      if (ArrayBuffer.isView(path) || /\n|=$/.test(path))
+        throw new CarillonError('KEY_FILE_UNREADABLE', 'keyFile must be the path of a file, not its content')
       const message = `the key file ${path} cannot be read: ${whyUnreadable(error)}`
       throw new CarillonError('KEY_FILE_UNREADABLE', message, { path }, { cause: error })
     }
