@@ -33,11 +33,6 @@ type Listener<Name> = Name extends keyof VipSpeakerEvents
   ? VipSpeakerEvents[Name]
   : Parameters<NodeEventEmitter['addListener']>[1]
 
-/** One function for a union of events. TypeScript infers no parameter from a union of function types. */
-type SharedListener<Name extends keyof VipSpeakerEvents> = (
-  event: Parameters<VipSpeakerEvents[Name]>[0],
-) => void
-
 /** A member of a cluster of speakers that announces virtual IPs (VIPs). Create it with `createSpeaker`. */
 export interface VipSpeaker<Data = unknown> extends AsyncDisposable, NodeEventEmitter {
   /** The name of this node. */
@@ -54,17 +49,12 @@ export interface VipSpeaker<Data = unknown> extends AsyncDisposable, NodeEventEm
   readonly states: readonly AddressState[]
   /** Serves `/healthz`, `/readyz` and the read-only `/api/v1/status`, which `carillon status` and `explain` query. */
   readonly httpHandler: HttpHandler
-  once<Name extends keyof VipSpeakerEvents>(name: Name, listener: SharedListener<Name>): this
   once<Name extends keyof VipSpeakerEvents>(name: Name, listener: VipSpeakerEvents[Name]): this
-  on<Name extends keyof VipSpeakerEvents>(name: Name, listener: SharedListener<Name>): this
   on<Name extends keyof VipSpeakerEvents>(name: Name, listener: VipSpeakerEvents[Name]): this
   off<Name extends keyof VipSpeakerEvents>(name: Name, listener: VipSpeakerEvents[Name]): this
-  addListener<Name extends keyof VipSpeakerEvents>(name: Name, listener: SharedListener<Name>): this
   addListener<Name extends string | symbol>(name: EventName<Name>, listener: Listener<Name>): this
   removeListener<Name extends string | symbol>(name: EventName<Name>, listener: Listener<Name>): this
-  prependListener<Name extends keyof VipSpeakerEvents>(name: Name, listener: SharedListener<Name>): this
   prependListener<Name extends string | symbol>(name: EventName<Name>, listener: Listener<Name>): this
-  prependOnceListener<Name extends keyof VipSpeakerEvents>(name: Name, listener: SharedListener<Name>): this
   prependOnceListener<Name extends string | symbol>(name: EventName<Name>, listener: Listener<Name>): this
   /**
    * Replaces the complete list of addresses, and returns its invalid entries. This node joins the cluster, and becomes eligible,

@@ -73,7 +73,7 @@ it.each([
   log.child({ component: 'mine' }).info({}, 'visible')
   log.debug({}, 'hidden')
   const text: string = output.read()
-  expect(text.match(/unknown options are ignored/g)).toHaveLength(2)
+  expect(text.match(/unknown options are ignored/g)).toHaveLength(3)
   expect(text).toContain('mine')
   expect(text).not.toContain('hidden')
   expect(await options.metrics.metrics()).toContain('# TYPE carillon_gossip_')

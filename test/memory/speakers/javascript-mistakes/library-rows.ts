@@ -103,11 +103,10 @@ const closedSpeaker = (use: (speaker: VipSpeaker) => unknown): Action =>
 
 async function useAddressObjects(s: VipSpeaker): Promise<void> {
   const acquired = new Promise(resolve => {
-    for (const name of ['acquired', 'released'] as const)
-      s.on(name, event => {
-        expectTypeOf(event.address).toEqualTypeOf<string>()
-        resolve(event)
-      })
+    s.on('acquired', event => {
+      expectTypeOf(event.address).toEqualTypeOf<string>()
+      resolve(event)
+    })
   })
   const invalid = s.setAddresses([
     new Address4(vip),
