@@ -1,4 +1,4 @@
-import { Address4, Address6 } from 'ip-address'
+import { Address6 } from 'ip-address'
 import { CarillonError } from './errors.ts'
 
 /** An address family: IPv4 or IPv6. */
@@ -7,26 +7,32 @@ export type Family = 4 | 6
 /** An IP address as bytes: 4 of them or 16. Compare as text (`formatAddress`) or byte by byte. */
 export type AddressBytes = Uint8Array
 
-/** Excludes zones and prefix lengths, which `ip-address` accepts, and spares most names the cost of an exception. */
-const literalCharacters = /^[\da-f:.]+$/i
+const v4Text = /^(\d{1,3})\.(\d{1,3})\.(\d{1,3})\.(\d{1,3})$/
 
-function parseLiteral(text: string): Address4 | Address6 | undefined {
-  const Address = text.includes(':') ? Address6 : Address4
-  const literal = literalCharacters.exec(text)?.[0]
-  if (literal === undefined) return undefined
-  try {
-    return new Address(literal)
-  } catch {
-    return undefined
+/** `Address4` takes four times as long, which slows down plans of thousands of VIPs. */
+function parseV4(text: string): Uint8Array | undefined {
+  const match = v4Text.exec(text)
+  if (!match) return undefined
+  const bytes = new Uint8Array(4)
+  for (let i = 0; i < 4; i++) {
+    const part = match[i + 1] as string
+    // Leading zeros are refused, as in Go's net package: some programs read them as octal.
+    if (part.length > 1 && part.startsWith('0')) return undefined
+    const value = Number(part)
+    if (value > 255) return undefined
+    bytes[i] = value
   }
+  return bytes
 }
 
-/** Reads the parsed groups, because `toByteArray` takes a detour through a bigint. */
-function bytesOf({ parsedAddress: groups }: Address4 | Address6): AddressBytes {
-  if (groups.length === 4) {
-    const octets = new Uint8Array(4)
-    for (let i = 0; i < 4; i++) octets[i] = Number(groups[i])
-    return octets
+function parseV6(text: string): Uint8Array | undefined {
+  // `Address6` also accepts zones and prefix lengths.
+  if (!/^[\da-f:.]+$/i.test(text)) return undefined
+  let groups: readonly string[]
+  try {
+    groups = new Address6(text).parsedAddress
+  } catch {
+    return undefined
   }
   const bytes = new Uint8Array(16)
   for (let i = 0; i < 8; i++) {
@@ -42,8 +48,8 @@ function bytesOf({ parsedAddress: groups }: Address4 | Address6): AddressBytes {
  * address, as Go's `net.IP` does, so that one address has one text. Returns undefined for anything else.
  */
 export function tryParseAddress(text: string): AddressBytes | undefined {
-  const address = parseLiteral(text)
-  return address && unmap(bytesOf(address))
+  const bytes = text.includes(':') ? parseV6(text) : parseV4(text)
+  return bytes && unmap(bytes)
 }
 
 /** As `tryParseAddress`, but throws `BAD_ADDRESS`. */
