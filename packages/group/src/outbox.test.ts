@@ -63,20 +63,20 @@ it('sends at most 64 batches per 100 ms by UDP, which stays below the packet rat
   expect(connections).toHaveLength(2)
 })
 
-it('opens four connections at a time for a large broadcast', async () => {
-  const { cluster, first, connections } = await settled(7)
+it('opens eight connections at a time for a large broadcast', async () => {
+  const { cluster, first, connections } = await settled(11)
   const since = cluster.clock.now()
   expect(await cluster.run(first.broadcast(large))).toBe(true)
-  expect(connections.map(at => at === since)).toEqual([true, true, true, true, false, false])
+  expect(connections.map(at => at === since)).toEqual([...Array(8).fill(true), false, false])
   expect(cluster.clock.now() - since).toBeLessThan(50)
 })
 
-it('delays a large message by at most 250 ms for four unreachable members', async () => {
-  const { cluster, first } = await settled(6)
-  const unreachable = ['n2', 'n3', 'n4', 'n5']
+it('delays a large message by at most 250 ms for eight unreachable members', async () => {
+  const { cluster, first } = await settled(10)
+  const unreachable = ['n2', 'n3', 'n4', 'n5', 'n6', 'n7', 'n8', 'n9']
   cluster.network.partition(unreachable)
   for (const name of unreachable) void first.send(name, large)
   const since = cluster.clock.now()
-  expect(await cluster.run(first.send('n6', large))).toBe(true)
+  expect(await cluster.run(first.send('n10', large))).toBe(true)
   expect(cluster.clock.now() - since).toBeLessThan(300)
 })
