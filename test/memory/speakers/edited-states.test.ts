@@ -65,7 +65,6 @@ describe.each([
 
   it.each<[string, Fields, string]>([
     ['address', { address: '10.9.1.2' }, 'a'],
-    ['data', { data: 1 }, 'a'],
     ['nodes', { nodes: ['c'] }, 'c'],
     ['preferredNodes', { preferredNodes: ['c'] }, 'c'],
     ['healthCheck', { healthCheck: () => true }, 'a'],
@@ -91,6 +90,13 @@ it.each<Fields>([{ nodes: [] }, { nodeSelector: { zone: 'none' } }])(
 it('an equal list with new closures changes no state', async () => {
   const { site, edit, seen } = await clusterWith({ ...strict, healthCheck: () => true, data: { id: 1 } })
   for (const name of names) expect(edit(name, { healthCheck: () => true, data: { id: 1 } })).toBe('Announced')
+  await site.run(6000)
+  expect(seen).toEqual([])
+})
+
+it('an edit of data alone changes no state', async () => {
+  const { site, edit, seen } = await clusterWith({ data: 1 })
+  for (const name of names) expect(edit(name, { data: 2 })).toBe('Announced')
   await site.run(6000)
   expect(seen).toEqual([])
 })

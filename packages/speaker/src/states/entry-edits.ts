@@ -25,6 +25,17 @@ function nodeLocalFields({ entry, check }: Version): readonly unknown[] {
   return [entry.isStrict && check, layer2?.interfaces, bgp?.peers]
 }
 
+/** `data` is no input of the plan. Programs keep a resource version in it, which each write of a status changes. */
+const plansAlike = (a: Entry, b: Entry | undefined): boolean =>
+  a === b || isDeepStrictEqual(withoutData(a), b && withoutData(b))
+
+const withoutData = (entry: Entry): object => ({
+  ...entry,
+  data: undefined,
+  dataCopy: undefined,
+  healthCheck: checkOf(entry),
+})
+
 /** Lifting a restriction makes no node ineligible. */
 function mayExcludePeers(before: Version, after: Version): boolean {
   const previous = nodeLocalFields(before)
@@ -83,7 +94,8 @@ export class EntryEdits implements Disposable {
   /** Whether the plan for an address stems from another entry, or from an earlier version of this key's entry. */
   isUnplanned(key: string, address: string, plan: Plan): boolean {
     const planned = factsOf(plan, address)
-    return this.#newChecks.has(key) || ('entry' in planned && planned.entry !== this.#entries?.get(key))
+    if (this.#newChecks.has(key)) return true
+    return 'entry' in planned && !plansAlike(planned.entry as Entry, this.#entries?.get(key))
   }
 
   /** Whether a peer may still report success for an earlier version of the entry. */
