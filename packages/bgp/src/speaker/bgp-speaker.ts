@@ -1,6 +1,6 @@
 import { isDeepStrictEqual } from 'node:util'
 import type { Shutdown } from '@carillon/model'
-import { CarillonError, type Link, type Links, type Logger } from '@carillon/runtime'
+import { CarillonError, type Link, type Links, type Logger, silentLogger } from '@carillon/runtime'
 import {
   type AddressLike,
   addressText,
@@ -43,6 +43,7 @@ export class BgpSpeaker implements AsyncDisposable {
   readonly #routes = new Map<string, Routes>()
   readonly #pool = new PathAttributesPool()
   readonly #routeReader: RouteReader
+  readonly #seenPeerFields = new Set<string>()
   readonly #listeners: Listeners
   /** Neighbour discovery of unnumbered sessions. */
   readonly #discoveries = new Map<Session, Discovery>()
@@ -164,7 +165,10 @@ export class BgpSpeaker implements AsyncDisposable {
     checkArgument(isList(peers), 'setPeers: peers', 'an array of peers')
     const wanted = new Map<string, PeerSettings>()
     for (const given of peers) {
-      const peer: BgpPeer = readPeer(given, this.#log)
+      // Programs declare their peers repeatedly.
+      const fields = String([Object.keys(given), Object.keys(given.bfd ?? {})])
+      const peer: BgpPeer = readPeer(given, this.#seenPeerFields.has(fields) ? silentLogger : this.#log)
+      this.#seenPeerFields.add(fields)
       const { routerId } = this.#options
       const settings = peerSettings(routerId === undefined ? peer : { routerId, ...peer })
       if (wanted.has(peer.name))
