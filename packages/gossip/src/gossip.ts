@@ -62,10 +62,21 @@ export class Gossip extends GuardedEmitter<GossipEvents> implements Membership, 
    * warning, unless it would leave gossip unencrypted. `key` and `keyFile` work as in `createSpeaker`.
    */
   static async create(given: Partial<GossipOptions> & KeyOptions = {}): Promise<Gossip> {
-    const { name = hostname(), network = systemNetwork(), meta, key, keyFile } = given
-    const adapted = adaptOptions({ ...given, name, network, ...(meta && { meta: toMeta(meta) }) })
+    const { name = hostname(), network = systemNetwork(), meta } = given
+    // In JavaScript, null and false also mean no key. Empty text is more likely a secret that is missing.
+    const key = given.key === '' ? '' : given.key || undefined
+    const keyFile = given.keyFile === '' ? '' : given.keyFile || undefined
+    const adapted = adaptOptions({
+      ...given,
+      key,
+      keyFile,
+      name,
+      network,
+      ...(meta && { meta: toMeta(meta) }),
+    })
     const { log } = adapted
-    const secret = key === undefined && keyFile === undefined ? undefined : await openKeys(given, log)
+    const secret =
+      key === undefined && keyFile === undefined ? undefined : await openKeys({ ...given, key, keyFile }, log)
     const options = { ...adapted, ...(secret && { keyring: secret.keyring }) }
     try {
       const keys = options.keyring && { keyring: memberKeysOf(options.keyring) }

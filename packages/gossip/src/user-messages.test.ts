@@ -64,6 +64,14 @@ it('fails a whole burst to an unreachable member after one timeout', async () =>
   expect(await within(11_000, burst(500))).toEqual(Array(500).fill(false))
 })
 
+it('serves a healthy member during a burst to an unreachable one', async () => {
+  const { a, network, within, burst } = await cluster()
+  network.partition(['b'])
+  void burst(500)
+  const healthy = Promise.all(Array.from({ length: 20 }, () => a.send('c', Buffer.from('x'))))
+  expect(await within(150, healthy)).toEqual(Array(20).fill(true))
+})
+
 it('sends the queue before it closes, with the bytes as they were', async () => {
   const { a, arrived, within, burst } = await cluster()
   const buffer = Buffer.alloc(1)
@@ -76,8 +84,9 @@ it.each(['send', 'tell'] as const)(
   '%s reaches an observer, but reports a member that has left',
   async call => {
     const { a, b, warnings, arrived, within } = await cluster()
-    await within(500, Promise.resolve(b.takePart(false)))
+    await within(5000, Promise.resolve(b.takePart(false)))
     expect(await within(100, a[call]('b', Buffer.from('first')))).toBe(true)
+    await within(1000, Promise.resolve(b.takePart(true)))
     await within(1500, b.close())
     expect(await within(100, a[call]('b', Buffer.from('second')))).toBe(false)
     expect(arrived).toEqual(['first'])

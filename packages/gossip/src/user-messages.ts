@@ -35,7 +35,12 @@ export class UserMessages {
 
   constructor(options: UserMessagesOptions) {
     this.#options = options
-    this.queue = new SendQueue({ ...options, send: (member, payload) => this.#sendQueued(member, payload) })
+    this.queue = new SendQueue({
+      ...options,
+      send: (member, payload) => this.#sendQueued(member, payload),
+      abandoned: (member, messages) =>
+        this.#fail('it was still queued at a timeout or at close', { member, messages }),
+    })
   }
 
   broadcast(payload: Uint8Array): void {
@@ -59,9 +64,10 @@ export class UserMessages {
 
     if (!record) return this.#fail('the member is unknown', { member })
     if (reliable) return this.queue.add(member, payload)
-    if (record.liveness !== 'left') return this.#sendDatagram([record], payload)
-    // An observer has left too, and only a connection shows whether it still takes messages.
-    return this.#fitsDatagram(payload) && this.queue.add(member, payload)
+    // A member that has left may be an observer, so the datagram is sent anyway.
+    if (!this.#sendDatagram([record], payload)) return false
+    if (record.liveness !== 'left' || swim.observers.isProven(record)) return true
+    return this.#fail('the member has left', { member })
   }
 
   async #sendQueued(member: string, payload: Uint8Array): Promise<boolean> {

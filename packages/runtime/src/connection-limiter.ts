@@ -4,8 +4,6 @@ import type { Clock } from './clock.ts'
 const maxConnections = 24
 /** The part of `maxConnections` that one urgent sender can take, or all bulk senders together. */
 const maxShare = 8
-/** After this time a connection no longer counts, so that unreachable peers cannot block the others. */
-const slowMs = 250
 
 const urgentMessages = new WeakSet<Uint8Array>()
 
@@ -44,11 +42,14 @@ const byMembership = new WeakMap<object, ConnectionLimiter>()
  */
 export class ConnectionLimiter {
   readonly #clock: Clock
+  readonly #slowMs: number
   readonly #open = new Set<Connection>()
   /** The senders that wait for a connection, longest first. */
   readonly #waiting = new Set<Sender>()
 
-  constructor(clock: Clock) {
+  /** @param slowMs after this time a connection no longer counts, so that unreachable peers cannot block the others */
+  constructor(clock: Clock, slowMs = 250) {
+    this.#slowMs = slowMs
     this.#clock = clock
   }
 
@@ -82,7 +83,7 @@ export class ConnectionLimiter {
       this.#open.delete(connection)
       this.#resumeWaiting()
     }
-    const cancel = this.#clock.after(slowMs, release)
+    const cancel = this.#clock.after(this.#slowMs, release)
     return release
   }
 

@@ -2,6 +2,9 @@ import type { Clock } from '@carillon/runtime'
 import type { MemberRecord } from './member-record.ts'
 import type { MemberTable } from './member-table.ts'
 
+/** `Gossip.close` spreads the leave message for up to this long. */
+const leaveMs = 1000
+
 /** Tracks observers: members that have left but still follow the membership (see `Gossip.takePart`). */
 export class Observers {
   readonly #clock: Clock
@@ -23,6 +26,11 @@ export class Observers {
   has({ name, liveness }: MemberRecord): boolean {
     const receivedAt = liveness === 'left' ? this.#receivedAt.get(name) : undefined
     return receivedAt !== undefined && this.#clock.now() - receivedAt <= this.#silentAfterMs
+  }
+
+  /** Whether an observer has sent packets for longer than a member that closes. */
+  isProven(record: MemberRecord): boolean {
+    return this.has(record) && (this.#receivedAt.get(record.name) ?? 0) > record.since + leaveMs
   }
 
   /** Forgets observers that have rejoined or were reaped. */

@@ -2,15 +2,19 @@ import type { Clock } from '@carillon/runtime'
 import { ConnectionLimiter, type Sender } from '@carillon/runtime/unstable'
 
 /** Up to 0.4.0, a receiver drops a 33rd connection from one address unnoticed. Pings and push/pull need some too. */
-const maxOpenPerMember = 16
+const maxOpenPerMember = 28
 /** A receiver buffers 64 MiB for all its senders. A larger message is sent alone. */
-const maxBytesPerMember = 4 << 20
+const maxBytesPerMember = 16 << 20
+/** A connection that takes longer waits for a distant or unreachable member, and costs no CPU time meanwhile. */
+const slowMs = 20
 
 interface SendQueueOptions {
   readonly clock: Clock
   /** A member that takes no message for this long loses its queue at the next failure. */
   readonly timeoutMs: number
   readonly send: (member: string, payload: Uint8Array) => Promise<boolean>
+  /** Called when the waiting messages to a member are given up. */
+  readonly abandoned: (member: string, messages: number) => void
 }
 
 interface Queued {
@@ -36,7 +40,7 @@ export class SendQueue {
 
   constructor(options: SendQueueOptions) {
     this.#options = options
-    this.#limiter = new ConnectionLimiter(options.clock)
+    this.#limiter = new ConnectionLimiter(options.clock, slowMs)
   }
 
   /** Settles as `send` does. Resolves to false if the message is never sent. */
@@ -92,7 +96,8 @@ export class SendQueue {
     }
   }
 
-  #abandon({ waiting }: Lane): void {
+  #abandon({ member, waiting }: Lane): void {
+    if (waiting.size > 0) this.#options.abandoned(member, waiting.size)
     for (const { settle } of waiting) settle(false)
     waiting.clear()
   }
