@@ -2,6 +2,11 @@ import type { Options } from './flag.ts'
 import { jsonFlag, passwordFlag, pathFlags, speakerHttpFlag } from './shared.ts'
 
 const ownFlags = {
+  all: { description: 'also show the checks that passed or were skipped', default: false },
+  config: {
+    value: '<file>',
+    description: 'configuration file to check (default: the settings of the running speaker)',
+  },
   manifests: { value: '<path>', description: 'same as --filename', type: 'many' },
   node: {
     value: '<name>',
