@@ -226,9 +226,7 @@ describe('usage errors', () => {
   it('treats a missing file as invalid input instead, reported in one line', async () => {
     const answer = await carillon('plan', '--manifests', join(folder, 'nowhere'))
     expect(answer.code).toBe(1)
-    expect(answer.err).toMatch(
-      /^carillon: cannot read manifests at [^\n]*nowhere: there is no such file or folder$/,
-    )
+    expect(answer.err).toMatch(/^carillon: cannot read [^\n]*nowhere: there is no such file or folder$/)
   })
 })
 

@@ -15,6 +15,7 @@ import {
   validate,
 } from './command-line/commands.ts'
 import { speakerHttpFlag } from './command-line/flags/shared.ts'
+import { addHelp } from './command-line/help.ts'
 import { emptyCommandLine, invoke } from './command-line/invoke.ts'
 import { queryCommands } from './command-line/queries.ts'
 import type { Shell } from './completion/index.ts'
@@ -32,6 +33,12 @@ const queries = queryCommands({
 const completion = (root: Parser): Command => ({
   name: 'completion',
   summary: 'Print a shell completion script: source <(carillon completion bash)',
+  help: {
+    examples: [
+      ['Install the completion for fish', 'completion fish > ~/.config/fish/completions/carillon.fish'],
+    ],
+    page: 'reference/flags.md',
+  },
   argument: '<shell>',
   choices: ['bash', 'zsh', 'fish'],
   async run(_: unknown, terminal: Printer, shell: string) {
@@ -49,7 +56,7 @@ const completion = (root: Parser): Command => ({
 const sections: Readonly<Record<string, readonly string[]>> = {
   'Commands:': ['lab', 'run', 'plan', 'status', 'explain', 'doctor'],
   'Inspecting a running speaker:': ['where', 'members', 'pools', 'bgp', 'events', 'drain'],
-  'Working with manifests:': ['validate', 'migrate'],
+  'Working with files:': ['validate', 'migrate'],
   'In Kubernetes:': ['controller', 'speaker', 'servicelb', 'control-plane'],
   'Other commands:': ['gossip', 'completion'],
 }
@@ -93,6 +100,13 @@ export function commandLine(terminal: Printer, act: (action: Action) => void): P
   )
   for (const [heading, members] of Object.entries(sections))
     for (const command of root.commands) if (members.includes(command.name())) command.helpGroup(heading)
+  addHelp(root, {
+    examples: [
+      ['Watch a failover on this machine', 'lab'],
+      ['Learn how to share a VIP between hosts', 'run --help'],
+    ],
+    page: 'README.md',
+  })
   return root
 }
 

@@ -152,7 +152,7 @@ describeLab('speaker resilience', ['arping', 'setpriv'], () => {
       const { code, stderr } = await lab.carillon('client', 'run', '--log-level', 'silent', ...args)
       return [code, stderr.trim()]
     }
-    expect(await run()).toEqual([2, expect.stringMatching(/^carillon: specify a manifest file.*$/)])
+    expect(await run()).toEqual([2, expect.stringMatching(/^carillon: specify a configuration file.*$/)])
     expect(await run('--manifests', lab.folder, '--http', 'nonsense')).toEqual([
       2,
       expect.stringMatching(/^carillon: .*--http.*$/),

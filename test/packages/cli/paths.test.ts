@@ -103,7 +103,7 @@ describe('standard input', () => {
     expect(await validate()).toMatchObject({
       code: 2,
       out: '',
-      err: expect.stringMatching(/^carillon: specify a manifest file, [^\n]+$/),
+      err: expect.stringMatching(/^carillon: specify a configuration file [^\n]+$/),
     })
   })
 })

@@ -31,7 +31,8 @@ const ownersOf = ({ services }: Planned): readonly string[] =>
   services.flatMap(({ announcements }) => announcements.map(one => one.node))
 const isValid = async (...manifests: readonly object[]): Promise<boolean> =>
   (await planOf(manifests)).problems.every(({ severity }) => severity !== 'error')
-const help = async (command: string): Promise<string> => (await carillon(command, '--help')).out
+const help = async (command: string): Promise<string> =>
+  (await carillon(command, command === 'run' ? '--help-all' : '--help')).out
 
 /** The node with the smallest SHA-256 of its name and the address, as in MetalLB. */
 function elected(names: readonly string[], address: string): string | undefined {

@@ -22,6 +22,7 @@ describe('command', () => {
     const show = command({
       name: 'show',
       summary: 'Shows',
+      help: { examples: [], page: 'README.md' },
       argument: '<what>',
       flags,
       run: async (options, _, argument) => {

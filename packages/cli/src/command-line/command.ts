@@ -3,8 +3,9 @@ import { markAsDaemon } from '../shutdown/signals.ts'
 import type { Printer } from '../terminal.ts'
 import { type Flags, nameOf, type Options, optionOf } from './flags/flag.ts'
 import { grouped } from './flags/groups.ts'
-import { missingPathHint, splitPositionals } from './paths.ts'
-import { noManifestsMessage, waitForInput } from './piped-input.ts'
+import { addHelp, type HelpText } from './help.ts'
+import { manifestPaths, missingPathHint, type PathTexts, splitPositionals } from './paths.ts'
+import { waitForInput } from './piped-input.ts'
 
 /** Runs a command and returns the exit code. */
 export type Action = () => Promise<number>
@@ -25,7 +26,10 @@ function originsOf(parser: Parser): FlagOrigins {
 export interface Command {
   readonly name: string
   readonly summary: string
+  readonly help: HelpText
   readonly flags?: Flags
+  /** For a command whose paths are not only manifests. */
+  readonly paths?: PathTexts
   /** Placeholder of the positional argument, such as `<node>`. */
   readonly argument?: string
   /** Allowed values of the argument. */
@@ -65,8 +69,10 @@ export function addCommands(
       const added = new Argument(argument)
       parser.addArgument(choices ? added.choices(choices) : added)
     }
-    if (flags.manifests) parser.argument('[path...]', 'same as --filename')
+    const { description, missing } = value.paths ?? manifestPaths
+    if (flags.manifests) parser.argument('[path...]', description)
     addCommands(parser, inner, terminal, act)
+    addHelp(parser, value.help)
     if (!run) {
       const names = inner.map(subcommand => subcommand.name).join(', ')
       parser.allowExcessArguments().action(() => parser.error(`error: ${name} needs a subcommand: ${names}`))
@@ -90,11 +96,11 @@ export function addCommands(
         ([key, value]) => value !== false && flags[key]?.needsNoManifests,
       )
       if (all.length === 0 && flags.manifests.required && !isPiped && !hasOwn)
-        parser.error(`error: ${noManifestsMessage}`)
+        parser.error(`error: ${missing}`)
       if (all.length > 0 || hasOwn) options.manifests = all
       if (!isPiped) return act(start)
       options.manifests = ['-']
-      act(() => waitForInput().then(start))
+      act(() => waitForInput(missing).then(start))
     })
   }
 }

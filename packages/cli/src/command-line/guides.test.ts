@@ -31,7 +31,9 @@ it('accepts every command line in the guides', async () => {
     const argv = words.replace('./manifests', '.').split(' ')
     await invoke(terminal => commandLine(terminal, () => {}), 'carillon', argv, output)
     // Prose may mention a command without its required arguments.
-    const mistakes = lines.filter(text => !/missing required argument|specify a manifest file/.test(text))
+    const mistakes = lines.filter(
+      text => !/missing required argument|specify a (manifest|configuration) file/.test(text),
+    )
     expect([path, words, ...mistakes]).toEqual([path, words])
   }
 })

@@ -1,5 +1,19 @@
 import { existsSync } from 'node:fs'
 
+/** How a command describes its paths. */
+export interface PathTexts {
+  /** For `--help`. */
+  readonly description: string
+  /** The usage error if no path is given. */
+  readonly missing: string
+}
+
+/** For commands that read only manifests. */
+export const manifestPaths: PathTexts = {
+  description: 'manifest file, directory, or - for standard input',
+  missing: 'specify a manifest file, a directory, or - for standard input',
+}
+
 /** The positional arguments of a command line. */
 interface Positionals {
   readonly argument: string

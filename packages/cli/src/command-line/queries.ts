@@ -21,7 +21,7 @@ export interface SpeakerAccess<F extends Flags> {
 /** The commands that query a running speaker. */
 export function queryCommands<F extends Flags>(access: SpeakerAccess<F>): readonly Command[] {
   const query = <G extends Flags>(
-    words: Pick<Command, 'name' | 'summary' | 'argument'>,
+    words: Pick<Command, 'name' | 'summary' | 'help' | 'argument'>,
     own: G,
     run: (
       options: QueryOptions & Options<G> & Options<F>,
@@ -38,12 +38,29 @@ export function queryCommands<F extends Flags>(access: SpeakerAccess<F>): readon
 
   return [
     query(
-      { name: 'members', summary: 'Show the cluster members, as a running speaker sees them' },
+      {
+        name: 'members',
+        summary: 'Show the cluster members, as a running speaker sees them',
+        help: {
+          examples: [['Find nodes that are down or ineligible', 'members']],
+          page: 'operations/troubleshooting.md',
+        },
+      },
       {},
       async (options, terminal) => (await import('../commands/members.ts')).members(options, terminal),
     ),
     query(
-      { name: 'status', summary: 'Show which node announces each IP, and any problems' },
+      {
+        name: 'status',
+        summary: 'Show which node announces each IP, and any problems',
+        help: {
+          examples: [
+            ['List the owner and the standby of each VIP', 'status'],
+            ['In a script: exit with 1 if a VIP is down or degraded', 'status --check'],
+          ],
+          page: 'operations/monitoring.md',
+        },
+      },
       checkFlag,
       async (options, terminal) => (await import('../commands/status.ts')).status(options, terminal),
     ),
@@ -51,6 +68,13 @@ export function queryCommands<F extends Flags>(access: SpeakerAccess<F>): readon
       {
         name: 'where',
         summary: 'Show which node announces an IP or a Service',
+        help: {
+          examples: [
+            ['Find the owner of a VIP', 'where 192.168.1.240'],
+            ["Find the owner of a Service's IPs", 'where default/web'],
+          ],
+          page: 'operations/troubleshooting.md',
+        },
         argument: '<address or namespace/name>',
       },
       {},
@@ -61,6 +85,10 @@ export function queryCommands<F extends Flags>(access: SpeakerAccess<F>): readon
       {
         name: 'explain',
         summary: 'Show why a node was elected for a Service, and the failover order',
+        help: {
+          examples: [['Show how the nodes rank for a VIP', 'explain 192.168.1.240']],
+          page: 'network/failover.md',
+        },
         argument: '<address or namespace/name>',
       },
       {},
@@ -70,17 +98,35 @@ export function queryCommands<F extends Flags>(access: SpeakerAccess<F>): readon
     {
       name: 'bgp',
       summary: 'Show the BGP sessions and routes of a running speaker',
+      help: {
+        examples: [
+          ['Check that the sessions are established', 'bgp sessions'],
+          ['List the routes for each router', 'bgp routes'],
+        ],
+        page: 'network/bgp.md',
+      },
       commands: [
         query(
           {
             name: 'sessions',
             summary: 'Show the BGP sessions: peer, state, uptime, capabilities and errors',
+            help: {
+              examples: [['Check that the sessions are established', 'bgp sessions']],
+              page: 'network/bgp.md',
+            },
           },
           peerFlag,
           async (options, terminal) => (await import('../commands/bgp.ts')).bgpSessions(options, terminal),
         ),
         query(
-          { name: 'routes', summary: 'Show the routes for each peer, and whether they are announced' },
+          {
+            name: 'routes',
+            summary: 'Show the routes for each peer, and whether they are announced',
+            help: {
+              examples: [['List the routes for one BGPPeer', 'bgp routes --peer router-a']],
+              page: 'network/bgp.md',
+            },
+          },
           peerFlag,
           async (options, terminal) => (await import('../commands/bgp.ts')).bgpRoutes(options, terminal),
         ),
@@ -90,12 +136,26 @@ export function queryCommands<F extends Flags>(access: SpeakerAccess<F>): readon
       {
         name: 'pools',
         summary: 'Show address pool usage, and the Services that are waiting for an IP',
+        help: {
+          examples: [['Find out why a Service has no IP', 'pools']],
+          page: 'kubernetes/pools.md',
+        },
       },
       {},
       async (options, terminal) => (await import('../commands/pools.ts')).pools(options, terminal),
     ),
     query(
-      { name: 'events', summary: 'Show the recent events of a running speaker' },
+      {
+        name: 'events',
+        summary: 'Show the recent events of a running speaker',
+        help: {
+          examples: [
+            ['List recent failovers and other events', 'events'],
+            ['Watch new events until Ctrl-C', 'events --follow'],
+          ],
+          page: 'operations/monitoring.md',
+        },
+      },
       followFlag,
       async (options, terminal) => {
         const { events } = await import('../commands/events.ts')
@@ -108,6 +168,15 @@ export function queryCommands<F extends Flags>(access: SpeakerAccess<F>): readon
       {
         name: 'drain',
         summary: "Show which nodes would take over a node's IPs; with --hold, hand them over",
+        help: {
+          examples: [
+            ['Preview a drain; nothing changes', 'drain node-a'],
+            ...(access.onHost
+              ? [['As root on node-a: hand its VIPs over until --release', 'drain node-a --hold'] as const]
+              : []),
+          ],
+          page: 'operations/maintenance.md',
+        },
         argument: '<node>',
       },
       drainFlags,

@@ -39,7 +39,7 @@ it('lists the most common commands first', async () => {
   expect(commands.match(/^ {2}\w+/gm)?.map(name => name.trim())).toEqual([
     ...['lab', 'run', 'plan', 'status', 'explain', 'doctor', 'help'],
   ])
-  const [, options = ''] = /^Options:\n(.*?)\n\n/ms.exec(await printed('run', '--help')) ?? []
+  const [, options = ''] = /^Options:\n(.*?)\n\n/ms.exec(await printed('run', '--help-all')) ?? []
   expect(options.match(/^ {2}--[\w-]+/gm)?.slice(0, 5)).toEqual([
     ...['  --config', '  --address', '  --gossip-join', '  --check', '  --accept'],
   ])
@@ -56,8 +56,15 @@ it.each([
 })
 
 it.each([
-  [['validate'], 'specify a manifest file, a directory, or - for standard input'],
-  [['run'], 'specify a manifest file, a directory, or - for standard input'],
+  [['plan'], 'specify a manifest file, a directory, or - for standard input'],
+  [
+    ['validate'],
+    'specify a configuration file such as /etc/carillon/carillon.yaml, manifests, or - for standard input',
+  ],
+  [
+    ['run'],
+    'specify a configuration file such as /etc/carillon/carillon.yaml, a VIP with --address, or manifests',
+  ],
   [['bgp', 'sesions'], 'bgp needs a subcommand: sessions, routes'],
   [
     ['plan', file, '--alive', 'node-a', 'node-b'],

@@ -1,6 +1,7 @@
 import type { Command as Parser } from 'commander'
 import { type Action, addCommands, type Command } from '../command-line/command.ts'
 import { jsonFlag } from '../command-line/flags/shared.ts'
+import { addHelp } from '../command-line/help.ts'
 import { emptyCommandLine, invoke } from '../command-line/invoke.ts'
 import { queryCommands } from '../command-line/queries.ts'
 import type { Printer, Terminal } from '../terminal.ts'
@@ -13,15 +14,24 @@ const { podPort: _, ...execFlags } = podFlags
 const doctor: Command = {
   name: 'doctor',
   summary: "Check a speaker's node for common problems; needs permission to exec into its Pod",
+  help: {
+    examples: [['Check one node', 'doctor --node node-a']],
+    page: 'operations/troubleshooting.md',
+  },
   flags: { ...execFlags, ...jsonFlag },
   run: podDoctor,
 }
 
-function commandLine(terminal: Printer, act: (action: Action) => void): Parser {
+/** Builds the plugin's root command. `act` receives the selected action. */
+export function commandLine(terminal: Printer, act: (action: Action) => void): Parser {
   const root = emptyCommandLine('kubectl-carillon', 'kubectl carillon', terminal)
     .usage('[options] [command]')
     .description('Queries a Carillon speaker in the cluster through the API server. Read-only.')
   addCommands(root, [...queries, doctor], terminal, act)
+  addHelp(root, {
+    examples: [['List the owner and the standby of each VIP', 'status']],
+    page: 'operations/troubleshooting.md',
+  })
   return root
 }
 

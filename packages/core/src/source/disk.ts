@@ -18,7 +18,7 @@ const unreadable = (path: string, error: unknown): CarillonError => {
   const why = errno === 'ENOENT' ? 'there is no such file or folder' : whyUnreadable(error)
   return new CarillonError(
     'SOURCE_UNREADABLE',
-    `cannot read manifests at ${path}: ${why}`,
+    `cannot read ${path}: ${why}`,
     { path, errno },
     { cause: error },
   )

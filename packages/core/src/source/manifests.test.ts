@@ -336,9 +336,7 @@ describe('ManifestSource', () => {
     disk.remove('b.yaml')
     await clock.advanceAsync(settleMs)
     expect(names(source.current())).toEqual(['a'])
-    disk.fail(
-      new CarillonError('SOURCE_UNREADABLE', 'cannot read manifests at /x: there is no such file or folder'),
-    )
+    disk.fail(new CarillonError('SOURCE_UNREADABLE', 'cannot read /x: there is no such file or folder'))
     await clock.advanceAsync(settleMs)
     expect(names(source.current())).toEqual(['a'])
     expect(failures.map(failure => failure.code)).toEqual(['SOURCE_UNREADABLE'])
@@ -364,7 +362,7 @@ describe('ManifestSource', () => {
 
   it('fails to start if the manifests cannot be read', async () => {
     const disk = new Disk()
-    disk.failure = new CarillonError('SOURCE_UNREADABLE', 'cannot read manifests at /x')
+    disk.failure = new CarillonError('SOURCE_UNREADABLE', 'cannot read /x')
     const source = new ManifestSource({ files: disk, clock: new FakeClock() })
     await expect(source.start()).rejects.toMatchObject({ code: 'SOURCE_UNREADABLE' })
   })

@@ -64,25 +64,29 @@ const metallbLevels: Readonly<Record<string, string>> = { all: 'trace', none: 's
 
 const numberOf = (text: string): number => (text.trim() === '' ? Number.NaN : Number(text))
 
-/** Units of numeric flags, by value placeholder. */
-const units: Readonly<Record<string, { readonly name: string; readonly ms: number }>> = {
-  '<ms>': { name: ' of milliseconds', ms: 1 },
-  '<seconds>': { name: ' of seconds', ms: 1000 },
+interface TimeUnit {
+  readonly name: string
+  readonly ms: number
 }
 
+/** The unit of a duration flag's bare numbers and of its parsed value, by value placeholder. */
+const units: Readonly<Record<string, TimeUnit>> = {
+  '<ms>': { name: 'milliseconds', ms: 1 },
+  '<seconds>': { name: 'seconds', ms: 1000 },
+}
+
+const unitHint = 'units such as 5s or 2m also work'
+
 function count(text: string, { min = 0, value = '', zeroIsOff }: Flag): number {
-  const number = numberOf(text)
+  const unit = units[value]
+  const ms = tryParseDuration(text.trim())
+  const number = unit && ms !== undefined ? ms / unit.ms : numberOf(text)
   if (zeroIsOff && number === 0) return 0
   const max = value === '<port>' ? 65535 : Number.POSITIVE_INFINITY
   if (Number.isInteger(number) && number >= min && number <= max) return number
-  const unit = units[value]
-  const ms = unit && tryParseDuration(text.replaceAll(' ', ''))
-  const suggested = unit && ms !== undefined ? Math.round(ms / unit.ms) : -1
-  const suggestion = suggested < min ? '.' : `; did you mean ${suggested}?`
   const range = `from ${min} ${max === 65535 ? 'to 65535' : 'up'}`
-  throw new InvalidArgumentError(
-    `expected ${zeroIsOff ? '0, or ' : ''}a whole number${unit?.name ?? ''} ${range}${suggestion}`,
-  )
+  const expected = unit ? `of ${unit.name} ${range}; ${unitHint}` : range
+  throw new InvalidArgumentError(`expected ${zeroIsOff ? '0, or ' : ''}a whole number ${expected}.`)
 }
 
 function logLevel(text: string): LogLevel {
@@ -139,14 +143,16 @@ const parsers: {
 export const nameOf = (key: string): string =>
   `--${key.replace(/[A-Z]/g, letter => `-${letter.toLowerCase()}`)}`
 
+function descriptionOf({ ignored, value = '', description }: Flag): string | undefined {
+  if (ignored) return 'ignored; accepted for compatibility with MetalLB'
+  return units[value] ? description?.replace(/(?= \(default: )|$/, `; ${unitHint}`) : description
+}
+
 /** Converts a flag into a commander option. */
 export function optionOf(key: string, flag: Flag): Option {
   const name = nameOf(key)
   const flags = [flag.short === undefined ? name : `-${flag.short}, ${name}`, flag.value ?? []].flat()
-  const option = new Option(
-    flags.join(' '),
-    flag.ignored ? 'ignored; accepted for compatibility with MetalLB' : flag.description,
-  )
+  const option = new Option(flags.join(' '), descriptionOf(flag))
   const parse = flag.type && parsers[flag.type]
   if (flag.choices) option.choices(flag.choices)
   if (parse) option.argParser<unknown>((text, before) => parse(text, before as never, flag))

@@ -10,7 +10,7 @@ export const pathFlags = {
   filename: {
     short: 'f',
     value: '<path>',
-    description: 'manifest file, directory, or - for standard input; "-f" is optional',
+    description: 'file, directory, or - for standard input; "-f" is optional',
     type: 'many',
   },
   recursive: { short: 'R', description: 'read directories recursively', default: false },
