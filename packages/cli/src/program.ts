@@ -20,10 +20,12 @@ import { emptyCommandLine, invoke } from './command-line/invoke.ts'
 import { queryCommands } from './command-line/queries.ts'
 import type { Shell } from './completion/index.ts'
 import { eventsAt } from './follow-events.ts'
+import { localHttpAddress } from './local-speaker/http-address.ts'
 import { Printer, type Terminal } from './terminal.ts'
 
 const queries = queryCommands({
   flags: speakerHttpFlag,
+  locate: async ({ http }, origins) => ({ http: origins.has('http') ? http : await localHttpAddress(http) }),
   getStatus: ({ http }) => speakerAt(http),
   listen: ({ http }) => eventsAt(http),
   onHost: true,

@@ -26,5 +26,12 @@ export async function expectSilentDoctor(
   for (const check of ['speaker', 'firewall'])
     expect(findings).toContainEqual(expect.objectContaining({ check, result: 'ok' }))
   const alarms = findings.filter(({ result }) => result === 'warning' || result === 'error')
-  expect(alarms.filter(finding => !isAboutMachine(finding))).toEqual([])
+  // Most labs have no router.
+  const routes = await Promise.all(
+    ['-4', '-6'].map(family => lab.net.ipIn(node, family, 'route', 'show', 'default')),
+  )
+  const expected = routes.join().includes(' via ')
+    ? []
+    : [{ check: 'gateway', subject: '', result: 'warning' }]
+  expect(alarms.filter(finding => !isAboutMachine(finding))).toMatchObject(expected)
 }

@@ -196,7 +196,8 @@ export const doctor: Command = command({
     page: 'operations/troubleshooting.md',
   },
   flags: doctorFlags,
-  run: async (options, terminal) => (await import('../commands/doctor.ts')).doctor(options, terminal),
+  run: async (options, terminal, _, origins) =>
+    (await import('../commands/doctor.ts')).doctor(options, terminal, origins),
 })
 
 export const lab: Command = command({

@@ -1,7 +1,7 @@
 import type { GetStatus } from '../client.ts'
 import type { FollowEvents } from '../follow-events.ts'
 import type { Printer } from '../terminal.ts'
-import type { Command } from './command.ts'
+import type { Command, FlagOrigins } from './command.ts'
 import type { Flags, Options } from './flags/flag.ts'
 import { checkFlag, drainFlags, followFlag, peerFlag, type QueryOptions } from './flags/queries.ts'
 import { jsonFlag } from './flags/shared.ts'
@@ -10,6 +10,8 @@ import { jsonFlag } from './flags/shared.ts'
 export interface SpeakerAccess<F extends Flags> {
   /** The flags that select the speaker. */
   readonly flags: F
+  /** Replaces the defaults of those flags by the settings of the running speaker. */
+  locate?(options: Options<F>, origins: FlagOrigins): Promise<Options<F>>
   /** Gets the status of the selected speaker. */
   getStatus(options: Options<F>): GetStatus
   /** Follows the events of the selected speaker. */
@@ -31,8 +33,15 @@ export function queryCommands<F extends Flags>(access: SpeakerAccess<F>): readon
   ): Command => ({
     ...words,
     flags: { ...access.flags, ...jsonFlag, ...own },
-    run: (options: Options<typeof jsonFlag> & Options<G> & Options<F>, terminal: Printer, argument: string) =>
-      run({ ...options, getStatus: access.getStatus(options) }, terminal, argument),
+    async run(
+      given: Options<typeof jsonFlag> & Options<G> & Options<F>,
+      terminal: Printer,
+      argument: string,
+      origins: FlagOrigins,
+    ) {
+      const options = { ...given, ...(await access.locate?.(given, origins)) }
+      return run({ ...options, getStatus: access.getStatus(options) }, terminal, argument)
+    },
   })
   const never = new Promise<never>(() => {})
 

@@ -1,16 +1,18 @@
-import { join } from 'node:path'
 import { env } from 'node:process'
 import { defaultExcludedInterfaces } from '@carillon/arp'
 import { KeyFile, Keyring } from '@carillon/gossip'
 import { CarillonError, type Link, type Links, type Network, systemClock } from '@carillon/runtime'
 import { definedFields } from '@carillon/runtime/unstable'
 import { systemNetwork } from '@carillon/sockets'
+import type { FlagOrigins } from '../command-line/command.ts'
 import type { DoctorOptions } from '../command-line/flags/doctor.ts'
+import { readConfig } from '../config/read-config.ts'
 import { checkBareInterfaces } from '../doctor/bare-interfaces.ts'
 import { checkClock } from '../doctor/clock.ts'
 import { collectContext, type DoctorContext } from '../doctor/context.ts'
 import { type Finding, findingsOf } from '../doctor/finding.ts'
 import { checkFirewall } from '../doctor/firewall.ts'
+import { checkGateways } from '../doctor/gateway.ts'
 import { unknownMember } from '../doctor/gossip.ts'
 import { checkIngressBackends } from '../doctor/ingress-backends.ts'
 import { checkKernel } from '../doctor/kernel.ts'
@@ -18,7 +20,8 @@ import { checkPrivileges } from '../doctor/privileges.ts'
 import { probeBgp } from '../doctor/probe/bgp.ts'
 import { probeSynchronised, watchClock } from '../doctor/probe/clock.ts'
 import { probeFirewall } from '../doctor/probe/firewall.ts'
-import { probeGossip, probeSpeakerFlags } from '../doctor/probe/gossip.ts'
+import { probeGateways } from '../doctor/probe/gateway.ts'
+import { probeGossip } from '../doctor/probe/gossip.ts'
 import { probeIngressBackends } from '../doctor/probe/ingress-backends.ts'
 import { probeKernel } from '../doctor/probe/kernel.ts'
 import { effectiveCapabilities, fileNumber } from '../doctor/probe/proc.ts'
@@ -30,15 +33,17 @@ import { probeSavedRuleset } from '../doctor/probe/saved-ruleset.ts'
 import { probeServiceLB } from '../doctor/probe/service-lb.ts'
 import { checkPublishedPort } from '../doctor/published-ports.ts'
 import { checkRealTime } from '../doctor/real-time.ts'
+import { printReport } from '../doctor/report.ts'
 import { checkResponders } from '../doctor/responders.ts'
 import { checkRoutes } from '../doctor/routes.ts'
 import { checkSavedRuleset } from '../doctor/saved-ruleset.ts'
 import { checkServiceLB } from '../doctor/service-lb.ts'
+import { type DoctorSettings, doctorSettings } from '../doctor/settings.ts'
 import { checkSpeaker } from '../doctor/speaker.ts'
 import { checkStrictArp } from '../doctor/strict-arp.ts'
-import { parseEndpoint } from '../endpoint.ts'
-import { secretFile } from '../kubernetes/secret-file.ts'
-import { type Paint, type Printer, paint, table } from '../terminal.ts'
+import { readAsSpeaker } from '../local-speaker/file.ts'
+import { type Printer, paint } from '../terminal.ts'
+import { problemLines } from './problems.ts'
 
 /** Maximum number of addresses to probe by ARP. */
 const maxAddresses = 64
@@ -47,27 +52,32 @@ const maxAddresses = 64
 const arpMs = 1000
 
 /** `carillon doctor`: 0 without errors, 1 otherwise. */
-export async function doctor(options: DoctorOptions, terminal: Printer): Promise<number> {
+export async function doctor(
+  options: DoctorOptions,
+  terminal: Printer,
+  origins: FlagOrigins,
+): Promise<number> {
   const driftMs = watchClock(Date.now, () => performance.now())
-  const bind = parseEndpoint('--gossip-bind', options.gossipBind, 7946)
-  const context = await collectContext(options, terminal)
-  const flags = await probeSpeakerFlags(bind.port)
-  const keyFile = options.gossipKeyFile ?? mountedKeyFile()
-  const { keyring, warning: keyWarning } = await (keyFile === undefined
-    ? keysOf(flags.keyFile).catch(() => keysOf(undefined))
-    : keysOf(keyFile))
+  const config = await readConfig(options.config, { values: definedFields({ node: options.node }) })
+  for (const line of problemLines(config.problems, terminal, config.files)) terminal.warn(line)
+  if (!config.settings) return 1
+  const file = config.settings.hasFile ? config.settings : undefined
+  const settings = await doctorSettings(options, origins, file)
+  const { bind, name } = settings
+  const context = await collectContext(options, settings, file, terminal)
+  const { keyring, warning: keyWarning, isUnreadable } = await keysOf(settings.key)
   // Members reject a probe without their key, and log it.
   const lacksKey =
-    keyring.primary === undefined && context.status !== undefined && !context.status.unencrypted
+    keyring.primary === undefined && (context.status ? !context.status.unencrypted : isUnreadable)
   const network = systemNetwork()
   const links = await linksOf(network)
   const all = links?.current() ?? []
   const common = { network, clock: systemClock }
-  const label = definedFields({ label: options.gossipLabel ?? flags.label })
+  const label = definedFields({ label: settings.label })
   try {
     const { members, unknownMembers, peers, status, services } = context
     const realTime = await probeRealTime(bind.port)
-    const [kernel, rules, gossip, arpFindings, bgp, synchronised, serviceLB, ingresses, ports] =
+    const [kernel, rules, gossip, arpFindings, bgp, synchronised, serviceLB, ingresses, ports, gateways] =
       await Promise.all([
         probeKernel(network),
         probeFirewall(),
@@ -78,6 +88,7 @@ export async function doctor(options: DoctorOptions, terminal: Printer): Promise
           bind,
           members: lacksKey ? [] : members,
           keyring,
+          name,
           ...label,
         }),
         responders(context, all, network),
@@ -86,6 +97,7 @@ export async function doctor(options: DoctorOptions, terminal: Printer): Promise
         probeServiceLB(options.kubeconfig),
         probeIngressBackends(options.kubeconfig),
         probePublishedPorts(services, all),
+        probeGateways({ ...common, links: all, forMs: arpMs }),
       ])
     const findings = [
       ...checkSpeaker(status),
@@ -95,6 +107,7 @@ export async function doctor(options: DoctorOptions, terminal: Printer): Promise
       ...checkFirewall({ rules, gossipPort: bind.port }),
       ...checkSavedRuleset(env.KUBERNETES_SERVICE_HOST ? undefined : await probeSavedRuleset()),
       checkRoutes(await probeRoutes(all)),
+      ...checkGateways(gateways),
       // In Kubernetes, no VIP is an address of the host.
       ...(env.KUBERNETES_SERVICE_HOST ? [] : checkBareInterfaces(status, all)),
       ...(keyWarning === undefined ? [] : [findingsOf('gossip')('key', 'warning', keyWarning)]),
@@ -123,7 +136,10 @@ export async function doctor(options: DoctorOptions, terminal: Printer): Promise
     ]
     const failed = findings.some(({ result }) => result === 'error')
     if (options.json) terminal.json({ node: context.node, findings })
-    else show(context, findings, terminal)
+    else {
+      terminal.print([`${paint(terminal, 'bold', context.node)}  ${headline(settings)}`, ''])
+      printReport(findings, options.all, terminal)
+    }
     return failed ? 1 : 0
   } finally {
     await links?.[Symbol.asyncDispose]()
@@ -132,18 +148,25 @@ export async function doctor(options: DoctorOptions, terminal: Printer): Promise
 
 const skipped = (check: string, why: string): Finding => findingsOf(check)('', 'skipped', why)
 
-/** Path of the gossip key inside a speaker Pod. */
-function mountedKeyFile(): string | undefined {
-  const folder = env.METALLB_ML_SECRET_KEY_PATH
-  return folder ? join(folder, secretFile) : undefined
+function headline({ status, hasProcess }: DoctorSettings): string {
+  if (status) return `a speaker runs here, carillon ${status.version}`
+  return hasProcess ? 'a speaker runs here, but does not answer over HTTP' : 'no speaker runs here'
 }
 
-async function keysOf(path: string | undefined): Promise<{ keyring: Keyring; warning: string | undefined }> {
+async function keysOf(
+  key: DoctorSettings['key'],
+): Promise<{ keyring: Keyring; warning?: string | undefined; isUnreadable?: true }> {
   const keyring = new Keyring()
-  if (path === undefined) return { keyring, warning: undefined }
-  const file = await KeyFile.open({ path, keyring, format: 'metallb' })
-  await file[Symbol.asyncDispose]()
-  return { keyring, warning: file.warning }
+  if (!key) return { keyring }
+  const { path, namedBy } = key
+  const reader = namedBy && { read: async (): Promise<Uint8Array> => readAsSpeaker(namedBy, path) }
+  try {
+    await using file = await KeyFile.open({ path, keyring, format: 'metallb', ...reader })
+    return { keyring, warning: file.warning }
+  } catch (error) {
+    if (!namedBy || !(error instanceof CarillonError)) throw error
+    return { keyring, warning: error.message, isUnreadable: true }
+  }
 }
 
 async function linksOf(network: Network): Promise<Links | undefined> {
@@ -230,35 +253,4 @@ async function responders(
         ]
       : []),
   ]
-}
-
-const colours: Readonly<Record<Finding['result'], Paint>> = {
-  ok: 'green',
-  warning: 'yellow',
-  error: 'red',
-  skipped: 'dim',
-}
-
-function show({ node, status }: DoctorContext, findings: readonly Finding[], terminal: Printer): void {
-  terminal.print(
-    `${paint(terminal, 'bold', node)}  ${status ? `a speaker runs here, carillon ${status.version}` : 'no speaker runs here'}`,
-  )
-  terminal.print('')
-  const rows = findings.map(({ check, subject, result, message }) => [
-    paint(terminal, colours[result], result),
-    check,
-    subject || '-',
-    message,
-  ])
-  terminal.print(table(['RESULT', 'CHECK', 'SUBJECT', 'MESSAGE'], rows))
-  const todo = findings.filter(
-    ({ result, advice }) => advice !== null && (result === 'error' || result === 'warning'),
-  )
-  if (todo.length > 0) terminal.print(['', 'What to do:'])
-  for (const { check, subject, result, advice } of todo)
-    terminal.print(
-      `${paint(terminal, colours[result], result)} ${check}${subject === '' ? '' : ` ${subject}`}: ${advice}`,
-    )
-  const hints = new Set(findings.flatMap(({ result, advice }) => (result === 'ok' && advice ? [advice] : [])))
-  if (hints.size > 0) terminal.print(['', 'If traffic still does not arrive:', ...hints])
 }

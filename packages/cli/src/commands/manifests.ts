@@ -3,7 +3,7 @@ import { inCluster, unusedPaths } from '@carillon/core/internal'
 import type { Snapshot } from '@carillon/model'
 import { systemClock } from '@carillon/runtime'
 import { abbreviate } from '../announcement-lines.ts'
-import { PasswordFiles } from '../manifests/password-files.ts'
+import { type PasswordFile, PasswordFiles } from '../manifests/password-files.ts'
 import { withPasswords } from '../manifests/password-translation.ts'
 import { openElbManifests } from '../openelb/openelb-manifests.ts'
 import { type Printer, paint } from '../terminal.ts'
@@ -14,8 +14,8 @@ export interface ManifestOptions {
   readonly recursive?: boolean
   /** For hosts without Kubernetes: nothing that a cluster would add is filled in. */
   readonly standalone?: boolean
-  /** Passwords of BGP peers, each as `PEER=FILE`. */
-  readonly bgpPasswordFile?: readonly string[]
+  /** Passwords of BGP peers, each as `PEER=FILE` or from the configuration file. */
+  readonly bgpPasswordFile?: readonly (string | PasswordFile)[]
 }
 
 /** Manifests as read at one point in time. */

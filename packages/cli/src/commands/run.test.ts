@@ -39,8 +39,8 @@ it('does not touch addresses on lo while another speaker uses its HTTP port', as
 it('does not touch addresses on lo while another speaker uses its gossip port', async () => {
   const other = createSocket('udp4').bind(0, host)
   await once(other, 'listening')
-  expect(await runAlongside('--http', 'off', '--gossip-bind', `${host}:${other.address().port}`)).toContain(
-    'EADDRINUSE',
+  expect(await runAlongside('--http', 'off', '--gossip-bind', `${host}:${other.address().port}`)).toMatch(
+    /EADDRINUSE.*use another port on every node, in --gossip-bind and --gossip-join$/,
   )
   expect(openLocalDelivery).not.toHaveBeenCalled()
   other.close()

@@ -1,6 +1,6 @@
 import { lookup } from 'node:dns/promises'
-import { hostname, networkInterfaces } from 'node:os'
-import type { SpeakerStatus } from '@carillon/core'
+import { hostname } from 'node:os'
+import { manifestsOnDisk, type SpeakerStatus } from '@carillon/core'
 import {
   type Config,
   matchesAny,
@@ -10,16 +10,17 @@ import {
   type Snapshot,
 } from '@carillon/model'
 import { examine, nodeAddresses } from '@carillon/model/unstable'
-import { CarillonError, type Endpoint } from '@carillon/runtime'
-import { speakerAt } from '../client.ts'
+import type { Endpoint } from '@carillon/runtime'
 import type { DoctorOptions } from '../command-line/flags/doctor.ts'
 import { readManifests } from '../commands/manifests.ts'
 import { planOf } from '../commands/plan.ts'
 import { parseAddressFlag, parseEndpoint } from '../endpoint.ts'
+import type { HostSettings } from '../host/settings.ts'
+import { objectsOf } from '../host/source.ts'
 import { resolveJoinTargets } from '../join-targets.ts'
 import type { Printer } from '../terminal.ts'
 import { verdictsIn } from '../verdict-lines.ts'
-import { probeSpeakerFlags } from './probe/gossip.ts'
+import { type DoctorSettings, isOwnAddress } from './settings.ts'
 
 /** An address and its owner, if known. */
 export interface KnownAddress {
@@ -42,23 +43,20 @@ export interface DoctorContext {
 }
 
 /** Collects information from the running speaker and the manifests. */
-export async function collectContext(options: DoctorOptions, terminal: Printer): Promise<DoctorContext> {
-  const status = await speakerAt(options.http)().catch((error: unknown) => {
-    if (error instanceof CarillonError && error.code !== 'USAGE') return undefined
-    throw error
-  })
-  const node = options.node ?? status?.node ?? hostname()
-  const { port } = parseEndpoint('--gossip-bind', options.gossipBind, 7946)
-  const targets = options.gossipJoin ?? (await probeSpeakerFlags(port)).join
-  const joined = await resolveJoinTargets('--gossip-join', targets, async name =>
+export async function collectContext(
+  options: DoctorOptions,
+  settings: DoctorSettings,
+  file: HostSettings | undefined,
+  terminal: Printer,
+): Promise<DoctorContext> {
+  const { status, bind } = settings
+  const node = options.node ?? file?.values.node ?? status?.node ?? hostname()
+  const joined = await resolveJoinTargets(settings.name('gossipJoin'), settings.join, async name =>
     (await lookup(name, { all: true })).map(({ address }) => address),
   )
   // All hosts may use the same join list, which then includes this host.
-  const own = Object.values(networkInterfaces()).flatMap(all => all?.map(({ address }) => address) ?? [])
-  const others = joined.found.filter(to => to.port !== port || !own.includes(to.address))
-  const { manifests } = options
-  const snapshot =
-    manifests && (await readManifests({ ...options, manifests, standalone: true }, terminal)).snapshot
+  const others = joined.found.filter(to => to.port !== bind.port || !isOwnAddress(to.address))
+  const snapshot = await snapshotOf(options, file, terminal)
   const examined = snapshot && examine(snapshot)
   const named = (options.address ?? []).map(text => ({
     address: parseAddressFlag('--address', text),
@@ -80,12 +78,32 @@ export async function collectContext(options: DoctorOptions, terminal: Printer):
     status,
     // Only a running speaker knows which nodes are alive, and therefore the owner of an address.
     known: [...known.values()].map(entry => (status ? entry : { address: entry.address })),
-    members: membersOf(others, status, node),
+    members: membersOf(others, settings.trustsMembers ? status : undefined, node),
     unknownMembers: joined.unknown,
     nodeAddresses: nodeAddresses(snapshot?.nodes ?? [], status?.members),
     peers: examined && snapshot ? peersOf(examined.config, snapshot, node) : [],
     services: snapshot?.services ?? [],
   }
+}
+
+/** The objects of the manifests and of `--config`; undefined without both. */
+async function snapshotOf(
+  options: DoctorOptions,
+  file: HostSettings | undefined,
+  terminal: Printer,
+): Promise<Snapshot | undefined> {
+  if (!options.manifests && !file) return undefined
+  const manifests = [...(options.manifests ?? []), ...(file?.values.manifests ?? [])]
+  const recursive = Boolean(options.recursive || file?.values.recursive)
+  const files = [
+    ...(await manifestsOnDisk(manifests, { recursive }).read()),
+    ...(file ? [{ path: 'addresses', text: '', objects: objectsOf(file) }] : []),
+  ]
+  const bgpPasswordFile = [
+    ...(options.bgpPasswordFile ?? file?.values.bgpPasswordFile ?? []),
+    ...(file?.passwordFiles ?? []),
+  ]
+  return (await readManifests({ manifests, bgpPasswordFile, standalone: true }, terminal, files)).snapshot
 }
 
 const addressesOf = (

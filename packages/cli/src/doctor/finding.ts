@@ -5,7 +5,7 @@ export type Result = 'ok' | 'warning' | 'error' | 'skipped'
 export interface Finding {
   /**
    * Kind of check: `privileges`, `kernel`, `firewall`, `routes`, `gossip`, `strictARP`, `responders`, `bgp`, `clock`,
-   * `speaker`, `serviceLB`, `podFailover`, `ports`.
+   * `speaker`, `serviceLB`, `podFailover`, `ports`, `gateway`.
    */
   readonly check: string
   /** A capability, an address, a peer; empty if the check has only one subject. */

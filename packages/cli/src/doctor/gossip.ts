@@ -1,8 +1,12 @@
 import type { MemberProbe } from '@carillon/gossip'
 import { type Endpoint, formatEndpoint } from '@carillon/runtime'
+import { nameOf } from '../command-line/flags/flag.ts'
 import { type Finding, findingsOf } from './finding.ts'
 
 const finding = findingsOf('gossip')
+
+/** What the user calls a setting: its flag, or its field in the configuration file. */
+export type SettingName = (key: 'gossipBind' | 'gossipJoin' | 'gossipKeyFile' | 'gossipLabel') => string
 
 /** The process that uses a port. `unknown`: the port is taken, by a process that is not visible here. */
 export type Holder =
@@ -22,8 +26,14 @@ export const flagValuesIn = (words: readonly string[], flag: string): readonly s
   })
 
 /** Whether the gossip can use its port. */
-export function checkPort(at: Endpoint, protocol: 'UDP' | 'TCP', holder: Holder): Finding {
+export function checkPort(
+  at: Endpoint,
+  protocol: 'UDP' | 'TCP',
+  holder: Holder,
+  name: SettingName = nameOf,
+): Finding {
   const subject = `${formatEndpoint(at)} ${protocol}`
+  const move = `use another port on every node, in ${name('gossipBind')} and ${name('gossipJoin')}`
   switch (holder.state) {
     case 'free':
       return finding(subject, 'ok', 'free')
@@ -33,7 +43,7 @@ export function checkPort(at: Endpoint, protocol: 'UDP' | 'TCP', holder: Holder)
         'error',
         `cannot be bound (${holder.code})`,
         holder.code === 'EADDRNOTAVAIL'
-          ? 'no interface has that address: choose another with --gossip-bind'
+          ? `no interface has that address: choose another with ${name('gossipBind')}`
           : null,
       )
     case 'unknown':
@@ -41,7 +51,7 @@ export function checkPort(at: Endpoint, protocol: 'UDP' | 'TCP', holder: Holder)
         subject,
         'warning',
         'in use by a process that is not visible from here',
-        'if it is not a Carillon speaker, stop it, or use another port on every node',
+        `if it is not a Carillon speaker, stop it, or ${move}`,
       )
     case 'held': {
       const processName = `${holder.command} (pid ${holder.pid})`
@@ -51,10 +61,17 @@ export function checkPort(at: Endpoint, protocol: 'UDP' | 'TCP', holder: Holder)
             subject,
             'error',
             `held by another program: ${processName}`,
-            'stop it, or use another port on every node; MetalLB and Carillon cannot share a node',
+            portAdvice(holder.command, move),
           )
     }
   }
+}
+
+function portAdvice(command: string, move: string): string {
+  if (/\bdockerd\b/.test(command)) return `Docker Swarm needs this port: ${move}`
+  if (/^(\S*\/)?speaker\b|metallb/.test(command))
+    return `stop it, or ${move}; MetalLB and Carillon cannot share a node`
+  return `stop it, or ${move}`
 }
 
 /** Finding for a join target whose name does not resolve. */
@@ -62,10 +79,14 @@ export const unknownMember = (name: string): Finding =>
   finding(name, 'error', 'its name cannot be resolved', 'correct it, or add it to DNS or /etc/hosts')
 
 /** Whether a member is reachable in both directions. */
-export function checkReach(to: Endpoint, { datagram, stream, back }: MemberProbe): readonly Finding[] {
+export function checkReach(
+  to: Endpoint,
+  { datagram, stream, back }: MemberProbe,
+  name: SettingName = nameOf,
+): readonly Finding[] {
   const subject = formatEndpoint(to)
   const port = to.port
-  const keys = 'use the same --gossip-key-file and --gossip-label as the members'
+  const keys = `use the same gossip key (${name('gossipKeyFile')}) and ${name('gossipLabel')} on every host`
   const tcp = ((): Finding => {
     switch (stream.state) {
       case 'answered':
@@ -85,7 +106,7 @@ export function checkReach(to: Endpoint, { datagram, stream, back }: MemberProbe
               `${subject} TCP`,
               'error',
               'connection refused',
-              'start a speaker there, or remove it from --gossip-join',
+              `start a speaker there, open TCP port ${port} in its firewall, or remove it from ${name('gossipJoin')}`,
             )
           : finding(
               `${subject} TCP`,

@@ -102,7 +102,11 @@ async function announce(
   const running = new RunningSettings(settings, health, dhcp, quorumLeases)
   // Check before leasing or announcing anything, in case a speaker is already running.
   if (http) await (await import('../http/port.ts')).checkPort(http, nameOf(settings, 'http'))
-  await checkGossipPortFree(network, gossip.bind)
+  await checkGossipPortFree(
+    network,
+    gossip.bind,
+    `${nameOf(settings, 'gossipBind')} and ${nameOf(settings, 'gossipJoin')}`,
+  )
   let members: () => readonly Member[] = () => []
   const isPeer = (mac: string, address: string): Promise<boolean> =>
     isMemberMac(mac, address, members(), network)
@@ -168,6 +172,13 @@ async function announce(
       arePoolsGenerated: () => source.current().pools.every(isGenerated),
     })
     const served = servedBy(speaker, undefined, feed, local.routeFailures, () => ({
+      settings: {
+        bind: formatEndpoint(gossip.bind),
+        peers: running.settings.gossip.join,
+        keyFile: values.gossipKeyFile,
+        label: values.gossipLabel,
+        hasFile: running.settings.hasFile,
+      },
       losses: local.reconciler.losses(),
       onInterface: running.settings.vips?.flatMap(vip => (vip.onInterface ? vip.address : [])) ?? [],
       ...(dhcp && { leases: dhcp.status() }),

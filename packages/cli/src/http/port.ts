@@ -7,7 +7,7 @@ export function portError(at: Endpoint, error: unknown, setting = '--http'): Car
   const errno = (error as NodeJS.ErrnoException).code
   const hint =
     errno === 'EADDRINUSE'
-      ? `the port is in use: choose another with ${setting}, or use ${setting}${isFlag(setting) ? '' : ':'} off`
+      ? `the port is in use: if a speaker already runs here, "carillon status" shows it; otherwise choose another with ${setting}, or use ${setting}${isFlag(setting) ? '' : ':'} off`
       : String(error)
   const address = formatEndpoint(at)
   return new CarillonError('PORT_IN_USE', `cannot serve HTTP at ${address}: ${hint}`, { address, errno })

@@ -24,6 +24,14 @@ const dateOf = (at: number): string => new Date(Date.now() - systemClock.now() +
 
 /** The host's part of the status. */
 export interface HostStatus {
+  /** The active gossip settings, for `doctor`. A secret appears only as its path. */
+  readonly settings?: {
+    readonly bind: string
+    readonly peers: readonly string[]
+    readonly keyFile: string | undefined
+    readonly label: string | undefined
+    readonly hasFile: boolean
+  }
   /** Egress IPs of Pods. */
   readonly egress?: readonly EgressStatus[]
   readonly directReturn?: readonly DirectReturnStatus[]
@@ -68,6 +76,7 @@ export function servedBy(
         leases = [],
         onInterface = [],
         sourceFailure,
+        settings,
       } = host()
       const restored = losses.map(({ at, ...loss }) => ({ ...loss, at: dateOf(at) }))
       const status = {
@@ -79,6 +88,7 @@ export function servedBy(
         ...(leases.length > 0 && { leases }),
         ...(onInterface.length > 0 && { onInterface }),
         ...(sourceFailure && { sourceFailure }),
+        ...(settings && { settings }),
       }
       return of === undefined || !failures
         ? status

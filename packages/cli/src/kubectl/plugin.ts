@@ -1,5 +1,6 @@
 import type { Command as Parser } from 'commander'
 import { type Action, addCommands, type Command } from '../command-line/command.ts'
+import { doctorFlags } from '../command-line/flags/doctor.ts'
 import { jsonFlag } from '../command-line/flags/shared.ts'
 import { addHelp } from '../command-line/help.ts'
 import { emptyCommandLine, invoke } from '../command-line/invoke.ts'
@@ -18,7 +19,7 @@ const doctor: Command = {
     examples: [['Check one node', 'doctor --node node-a']],
     page: 'operations/troubleshooting.md',
   },
-  flags: { ...execFlags, ...jsonFlag },
+  flags: { ...execFlags, all: doctorFlags.all, ...jsonFlag },
   run: podDoctor,
 }
 

@@ -78,12 +78,17 @@ type Route = { readonly pod: string; readonly base: string } | Endpoint
 
 /** Runs `carillon doctor` in a speaker Pod, because it examines the node. Throws `NO_SPEAKER` or `KUBECTL_FAILED`. */
 export async function podDoctor(
-  options: PodOptions & { readonly json?: boolean },
+  options: PodOptions & { readonly json?: boolean; readonly all?: boolean },
   terminal: Printer,
 ): Promise<number> {
   const kubectl = new Kubectl(flagsOf(options))
   const { metadata } = await findPod(kubectl, options)
-  const command = ['carillon', 'doctor', ...(options.json ? ['--json'] : [])]
+  const command = [
+    'carillon',
+    'doctor',
+    ...(options.json ? ['--json'] : []),
+    ...(options.all ? ['--all'] : []),
+  ]
   const { output, code } = await kubectl.exec(options.namespace, metadata.name, command)
   if (options.json) terminal.json(JSON.parse(output))
   else terminal.print(output.trimEnd().split('\n'))

@@ -2,8 +2,8 @@ import { answerPings, type Keyring, type NonMemberOptions, probeMember } from '@
 import { CarillonError, type Clock, type Endpoint, type Link, type Network } from '@carillon/runtime'
 import { localAddressFor } from '@carillon/runtime/unstable'
 import type { Finding } from '../finding.ts'
-import { checkPort, checkReach, flagValuesIn, type Holder, isOurs } from '../gossip.ts'
-import { fileText, holderOf } from './proc.ts'
+import { checkPort, checkReach, type Holder, type SettingName } from '../gossip.ts'
+import { holderOf } from './proc.ts'
 
 export interface GossipProbe {
   readonly network: Network
@@ -13,11 +13,13 @@ export interface GossipProbe {
   readonly bind: Endpoint
   readonly members: readonly Endpoint[]
   readonly keyring: Keyring
+  readonly name: SettingName
   readonly label?: string
 }
 
 /** Checks the port of the gossip, and the connection to its members. */
-export async function probeGossip(probe: GossipProbe): Promise<readonly Finding[]> {
+export async function probeGossip(options: GossipProbe): Promise<readonly Finding[]> {
+  const { name, ...probe } = options
   const { network, bind, members, keyring, label } = probe
   const outsider: NonMemberOptions = { network, keyring, ...(label === undefined ? {} : { label }) }
   // Without a running speaker this process has to respond when members are asked to probe back.
@@ -30,30 +32,12 @@ export async function probeGossip(probe: GossipProbe): Promise<readonly Finding[
       members.map(async to => {
         const own = ownAddress(bind, to, probe.links)
         const back = canRespond && own !== undefined ? { back: { address: own, port: bind.port } } : {}
-        return checkReach(to, await probeMember({ ...probe, ...outsider, to, ...back }))
+        return checkReach(to, await probeMember({ ...probe, ...outsider, to, ...back }), name)
       }),
     )
-    return [checkPort(bind, 'UDP', udp), checkPort(bind, 'TCP', tcp), ...found.flat()]
+    return [checkPort(bind, 'UDP', udp, name), checkPort(bind, 'TCP', tcp, name), ...found.flat()]
   } finally {
     if (typeof responder !== 'string') await responder[Symbol.asyncDispose]()
-  }
-}
-
-/** The gossip flags of the speaker on this port. Its status has no key, and omits join targets that it has never reached. */
-export async function probeSpeakerFlags(port: number): Promise<{
-  readonly join: readonly string[]
-  readonly keyFile?: string | undefined
-  readonly label?: string | undefined
-}> {
-  const speaker = await holderOf('tcp', port)
-  if (!speaker || !isOurs(speaker.command)) return { join: [] }
-  const words = ((await fileText(`/proc/${speaker.pid}/cmdline`)) ?? '').split('\0')
-  const path = flagValuesIn(words, '--gossip-key-file').at(-1)
-  return {
-    join: flagValuesIn(words, '--gossip-join'),
-    // The speaker may have another root directory or working directory.
-    keyFile: path && `/proc/${speaker.pid}/${path.startsWith('/') ? 'root' : 'cwd/'}${path}`,
-    label: flagValuesIn(words, '--gossip-label').at(-1),
   }
 }
 

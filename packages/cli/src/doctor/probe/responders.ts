@@ -31,6 +31,8 @@ export interface ArpProbeOptions {
   readonly addresses: readonly string[]
   /** Ethernet interfaces to probe on. */
   readonly links: readonly Link[]
+  /** The sender address, which turns the probes into ordinary requests. */
+  readonly from?: string
   /** Time to wait for responses, in milliseconds. */
   readonly forMs: number
 }
@@ -44,6 +46,7 @@ const unspecified = new Uint8Array(4)
 export async function probeResponders(options: ArpProbeOptions): Promise<readonly Responder[]> {
   const { network, clock, addresses, links, forMs } = options
   const wanted = new Map(addresses.map(address => [parseAddress(address).join('.'), address]))
+  const from = options.from === undefined ? unspecified : parseAddress(options.from)
   const responders = new Map<string, Responder>()
   const found = await Promise.all(
     links.map(async link => {
@@ -63,7 +66,7 @@ export async function probeResponders(options: ArpProbeOptions): Promise<readonl
   try {
     for (let round = 0; round < 2; round++) {
       for (const { frames, link } of found)
-        for (const address of addresses) frames.send(probe(link.mac, parseAddress(address)))
+        for (const address of addresses) frames.send(probe(link.mac, from, parseAddress(address)))
       await sleep(clock, forMs / 2)
     }
     return [...responders.values()]
@@ -72,14 +75,14 @@ export async function probeResponders(options: ArpProbeOptions): Promise<readonl
   }
 }
 
-const probe = (mac: Uint8Array, address: Uint8Array): Uint8Array =>
+const probe = (mac: Uint8Array, from: Uint8Array, address: Uint8Array): Uint8Array =>
   encodeEthernet({
     destination: broadcastMac,
     source: mac,
     etherType: etherTypes.arp,
     payload: encodeArp({
       operation: arpOperations.request,
-      sender: { mac, address: unspecified },
+      sender: { mac, address: from },
       target: { mac: new Uint8Array(6), address },
     }),
   })

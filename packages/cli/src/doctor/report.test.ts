@@ -1,0 +1,39 @@
+import { expect, it } from 'vitest'
+import { Printer } from '../terminal.ts'
+import { type Finding, findingsOf } from './finding.ts'
+import { checkGateways } from './gateway.ts'
+import { checkPort } from './gossip.ts'
+import { printReport } from './report.ts'
+
+const healthy = [
+  findingsOf('speaker')('', 'ok', 'eligible'),
+  findingsOf('clock')('', 'ok', 'synchronised'),
+  findingsOf('bgp')('', 'skipped', 'no peers'),
+]
+
+function report(findings: readonly Finding[], all = false): string {
+  const lines: string[] = []
+  printReport(findings, all, new Printer({ print: text => lines.push(text), warn() {}, colour: false }))
+  return lines.join('\n').replace(/ +/g, ' ')
+}
+
+it('shows the speaker and a summary on a healthy host, and the rest with --all', () => {
+  expect(report(healthy)).toBe(`RESULT CHECK SUBJECT MESSAGE
+ok speaker - eligible
+
+Found no problems; 2 checks passed, 1 skipped. Add --all to list every check.`)
+  expect(report(healthy, true)).toContain('ok clock - synchronised\nskipped bgp - no peers')
+})
+
+it('counts problems, and names Docker Swarm on the gossip port', () => {
+  const holder = { state: 'held', pid: 7, command: '/usr/bin/dockerd -H fd://' } as const
+  const text = report([
+    ...healthy,
+    ...checkGateways([]),
+    checkPort({ address: '0.0.0.0', port: 7946 }, 'TCP', holder),
+  ])
+  expect(text).toContain(
+    'Docker Swarm needs this port: use another port on every node, in --gossip-bind and --gossip-join',
+  )
+  expect(text).toContain('Found 1 error and 1 warning; 2 checks passed')
+})
