@@ -68,3 +68,45 @@ it('lists ineligible nodes, grouped by reason', async () => {
   expect(rows[3]).toMatch(/cannot be elected: labelled$/)
   expect(checkSpeaker(state)).toMatchObject([{ result: 'error', advice: 'run it as root' }])
 })
+
+const failing = (vip: string, healthCheck: string) =>
+  ({
+    because: 'cannotAnnounce',
+    addresses: `${vip}-${vip}`,
+    healthCheck,
+    message: `yields ${vip}: ${healthCheck}`,
+    advice: 'repair it',
+  }) as const
+
+it('prints each cause of a VIP that is down once, and fills REASON', async () => {
+  const address = '10.0.0.1'
+  const message = 'the health check fails on a, b: refused'
+  const verdicts = [{ address, state: 'down', cause: 'healthCheck', message, advice: 'repair it', nodes: [] }]
+  const web = {
+    namespace: 'default',
+    name: 'web',
+    addresses: [address],
+    owner: 'a',
+    since: null,
+    succession: [],
+    announcements: [],
+    verdicts,
+  }
+  const state = answer(
+    member('a', { obstacles: [failing(address, 'refused')] }),
+    member('b', { obstacles: [failing(address, 'refused')] }),
+    member('c', { obstacles: [failing(address, 'timeout'), failing('fd00::1', 'timeout')] }),
+  )
+  const lines = await print(status, { ...state, services: [web] } as unknown as SpeakerStatus)
+  expect(lines.slice(1, 4)).toEqual([
+    `error: 10.0.0.1 is down: ${message}; repair it`,
+    'warning: c yields 10.0.0.1, yields fd00::1: timeout; repair it',
+    '',
+  ])
+  expect(lines.at(-1)).toMatch(/ down +no healthy backend$/)
+})
+
+it('calls a failed member down', async () => {
+  const rows = await print(members, answer(member('a'), member('b', { liveness: 'dead' })))
+  expect(rows[2]).toMatch(/^b +b:7946 +down$/)
+})

@@ -28,6 +28,33 @@ export const isProblem = ({ state, cause }: VipVerdict): boolean =>
 export const verdictName = (state: VipVerdict['state']): string =>
   state === 'noStandby' ? 'no standby' : state
 
+const shortReasons: Readonly<Record<NonNullable<VipVerdict['cause']>, string>> = {
+  noEligibleNode: 'no node is eligible',
+  noNodes: 'its list of nodes is empty',
+  announcementFailed: 'an announcement failed',
+  healthCheck: 'unhealthy node',
+  unreachable: 'the owner is unreachable',
+  conflict: 'another device uses the IP',
+  hook: 'a hook fails',
+  kernel: 'the kernel refuses a setting',
+  dsrPath: 'a DSR path fails',
+  bgpSession: 'a BGP session has a problem',
+  linkDown: 'the owner has a link problem',
+  isolated: 'this node is isolated',
+  notReported: 'no node has confirmed it',
+  lastNode: 'only one node can serve it',
+  quorum: 'voters are missing',
+  noEndpoints: 'no ready endpoint',
+  unknownTargetPort: 'unknown targetPort',
+}
+
+/** The cause in a few words, for a table. Empty only with `serving`. */
+export function shortReason({ state, cause, message }: VipVerdict): string {
+  if (state === 'down' && cause === 'healthCheck') return 'no healthy backend'
+  // A newer speaker may have further causes.
+  return (cause && shortReasons[cause]) ?? message
+}
+
 const colours = {
   serving: 'green',
   noStandby: 'yellow',
@@ -66,7 +93,8 @@ export function problemGroups(verdicts: Iterable<AddressVerdict>): readonly Prob
     })
 }
 
-const maxLines = 20
+/** Maximum number of problems that `verdictLines` prints. */
+export const maxProblemLines = 20
 
 /** One line for each problem of these Services, with its cause and what to do. */
 export function verdictLines(
@@ -76,13 +104,15 @@ export function verdictLines(
 ): readonly string[] {
   const printedFaults = new Set(faults.map(({ message }) => message))
   const groups = problemGroups(verdictsIn(services))
-  const lines = groups.slice(0, maxLines).map(({ verdict: { state, message, advice }, subject }) => {
+  const lines = groups.slice(0, maxProblemLines).map(({ verdict: { state, message, advice }, subject }) => {
     const label = state === 'down' ? paint(terminal, 'red', 'error') : paint(terminal, 'yellow', 'warning')
     // The line of the fault follows.
     if (printedFaults.has(message)) return `${label}: ${subject}`
     return `${label}: ${subject}: ${message}; ${advice}`
   })
-  return groups.length > maxLines ? [...lines, `and ${groups.length - maxLines} more problems`] : lines
+  return groups.length > maxProblemLines
+    ? [...lines, `and ${groups.length - maxProblemLines} more problems`]
+    : lines
 }
 
 /** One line for each hint, with the Services that it applies to. */

@@ -1,5 +1,5 @@
 import type { SpeakerEvent } from '@carillon/core'
-import { describeFailure, mergeMoves } from '@carillon/core/unstable'
+import { describeFailure, mergeMoves, repeatsHealthEvent } from '@carillon/core/unstable'
 import { CarillonError, type Clock } from '@carillon/runtime'
 import { backOffMs, within } from '@carillon/runtime/unstable'
 import { noService } from '../client.ts'
@@ -65,7 +65,12 @@ export async function events(
   if (options.follow) return await new Follower(options, terminal, context).run()
   const { events: latest } = await options.getStatus(noService)
   if (options.json) terminal.json(latest)
-  else for (const event of mergeMoves(latest, maxSingleLines)) terminal.print(line(event, terminal))
+  else
+    for (const event of mergeMoves(
+      latest.filter(event => !repeatsHealthEvent(event)),
+      maxSingleLines,
+    ))
+      terminal.print(line(event, terminal))
   return 0
 }
 
@@ -137,7 +142,7 @@ class Follower {
         this.#terminal.warn(`carillon: ${missed} events were dropped because they arrived too fast`)
       this.#last = message.id
       if (this.#options.json) this.#terminal.json(message.event, 0)
-      else this.#terminal.print(line(message.event, this.#terminal))
+      else if (!repeatsHealthEvent(message.event)) this.#terminal.print(line(message.event, this.#terminal))
     }
   }
 }

@@ -1,4 +1,5 @@
 import type { EgressStatus, SpeakerStatus } from '@carillon/core'
+import { witnessDetail } from '@carillon/core/unstable'
 import { rangesHave, reasonText } from '@carillon/model'
 import { segmentsOf } from '@carillon/model/unstable'
 import { CarillonError, canonicalAddress, familyOf } from '@carillon/runtime'
@@ -96,6 +97,8 @@ export async function explain(what: string, options: QueryOptions, terminal: Pri
     )
   }
   for (const text of silentLines(service)) line('Silent', text)
+  const witnesses = service.silent.filter(({ detail }) => detail === witnessDetail).map(({ node }) => node)
+  for (const node of new Set(witnesses)) line('Witness', `${node} ${witnessDetail}`)
   const egress = status.egress?.find(entry => entry.service === key)
   if (egress) line('Egress', egressText(egress))
   const direct = status.directReturn?.find(entry => entry.service === key)
@@ -153,6 +156,7 @@ function* silentLines({
 }: SpeakerStatus['services'][number]): Iterable<string> {
   const nodes = new Map<string, string[]>()
   for (const { node, protocol, because, detail } of silent) {
+    if (detail === witnessDetail) continue
     const { sentence, advice } = (isGeneratedPool(pool) ? listedReason : reasonText)(because, protocol)
     const text = `${protocol}: ${because} (${detail ?? `${sentence}; ${advice}`})`
     const others = nodes.get(text)

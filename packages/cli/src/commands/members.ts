@@ -1,4 +1,5 @@
 import type { QueryOptions } from '../command-line/flags/queries.ts'
+import { mergedByResult } from '../eligibility-lines.ts'
 import { type Printer, paint, table } from '../terminal.ts'
 
 /** `carillon members`: 0 if a member is alive, 1 otherwise. */
@@ -10,8 +11,18 @@ export async function members(options: QueryOptions, terminal: Printer): Promise
     const rows = status.members.map(({ name, address, liveness, obstacles = [] }) => [
       name,
       address || '-',
-      paint(terminal, liveness === 'alive' ? 'green' : liveness === 'suspect' ? 'yellow' : 'red', liveness),
-      ...(hasObstacles ? [obstacles.map(({ message }) => message).join('; ')] : []),
+      paint(
+        terminal,
+        liveness === 'alive' ? 'green' : liveness === 'suspect' ? 'yellow' : 'red',
+        liveness === 'dead' ? 'down' : liveness,
+      ),
+      ...(hasObstacles
+        ? [
+            mergedByResult(obstacles)
+              .map(({ message }) => message)
+              .join('; '),
+          ]
+        : []),
     ])
     terminal.print(table(['NAME', 'ADDRESS', 'LIVENESS', ...(hasObstacles ? ['REMARKS'] : [])], rows))
   }

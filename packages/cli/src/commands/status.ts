@@ -15,6 +15,7 @@ import {
   hintLines,
   isProblem,
   paintedVerdict,
+  shortReason,
   verdictLines,
   verdictOf,
   verdictsIn,
@@ -72,7 +73,7 @@ function show(current: SpeakerStatus, terminal: Printer): void {
         .join(', ') || '-',
       service.syncGroup === undefined ? '-' : groupName(service.syncGroup),
       verdictCell(service, terminal),
-      service.reason ? `${service.reason.code}: ${service.reason.message}` : '',
+      reasonCell(service),
     ])
     const titles = ['SERVICE', 'ADDRESSES', 'OWNER', 'FOR', 'NEXT', 'SYNC GROUP', 'VERDICT', 'REASON']
     const hidden = [
@@ -106,6 +107,12 @@ function show(current: SpeakerStatus, terminal: Printer): void {
 function verdictCell(service: SpeakerStatus['services'][number], terminal: Printer): string {
   const verdict = verdictOf(service)
   return verdict ? paintedVerdict(verdict, terminal) : '-'
+}
+
+function reasonCell(service: SpeakerStatus['services'][number]): string {
+  if (service.reason) return `${service.reason.code}: ${service.reason.message}`
+  const verdict = verdictOf(service)
+  return verdict ? shortReason(verdict) : ''
 }
 
 /** The layer 2 owner and the nodes that announce by BGP, as far as the status lists them. */

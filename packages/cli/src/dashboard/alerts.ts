@@ -1,8 +1,10 @@
 import type { AddressFault, IneligibleReason, SpeakerStatus } from '@carillon/core'
+import { isForwardingSign } from '@carillon/core/unstable'
 import { type Problem, reasonText } from '@carillon/model'
 import type { Alert, NodeRow, PoolRow, SessionRow } from '@carillon/web'
 import { abbreviate } from '../announcement-lines.ts'
 import type { SourceFailure } from '../source-failure.ts'
+import { unreportedReasons } from '../unreported-reasons.ts'
 import type { ProblemGroup } from '../verdict-lines.ts'
 import type { Unserved } from './address-table.ts'
 
@@ -125,7 +127,7 @@ function unreachableAlert(name: string, isDead: boolean, context: AlertContext):
   const isIsolated = nodes.find(row => row.name === node)?.report?.standing === 'isolated'
   const advice = 'Check that the node and its speaker are running and that port 7946 (TCP and UDP) is open.'
   if (!isDead) {
-    const detail = 'it is suspected, and still owns its addresses until it is declared dead'
+    const detail = 'it keeps its addresses until it counts as down'
     const title = `${name} is not responding`
     return single({ id: `suspect ${name}`, severity: 'warning', title, detail, advice, search: name })
   }
@@ -141,7 +143,7 @@ function unreachableAlert(name: string, isDead: boolean, context: AlertContext):
   }
   const detail = isIsolated
     ? `no other node is left to take over from ${node}`
-    : 'its speaker was declared dead; its addresses failed over to other nodes'
+    : 'its addresses failed over to other nodes'
   return single({
     id: `dead ${name}`,
     severity: 'error',
@@ -223,16 +225,19 @@ function* nodeAlerts(context: AlertContext): Iterable<Alert> {
   }
 }
 
-/** One alert for each node with failing health checks. */
-function* healthCheckAlerts({ nodes }: AlertContext): Iterable<Alert> {
+/** One alert for each node with failing health checks that `verdictAlerts` does not report. */
+function* healthCheckAlerts({ nodes, vipProblems = [] }: AlertContext): Iterable<Alert> {
+  const problems = vipProblems.slice(0, maxListed).filter(({ verdict }) => verdict.cause === 'healthCheck')
   for (const { name, liveness, obstacles = [] } of nodes) {
-    const failing = obstacles.filter(({ healthCheck }) => healthCheck !== undefined)
+    const failing = unreportedReasons(name, obstacles, problems).filter(
+      ({ healthCheck }) => healthCheck !== undefined,
+    )
     const [first] = failing
     if (!first || liveness === 'left') continue
     yield {
       id: `health check ${name}`,
       severity: 'error',
-      title: `Health check failed on ${name}`,
+      title: isForwardingSign(first.healthCheck) ? `${name} is unhealthy` : `Health check failed on ${name}`,
       detail: `it ${abbreviate(
         failing.map(({ message }) => message),
         3,

@@ -1,3 +1,5 @@
+import type { SpeakerStatus } from '@carillon/core'
+import { witnessDetail } from '@carillon/core/unstable'
 import { explain, type Placement, type Plan, type SilenceReason } from '@carillon/model'
 import { explainRanking } from '@carillon/model/unstable'
 import type { AddressRow, ExplanationResponse, NotAnnouncedReason } from '@carillon/web'
@@ -22,16 +24,24 @@ export function successions(
   )
 }
 
-/** Explains one address; undefined if it is not assigned. */
-export function explanation(plan: Plan, address: string, row: AddressRow): ExplanationResponse | undefined {
+/** Explains one address; undefined if it is not assigned. Omits witnesses, which are never candidates. */
+export function explanation(
+  plan: Plan,
+  address: string,
+  row: AddressRow,
+  { services }: Pick<SpeakerStatus, 'services'>,
+): ExplanationResponse | undefined {
   const planned = plan.addresses.get(address)
   const key = planned?.decidedBy ?? planned?.services[0]
   const service = key === undefined ? undefined : plan.services.get(key)
   const explained = key === undefined ? undefined : explain(plan, key)
   if (!service || !explained) return undefined
+  const witnesses = new Set(
+    services[0]?.silent.filter(({ detail }) => detail === witnessDetail).map(({ node }) => node),
+  )
   const silent = new Map<string, NotAnnouncedReason & { readonly nodes: string[] }>()
   for (const { protocol, node, verdict, meaning } of explained.nodes) {
-    if (verdict.speak || !meaning) continue
+    if (verdict.speak || !meaning || witnesses.has(node)) continue
     const { because }: { because: SilenceReason } = verdict
     const group = silent.get(`${protocol} ${because}`)
     if (group) group.nodes.push(node)

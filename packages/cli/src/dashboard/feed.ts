@@ -139,7 +139,7 @@ export class Feed implements Disposable {
     if (!plan) return undefined
     if (!this.#cancel) this.#updateTable()
     const row = this.#table.row(address)
-    return row && explanation(plan, address, row)
+    return row && explanation(plan, address, row, this.#options.speaker.status(address))
   }
 
   /** Takes the newest plan, and returns the differences. */

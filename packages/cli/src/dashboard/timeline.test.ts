@@ -23,7 +23,7 @@ it('merges the Services of a failed node into one entry, with the new owners and
       id: 1,
       at: at(1),
       type: 'moved',
-      message: 'node-b failed',
+      message: 'node-b is down',
       from: 'node-b',
       because: 'notAlive',
       gapMs: 280,
@@ -57,7 +57,7 @@ it('gives the reason for a move, and separates different reasons and later moves
       undefined,
     ],
     ['node-a left and handed over', [{ node: 'node-b', count: 1 }], 0],
-    ['found an owner', [{ node: 'node-a', count: 1 }], undefined],
+    ['announced', [{ node: 'node-a', count: 1 }], undefined],
   ])
 })
 

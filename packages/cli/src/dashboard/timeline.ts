@@ -1,5 +1,5 @@
 import type { Speaker, SpeakerEvent } from '@carillon/core'
-import { describeFailure } from '@carillon/core/unstable'
+import { describeFailure, repeatsHealthEvent } from '@carillon/core/unstable'
 import { reasonText } from '@carillon/model'
 import type { TimelineEntry } from '@carillon/web'
 import { groupName } from '../service-name.ts'
@@ -34,13 +34,10 @@ const noNode = ''
 /** Why addresses moved, in words. */
 function cause(event: SpeakerEvent): string {
   const { from, to, because, gapMs, detail } = event
-  if (from === undefined) return 'found an owner'
+  if (from === undefined) return 'announced'
   if (because === undefined)
     return to === undefined ? `${from} withdrew removed addresses` : `${from} handed over`
-  if (because === 'notAlive') {
-    if (gapMs === 0) return `${from} left and handed over`
-    return gapMs === undefined ? `${from} is down` : `${from} failed`
-  }
+  if (because === 'notAlive') return gapMs === 0 ? `${from} left and handed over` : `${from} is down`
   const failure = describeFailure(event)
   if (failure !== undefined && (detail !== undefined || because === 'notOwner')) return failure
   if (because === 'notOwner') return `another node has priority over ${from}`
@@ -74,7 +71,7 @@ export class Timeline {
 
   add(event: SpeakerEvent): void {
     if (event.type === 'ownerChanged') this.#addMove(event)
-    else this.#addOther(event)
+    else if (!repeatsHealthEvent(event)) this.#addOther(event)
     if (this.#entries.length > this.#capacity) this.#entries.shift()
   }
 

@@ -279,7 +279,7 @@ it('streams a node failure as changed rows and one timeline entry', async () => 
     parts = (await reader.until('parts')).data as PartsEvent
   expect(parts.timeline?.[0]).toMatchObject({
     type: 'moved',
-    message: 'node-b failed',
+    message: 'node-b is down',
     from: 'node-b',
     because: 'notAlive',
     gapMs: 260,

@@ -58,7 +58,10 @@ export interface SpeakerEvent {
    * or do not arrive. Absent if the previous owner did not fail, as in a planned handover.
    */
   readonly failure?: 'nodeDown' | 'healthCheck' | 'network'
-  /** For the failure `healthCheck`: the result of the check, if known. For `network`: the link or the VIPs that have failed. */
+  /**
+   * For the failure `healthCheck`: the result of the check, if known. For `network`: the link or the VIPs that have failed.
+   * For a `stoodDown` or `standsAgain` that accompanies a health check event: the failing result.
+   */
   readonly detail?: string
   /** For `ownerChanged`: the sync group, as `namespace/name`. `failure` may concern any of its members. */
   readonly syncGroup?: string

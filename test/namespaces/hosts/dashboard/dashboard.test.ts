@@ -287,7 +287,7 @@ describeLab('the dashboard of a three-node cluster', ['chromium', 'bird'], () =>
     killed = victim
     lab.signal(victim, 'SIGKILL')
     const timeline = page.getByRole('region', { name: 'Events' })
-    await timeline.getByText(`${victim} failed`).waitFor()
+    await timeline.getByText(`${victim} is down`).first().waitFor()
     await timeline
       .getByText(/about (\d+ ms|\d\.\d s) after last contact/)
       .first()
@@ -302,7 +302,7 @@ describeLab('the dashboard of a three-node cluster', ['chromium', 'bird'], () =>
       .getByRole('region', { name: /Needs attention/ })
       .getByText(`${victim} is down`)
       .waitFor()
-    await expect.poll(() => page.getByRole('status').textContent()).toContain(`${victim} failed`)
+    await expect.poll(() => page.getByRole('status').textContent()).toContain(`${victim} is down`)
     await page.setViewportSize({ width: 1280, height: 720 })
     await browser.screenshot(page, 'takeover')
     await page.setViewportSize({ width: 1440, height: 900 })
@@ -316,7 +316,7 @@ describeLab('the dashboard of a three-node cluster', ['chromium', 'bird'], () =>
     const said = await page.evaluate(() => (globalThis as unknown as { said: readonly string[] }).said)
     const failures = said.filter(text => text.includes('failed'))
     expect(failures).toHaveLength(1)
-    expect(failures[0]).toMatch(new RegExp(`^${victim} failed: \\d Services moved\\.`))
+    expect(failures[0]).toMatch(new RegExp(`^${victim} is down: \\d Services moved\\.`))
   })
 
   it('shows since when its data is stale after a connection loss, and reconnects', async () => {

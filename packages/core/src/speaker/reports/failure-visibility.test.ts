@@ -10,7 +10,9 @@ import { EventEmitter } from 'eventemitter3'
 import { expect, it, onTestFinished } from 'vitest'
 import { MemorySource } from '../../source/index.ts'
 import { MemoryGossip } from '../../test-support/memory-gossip.ts'
+import { forwardingSigns } from '../forwarding-signs.ts'
 import { Speaker } from '../speaker.ts'
+import { repeatsHealthEvent } from './health-report.ts'
 import { History } from './history.ts'
 import { ownerFailure } from './owner-failure.ts'
 
@@ -202,4 +204,34 @@ it('keeps the cause of a large failover in the history', () => {
   for (const node of ['a', 'b', 'c']) add(node, node)
   for (let i = 0; i < 20; i++) add(`${i}`)
   expect(history.list().map(({ message }) => message)).toEqual(['b', 'c', '14', '15', '16', '17', '18', '19'])
+})
+
+it('reports a node without kube-proxy once, and blames no backend', async () => {
+  const { start, settle } = cluster()
+  const [a, b] = [await start('a'), await start('b')]
+  const known = b.speaker.status().events.length
+  await b.setHealth(forwardingSigns.kubeProxy)
+  const message = 'may not reach Pods: its kube-proxy does not report healthy on port 10256'
+  const advice = 'check kube-proxy on that node, and its healthzBindAddress'
+  const { members, services } = a.speaker.status()
+  expect(members[1]?.obstacles).toMatchObject([{ because: 'cannotAnnounce', message, advice }])
+  expect(services[0]?.silent).toMatchObject([{ node: 'b', detail: `${message}; ${advice}` }])
+
+  await b.setHealth(undefined)
+  await settle(2000)
+  const shown = b.speaker
+    .status()
+    .events.slice(known)
+    .filter(event => event.type !== 'ownerChanged' && !repeatsHealthEvent(event))
+  expect(shown.map(event => event.message)).toEqual([`b ${message}`, 'b has normal priority again'])
+})
+
+it('names all nodes with the same failing check in the verdict', async () => {
+  const { start } = cluster()
+  const [a, b] = [await start('a'), await start('b')]
+  await a.setHealth('port 80 is closed')
+  await b.setHealth('port 80 is closed')
+  expect(a.speaker.status().services[0]?.verdicts).toMatchObject([
+    { state: 'down', message: 'the health check fails on b, a: port 80 is closed' },
+  ])
 })

@@ -2,6 +2,7 @@ import type { NodeFacts, Plan } from '@carillon/model'
 import { SegmentIndex, segmentsOf } from '@carillon/model/unstable'
 import type { Counter, Gauge, Labels, Metrics } from '@carillon/runtime'
 import { listed, sameList } from '@carillon/runtime/unstable'
+import { describeSign, signOf } from '../forwarding-signs.ts'
 import type { SpeakerEvent } from '../speaker-event.ts'
 import { formatRange } from './eligibility/format-range.ts'
 
@@ -41,6 +42,13 @@ function addressesIn(ranges: ReturnType<typeof segmentsOf>, { addresses }: Plan)
   const index = new SegmentIndex(ranges.map(({ text }) => text))
   return [...addresses.keys()].filter(address => index.has(address))
 }
+
+const signIn = (failures: Failures): ReturnType<typeof signOf> =>
+  [...failures.values()].map(signOf).find(Boolean)
+
+/** Whether an event about this node's priority only repeats a `healthCheckFailed` or `healthCheckPassed`. */
+export const repeatsHealthEvent = ({ type, detail }: SpeakerEvent): boolean =>
+  (type === 'stoodDown' || type === 'standsAgain') && detail !== undefined
 
 /** Reports the health checks of all nodes as events, and those of this node as metrics. */
 export class HealthReport {
@@ -83,14 +91,21 @@ export class HealthReport {
     if (now.size > 0) this.#failures.set(node, now)
     else this.#failures.delete(node)
     const failed = notCovered(now, before)
-    if (failed.size > 0) {
+    const [signBefore, sign] = [signIn(before), signIn(now)]
+    if (failed.size > 0 && node === this.#node) this.#failureCounter.inc()
+    if (sign && sign !== signBefore)
+      this.#report({ type: 'healthCheckFailed', node, message: `${node} ${describeSign(sign)}` })
+    else if (failed.size > 0 && !signIn(failed)) {
       const results = [...new Set(failed.values())].filter(Boolean).slice(0, maxListed).join('; ')
       const message = `health check failed on ${node} for ${rangesText(failed, plan)}${results && `: ${results}`}`
       this.#report({ type: 'healthCheckFailed', node, message })
-      if (node === this.#node) this.#failureCounter.inc()
     }
     if (now.size === 0 && before.size > 0 && !facts.inability?.drained)
-      this.#report({ type: 'healthCheckPassed', node, message: `health checks pass on ${node} again` })
+      this.#report({
+        type: 'healthCheckPassed',
+        node,
+        message: signBefore ? `${node} has normal priority again` : `health checks pass on ${node} again`,
+      })
   }
 
   #publish(plan: Plan): void {

@@ -1,5 +1,6 @@
 import type { NodeFacts, SilenceReason } from '@carillon/model'
 import { SegmentIndex } from '@carillon/model/unstable'
+import { describeSign, signOf } from '../forwarding-signs.ts'
 import type { SpeakerEvent } from '../speaker-event.ts'
 import { lacksRoutersReason, linkProblemOf } from './link-problems.ts'
 
@@ -52,6 +53,8 @@ export function describeFailure({
   failure,
   detail,
 }: Pick<SpeakerEvent, 'from' | 'failure' | 'detail'>): string | undefined {
+  const sign = failure === 'healthCheck' && signOf(detail)
+  if (sign) return `${from} ${describeSign(sign)}`
   const texts = {
     nodeDown: `${from} is down`,
     healthCheck: `health check failed on ${from}`,

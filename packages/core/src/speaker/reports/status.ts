@@ -219,6 +219,7 @@ export interface StatusParts {
   readonly events: readonly SpeakerEvent[]
   /** Returns why a node is ineligible. */
   readonly ineligibleReasonsOf: (name: string, member?: Member) => readonly IneligibleReason[]
+  readonly isWitness: (name: string, member?: Member) => boolean
   /** Explains why a Service (`namespace/name`) has no address. Undefined if the plan already has the reason. */
   readonly whyPending: ((key: string) => Reason | undefined) | undefined
   /** Selects Services: `namespace/name`, or an address; undefined: all. */
@@ -254,15 +255,21 @@ const explained: ReadonlySet<string> = new Set([
   'otherSubnet',
 ])
 
+/** The `detail` of a witness, which has no reason code of its own. */
+export const witnessDetail = 'is a witness: it takes part in failure detection, and never holds a VIP'
+
 /** Returns a function that adds `detail` to a node that does not announce a Service. */
 function detailAdder({
   members = [],
   ineligibleReasonsOf,
+  isWitness,
   plan,
 }: StatusParts): (silent: SilentNode, addresses: readonly string[]) => SilentStatus {
   const known = new Map(members.map(member => [member.name, member]))
   return (silent, addresses) => {
     const { node, because } = silent
+    if (because !== 'notAlive' && isWitness(node, known.get(node)))
+      return { ...silent, detail: witnessDetail }
     const facts = plan?.nodes.get(node)
     if (facts && !facts.labels && unselected.has(because)) {
       const detail = `there is no Node object "${node}", so no advertisement can select it by labels; restart its kubelet to register it again`
@@ -272,7 +279,7 @@ function detailAdder({
     const roles = new Set<SpeakerRole>(addresses.map(address => dutyOf(familyOf(address))))
     const found = ineligibleReasonsOf(node, known.get(node)).filter(reason =>
       reason.addresses === undefined
-        ? (reason.because === because || reason.because === 'drained') &&
+        ? (reason.because === because || reason.because === 'drained' || reason.healthCheck !== undefined) &&
           (reason.duty === undefined || roles.has(reason.duty))
         : addresses.some(address => rangesHave(segmentsOf([reason.addresses ?? '']), address)),
     )

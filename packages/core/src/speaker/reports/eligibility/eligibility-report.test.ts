@@ -10,6 +10,7 @@ import {
   node,
   peer,
 } from '../../../../../model/src/test-support/plan-fixtures.ts'
+import { forwardingSigns } from '../../forwarding-signs.ts'
 import { Peers } from '../../inputs/peers.ts'
 import { operatorMessages } from '../../messages.ts'
 import { EligibilityReport } from './eligibility-report.ts'
@@ -199,4 +200,20 @@ it('a node with a duplicate name is unavailable, and reports the IP of the other
   follow(able)
   expect(report.hasNoRoleAvailable).toBe(true)
   expect(messages('a')).toEqual(['announces nothing: the host at 10.0.0.9:7946 has the same node name'])
+})
+
+it('reports a sign once for all ranges, also if its text is truncated', () => {
+  const { follow, messages } = setup()
+  const ranges = ['0.0.0.0-10.0.0.3', '10.0.0.7-10.0.0.9']
+  const unserved = new Map(ranges.map(range => [range, forwardingSigns.apiServer.slice(0, 30)]))
+  follow({ ...able, lost: new Set(ranges), unserved })
+  expect(messages('a')).toEqual([`may not reach Pods: ${forwardingSigns.apiServer}`])
+})
+
+it('distinguishes a witness from a drained node', () => {
+  const { follow, report } = setup()
+  follow({ ...able, drained: true })
+  expect(report.isWitness('a')).toBe(false)
+  follow({ ...able, drained: true }, [], config({}))
+  expect(report.isWitness('a')).toBe(true)
 })

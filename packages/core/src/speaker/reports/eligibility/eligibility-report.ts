@@ -117,9 +117,18 @@ export class EligibilityReport {
       comparedTo: node,
       messages,
       lacksConfig: self ? lacksConfig : divergentNodes.has(name) && hasEmptyConfig,
-      isWitness: hasEmptyConfig && conditions?.drained === true,
+      isWitness: this.isWitness(name, member),
     })
     return reasons.filter(reason => !this.#isReplica(reason))
+  }
+
+  /** A witness has no configuration, and publishes that it is drained. */
+  isWitness(name: string, member?: Member): boolean {
+    if (!this.#context) return false
+    const { own, ownConfig } = this.#context
+    if (name === this.#options.node) return own.drained === true && ownConfig.pools.length === 0
+    const metadata = member && this.#options.peers.metadataOf(member)
+    return metadata?.drained === true && isEmptyConfig(metadata.knows)
   }
 
   /** Whether the backend of a node merely declines a leased VIP. */
@@ -171,12 +180,17 @@ export class EligibilityReport {
     const wasGeneratedAd = this.#wasGeneratedAd
     this.#reported = own
     this.#wasGeneratedAd = this.#context?.isGeneratedAd
-    for (const [key, { duty, message, advice }] of own) {
+    for (const [key, { duty, message, advice, healthCheck }] of own) {
       if (before.has(key)) continue
       log.warn({ duty, advice }, `this node ${message}`)
-      report({ type: 'stoodDown', message: `${node} ${message}` })
+      report({
+        type: 'stoodDown',
+        message: `${node} ${message}`,
+        ...(healthCheck && { detail: healthCheck }),
+      })
     }
-    for (const [key, { duty, advertisement, addresses }] of before) {
+    const isHealthy = reasons.every(({ healthCheck }) => healthCheck === undefined)
+    for (const [key, { duty, advertisement, addresses, healthCheck }] of before) {
       if (own.has(key) || (duty && !this.#roles.has(duty))) continue
       const part =
         advertisement === undefined || wasGeneratedAd?.(advertisement)
@@ -184,10 +198,14 @@ export class EligibilityReport {
           : ` of L2Advertisement ${advertisement}`
       const what =
         addresses === undefined
-          ? `${duty && roleTexts[duty]}${part}`
+          ? `${duty ? roleTexts[duty] : 'has normal priority'}${part}`
           : `has normal priority for ${formatRange(addresses, this.#context?.plan)}`
       log.info({ duty }, `this node ${what} again`)
-      report({ type: 'standsAgain', message: `${node} ${what} again` })
+      report({
+        type: 'standsAgain',
+        message: `${node} ${what} again`,
+        ...(isHealthy && healthCheck && { detail: healthCheck }),
+      })
     }
   }
 

@@ -2,7 +2,7 @@ import type { LabelMap, NodeConditions, NodeFacts, Plan, SilenceReason, SpeakerR
 import { dutyOf, everyAddress } from '@carillon/model/unstable'
 import type { Link } from '@carillon/runtime'
 import { listed } from '@carillon/runtime/unstable'
-import { isForwardingSign } from '../../forwarding-signs.ts'
+import { describeSign, isForwardingSign, signAdvice, signOf } from '../../forwarding-signs.ts'
 import { isolatedReasonPrefix } from '../../inputs/rejoin/policy.ts'
 import type { Messages } from '../../messages.ts'
 import { lacksRoutersReason } from '../link-problems.ts'
@@ -102,7 +102,14 @@ function* conditionReasons({
     yield { because: 'drained', message: `cannot be elected: ${sentence}`, advice }
     return
   }
+  // A sign concerns the whole node, although gossip repeats it for each range.
+  const healthCheck = [...(unhealthy?.values() ?? [])].find(isForwardingSign) ?? ''
+  const sign = signOf(healthCheck)
+  // kube-proxy fails its probe on purpose on a node that is about to be deleted.
+  if (sign && !(sign === 'kubeProxy' && facts?.leaving))
+    yield { because: 'cannotAnnounce', healthCheck, message: describeSign(sign), advice: signAdvice[sign] }
   for (const [addresses, why] of unhealthy ?? []) {
+    if (sign && (why === '' || isForwardingSign(why))) continue
     const ordinary = deprioritized?.has(addresses)
       ? 'has the lowest priority for'
       : 'is the last healthy owner of'
@@ -112,9 +119,7 @@ function* conditionReasons({
       addresses,
       healthCheck: why,
       message: `${effect} ${formatRange(addresses, plan)}${why && `: ${why}`}`,
-      advice: isForwardingSign(why)
-        ? 'repair that node'
-        : 'check the backend on that node: its health check is failing',
+      advice: 'check the backend on that node: its health check is failing',
     }
   }
   if (everyAddress.some(prefix => deprioritized?.has(prefix))) {

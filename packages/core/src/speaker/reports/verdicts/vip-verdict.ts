@@ -1,6 +1,7 @@
 import type { Unannounced } from '@carillon/model'
+import { listed } from '@carillon/runtime/unstable'
 import type { AddressFault } from '../../fault-message.ts'
-import { isForwardingSign } from '../../forwarding-signs.ts'
+import { describeSign, isForwardingSign, signAdvice, signOf } from '../../forwarding-signs.ts'
 import { isDeclined, type LeasedVips, missingVotersAdvice } from '../../leased-vips.ts'
 import type { Outcome } from '../outcomes/outcome.ts'
 
@@ -79,11 +80,22 @@ type Problem = Required<Pick<VipVerdict, 'cause' | 'message' | 'advice'>>
 /** Whether a node serves the VIP. */
 type Service = { readonly serves: 'yes' } | ({ readonly serves: 'no' | 'unknown' } & Problem)
 
-const checkProblem = ({ node, failingCheck }: NodeFindings): Problem => ({
-  cause: 'healthCheck',
-  message: `the health check fails on ${node}${failingCheck && `: ${failingCheck}`}`,
-  advice: isForwardingSign(failingCheck) ? `repair the node ${node}` : `repair the backend on ${node}`,
-})
+/** Maximum number of nodes listed in a message. */
+const maxNodes = 4
+
+/** Also names those of `others` whose check has the same result. */
+function checkProblem({ node, failingCheck }: NodeFindings, others: readonly NodeFindings[] = []): Problem {
+  const sign = signOf(failingCheck)
+  if (sign)
+    return { cause: 'healthCheck', message: `${node} ${describeSign(sign)}`, advice: signAdvice[sign] }
+  const alike = others.filter(other => other.node !== node && other.failingCheck === failingCheck)
+  const nodes = listed([node, ...alike.map(other => other.node).sort()], maxNodes)
+  return {
+    cause: 'healthCheck',
+    message: `the health check fails on ${nodes}${failingCheck && `: ${failingCheck}`}`,
+    advice: `repair the backend on ${alike.length === 0 ? node : 'these nodes'}`,
+  }
+}
 
 const linkProblem = ({ node }: NodeFindings): Problem => ({
   cause: 'linkDown',
@@ -185,7 +197,13 @@ export function verdictOf(findings: VipFindings): VipVerdict {
   }
   nodes.sort()
   const [first, second] = [...nodes, ...uncertain.map(({ node }) => node)]
-  if (first === undefined) return { state: 'down', ...(failed[0] as Problem), nodes }
+  if (first === undefined) {
+    const problem =
+      failed[0]?.cause === 'healthCheck'
+        ? checkProblem(announcers[0] as NodeFindings, [...announcers, ...findings.unhealthy])
+        : (failed[0] as Problem)
+    return { state: 'down', ...problem, nodes }
+  }
 
   const why = second === undefined ? whyNoStandby(findings, failed) : undefined
   const known = { nodes, ...(why !== undefined && { lastNode: { node: first, why } }) }
