@@ -1,6 +1,7 @@
 import { type ChildProcess, spawn } from 'node:child_process'
 import type { Socket } from 'node:net'
 import { redactUrlsIn } from '@carillon/runtime/unstable'
+import { childEnvironment } from './child-environment.ts'
 
 /** Options of `runCommand`. */
 export interface SubprocessOptions {
@@ -57,7 +58,11 @@ async function run(
   let failure: string | undefined
   let hasEnded = false
   // The child has no streams if file descriptors are exhausted.
-  const child: ChildProcess = spawn(file, args, { detached: true, stdio: ['ignore', 'pipe', 'pipe'], env })
+  const child: ChildProcess = spawn(file, args, {
+    detached: true,
+    stdio: ['ignore', 'pipe', 'pipe'],
+    env: childEnvironment(env),
+  })
   for (const name of ['stdout', 'stderr'] as const)
     child[name]?.on('data', (chunk: Buffer) => {
       written[name] = (written[name] + chunk.toString()).slice(-maxKept)

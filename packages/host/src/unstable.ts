@@ -17,6 +17,7 @@ export {
   openSimulatedDelivery,
 } from './accept/open-local-delivery.ts'
 export { type RoutedVip, VipRoutes } from './accept/vip-routes.ts'
+export { childEnvironment } from './child-environment.ts'
 export { DhcpAddresses } from './dhcp/dhcp-addresses.ts'
 export { expireDirectRules } from './direct-return/rules/expiry.ts'
 export { directDevices } from './direct-return/tunnels.ts'

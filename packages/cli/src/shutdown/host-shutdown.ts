@@ -1,5 +1,5 @@
 import { existsSync } from 'node:fs'
-import { socketsIn } from '@carillon/host/unstable'
+import { childEnvironment, socketsIn } from '@carillon/host/unstable'
 import type { Node, Snapshot } from '@carillon/model'
 import { fileText } from '../doctor/probe/proc.ts'
 
@@ -34,9 +34,10 @@ async function systemdStops(): Promise<boolean> {
   if (existsSync(`${process.env.RUNTIME_DIRECTORY}/host-stops`)) return true
   // Loaded lazily; the bundled program cannot use a dynamic import here.
   const { execFile } = process.getBuiltinModule('node:child_process')
+  const options = { timeout: systemdTimeoutMs, env: childEnvironment() }
   return new Promise(resolve => {
     // It exits with 1 in every state but `running`.
-    execFile('systemctl', ['is-system-running'], { timeout: systemdTimeoutMs }, (_, stdout) =>
+    execFile('systemctl', ['is-system-running'], options, (_, stdout) =>
       resolve(stdout.trim() === 'stopping'),
     )
   })
