@@ -13,6 +13,8 @@ export interface InterfaceVip {
   readonly interface: string
   /** Marks the address as this speaker's. */
   readonly gossipPort: number
+  /** For IPv6: the kernel prefers other source addresses (RFC 6724 section 5, rule 3). */
+  readonly isDeprecated?: boolean
 }
 
 /** The kernel removes the address unless it is added again within this time. */
@@ -30,7 +32,8 @@ export async function setInterfaceVip(vip: InterfaceVip, add: boolean): Promise<
     metric: interfaceVipMetric + vip.gossipPort,
     lifetimeSeconds: interfaceVipSeconds,
     replace: true,
-    isSource: true,
+    isSource: !vip.isDeprecated,
+    skipsDad: true,
   }
   const [error] = await changeInBatches(sockets, context, [{ add, address: vip.address }], (_, sequence) =>
     addressRequest(change, sequence),

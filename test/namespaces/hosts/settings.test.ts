@@ -56,6 +56,36 @@ addresses:
     expect(wrong).toEqual([])
   })
 
+  it('make an IPv6 VIP on its interface the source address only if the host has no other', async () => {
+    await using site = await FileHosts.build('source', ['node-a'])
+    const { lab } = site
+    const [router, own, vip] = ['2001:db8::1', '2001:db8::8000', '2001:db8::2']
+    const ip = (line: string) => lab.net.ipIn('node-a', '-6', ...line.split(' '))
+    await lab.net.bridge('wan')
+    await lab.net.host('provider')
+    await lab.net.join('wan', 'provider', [`${router}/64`])
+    await lab.net.join('wan', 'node-a', [`${own}/64`], 'eth1')
+    await ip('address add 2001:db8:1::1/64 dev eth0 nodad')
+    await ip('route add 2001:db8:2::/64 via fe80::1 dev eth1')
+    const source = async (to: string) => /src (\S+)/.exec(await ip(`route get ${to}`))?.[1]
+    const sources = () => Promise.all([router, '2001:db8:2::1'].map(source))
+    const onWan = () => ip(`address show dev eth1 to ${vip}`)
+
+    await site.start(`addresses: [{ address: '${vip}/64%eth1', onInterface: true }]`)
+    await expect.poll(onWan, poll).toContain('nodad')
+    expect(await sources()).toEqual([own, own])
+
+    await ip('address add fd00:9::1/64 dev eth1 nodad')
+    await ip(`address del ${own}/64 dev eth1`)
+    await expect.poll(sources, poll).toEqual([vip, vip])
+
+    await ip(`address add ${own}/64 dev eth1 nodad`)
+    await expect.poll(sources, poll).toEqual([own, own])
+
+    await lab.stop('node-a', 'SIGKILL')
+    await expect.poll(onWan, { timeout: 11_000 }).not.toContain(vip)
+  })
+
   it('get the first VIP and the first key by a reload, and report a refused one', async () => {
     await using site = await FileHosts.build('first-vip', ['node-a'])
     const { lab } = site

@@ -1,6 +1,6 @@
 import type { Speaker } from '@carillon/core'
 import { watchesSegment } from '@carillon/model/unstable'
-import type { Clock } from '@carillon/runtime'
+import { type Clock, familyOf, type LinkAddress } from '@carillon/runtime'
 import { type InterfaceVip, interfaceVipSeconds, setInterfaceVip } from '@carillon/sockets/unstable'
 import type { KernelRefusal, ReportRefusals } from '../refusals/kernel-refusal.ts'
 import { type DeferringSpeaker, GroupDeferrals } from './group-deferrals.ts'
@@ -14,13 +14,24 @@ interface InterfaceVipsOptions {
   readonly setVip?: typeof setInterfaceVip | undefined
 }
 
-type Wanted = Omit<InterfaceVip, 'gossipPort'>
+type Wanted = Pick<InterfaceVip, 'address' | 'interface'>
 
 const lifetimeMs = 1000 * interfaceVipSeconds
 /** The kernel looks for expired addresses about once a second. */
 const expirySlackMs = 2000
 
 const keyOf = (vip: Wanted): string => `${vip.address}%${vip.interface}`
+
+const isUniqueLocal = (address: string): boolean => /^f[cd][\da-f]{2}:/.test(address)
+
+/**
+ * Whether the host's own address can be the source of its connections in place of an IPv6 VIP. The kernel would choose the VIP, and a
+ * failover would break them. A unique local address has global scope, but is not routed as far as a public VIP (RFC 4193).
+ */
+function replacesAsSource({ address, scope, usable, transient }: LinkAddress, vip: string): boolean {
+  if (familyOf(vip) !== 6 || familyOf(address) !== 6) return false
+  return scope === 'global' && usable && !transient && (isUniqueLocal(vip) || !isUniqueLocal(address))
+}
 
 /**
  * Adds VIPs to their interfaces as well as to lo. The kernel answers ARP and NDP for such an address, so it exists only while this
@@ -63,11 +74,15 @@ export class InterfaceVips implements AsyncDisposable {
     const announcementsOf = speaker.announcementFinder('layer2')
     const isAnnounced = ({ address, interface: name }: Wanted): boolean =>
       announcementsOf(address).some(({ status }) => status.via.includes(name))
-    // The links list only the addresses of other programs, which must be neither replaced nor removed.
-    const isForeign = ({ address, interface: name }: Wanted): boolean =>
-      speaker.links.some(link => link.name === name && link.addresses.some(own => own.address === address))
-    const vips = this.#vips.filter(vip => isAnnounced(vip) && !isForeign(vip))
-    return new Map(vips.map(vip => [keyOf(vip), { ...vip, gossipPort }]))
+    const wanted = new Map<string, InterfaceVip>()
+    for (const vip of this.#vips.filter(isAnnounced)) {
+      // The links list only the addresses of other programs, which must be neither replaced nor removed.
+      const addresses = speaker.links.find(({ name }) => name === vip.interface)?.addresses ?? []
+      if (addresses.some(own => own.address === vip.address)) continue
+      const isDeprecated = addresses.some(own => replacesAsSource(own, vip.address))
+      wanted.set(keyOf(vip), { ...vip, gossipPort, isDeprecated })
+    }
+    return wanted
   }
 
   async #pass(): Promise<void> {

@@ -17,6 +17,8 @@ export interface AddressChange {
   readonly replace?: boolean
   /** The host may choose the address as a source, as `masquerade` does. */
   readonly isSource?: boolean
+  /** An IPv6 address is usable at once, without duplicate address detection. */
+  readonly skipsDad?: boolean
 }
 
 /** IFA_* attributes (linux/if_addr.h). */
@@ -31,10 +33,10 @@ const FOREVER = 0xffffffff
  * the host does not use a new address as the source of its own connections: IPv4 has scope "host", IPv6 is deprecated.
  */
 export function addressRequest(change: AddressChange, sequence: number): Uint8Array {
-  const { add, address, link, metric, lifetimeSeconds, replace, isSource } = change
+  const { add, address, link, metric, lifetimeSeconds, replace, isSource, skipsDad } = change
   const isIPv4 = address.length === 4
   const head = new Uint8Array(8)
-  const addressFlags = isSource && !isIPv4 ? IFA_F_NODAD : 0
+  const addressFlags = skipsDad && !isIPv4 ? IFA_F_NODAD : 0
   const scope = isIPv4 && !isSource ? SCOPE_HOST : 0
   head.set([isIPv4 ? linux.AF_INET : linux.AF_INET6, address.length * 8, addressFlags, scope])
   new DataView(head.buffer).setInt32(4, link, littleEndian)
