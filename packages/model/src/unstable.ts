@@ -38,7 +38,7 @@ export { type PasswordText, readPassword } from './config/peers/password-text.ts
 export { addressesFromAnnotation } from './config/pools/address-source.ts'
 export { poolsHave } from './config/pools/pool-addresses.ts'
 export { mayBeUnread, unannouncedPools } from './config/references.ts'
-export { type CompiledSelector, compiled, type Requirement } from './config/selector.ts'
+export { type CompiledSelector, compiled, isLabelValue, type Requirement } from './config/selector.ts'
 export type { Electorate, Holding } from './deprecated.ts'
 export { withLastValidValues } from './last-valid-values.ts'
 export { hostOf, nodeAddresses } from './node-addresses.ts'

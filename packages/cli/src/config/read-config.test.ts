@@ -42,6 +42,10 @@ it.each([
   ],
   [`${vip}    onInterface: true`, '3 addresses[0].onInterface: needs one interface, as in 192.0.2.1%eth1'],
   ['peers: [a, "b c"]', '1 peers[1]: write one list item for each value'],
+  [
+    'bgp: { asn: 1, peers: [{ address: 10.0.0.9, asn: 2, nodes: [a/b] }] }',
+    /^1 bgp.peers\[0\].nodes: "a\/b"/,
+  ],
   ['checkKey: /key', /^1 checkKey: the key \/key has no certificate/],
   ['bgp: { asn: 1, peers: [{ asn: 2 }] }', /^1 bgp.peers\[0\].address: is missing/],
   [`${vip}    lease: true`, /^3 addresses\[0\].lease: needs the field quorum/],
@@ -65,6 +69,13 @@ it.each([
   ['peers: [a]\nkeyFile:', '2 keyFile: has no value'],
   [`${vip}    healthCheck: ~`, '3 addresses[0].healthCheck: has no value'],
   [`${vip}    nodes:`, '3 addresses[0].nodes: has no value'],
+  [`${vip}    nodes: [a, b/c]`, '3 addresses[0].nodes[1]: expected a host name'],
+  [`${vip}    preferredNodes: [a.example.]`, '3 addresses[0].preferredNodes[0]: expected a host name'],
+  [
+    `${vip}    nodes: [a-]\n    bgp: { asPathPrepend: 1 }\n${peer('port: 179')}`,
+    '3 addresses[0].nodes[0]: expected a host name',
+  ],
+  [`${vip}    healthCheck: >\n      http://a/\n      http://b/\n`, 'healthCheck: is read as one item'],
   ['quorum: 2', '1 quorum: expected the name of a host, not a number'],
   ['quorum: a, b, c', '1 quorum: is read as one item'],
   [`${vip}    preferredNodes: [a b]`, '3 addresses[0].preferredNodes[0]: is read as one item'],
@@ -88,11 +99,35 @@ it.each([
   peer('password: 12345'),
   peer('password: "012345"'),
   'addresses:',
+  `${vip}    healthCheck: tcp://192.0.2.10:80`,
+  `${vip}    healthCheck: tcp://192.0.2.2:80\n  - 192.0.2.2`,
+  `${vip}  - 192.0.2.2\nhealthCheck: 192.0.2.1=tcp://192.0.2.2:80`,
+  `${vip}healthCheck: 192.0.2.1=tcp://127.0.0.1:80`,
+  `${vip}    layer2: false\n    healthCheck: tcp://192.0.2.1:80\n${peer('port: 179')}`,
   'layer2: { excludeInterfaces: "^veth.{1,3}$" }',
   `${vip}    healthCheck: /bin/grep -q a, /etc/file`,
   `name: 10.0.0.1\n${vip}    nodes: [10.0.0.1]`,
 ])('accepts %j', text => {
   expect(linesOf(text)).toEqual([])
+})
+
+it.each(['>', '|', '>+'])('reads a URL or a name in the block scalar %s without its line break', style => {
+  const text = `${vip}    healthCheck: ${style}\n      http://a/\n\n    nodes: ${style}\n      a\n`
+  expect(settingsOf(text).vips).toMatchObject([{ healthCheck: ['http://a/'], nodes: ['a'] }])
+})
+
+it.each([
+  [`${vip}    healthCheck: tcp://192.0.2.1:80`, 'addresses[0].healthCheck[0]', '192.0.2.1'],
+  [`${vip}healthCheck: [/bin/true, /bin/dig @192.0.2.1]`, 'healthCheck[1]', '192.0.2.1'],
+  [`addresses: fd00::1\nhealthCheck: fd00::1=http://[fd00:0::1]/`, 'healthCheck[0]', 'fd00::1'],
+  [
+    `${vip}    syncGroup: g\n  - { address: 192.0.2.2, syncGroup: g, healthCheck: 'http://192.0.2.1/' }`,
+    'addresses[1].healthCheck[0]',
+    '192.0.2.1',
+  ],
+])('warns about the check of a layer 2 VIP itself in %j', (text, field, address) => {
+  const message = expect.stringContaining(`a check of the VIP ${address} tests its owner`)
+  expect(parse(text)).toMatchObject({ settings: {}, problems: [{ severity: 'warning', field, message }] })
 })
 
 it('lets a flag override its field, even with the default value', () => {

@@ -48,6 +48,9 @@ const lists: Readonly<Record<TextForm, RegExp>> = {
   target: /^\S+,\s|^(?:https?|tcp):\S*(?:\s|,(?:https?|tcp):)/,
 }
 
+/** Whether `readShape` reports the text as a list without brackets. */
+export const looksLikeList = (form: TextForm, text: string): boolean => lists[form].test(text)
+
 const describe = (value: unknown): string =>
   Array.isArray(value)
     ? 'a list'
@@ -60,7 +63,7 @@ const describe = (value: unknown): string =>
 /** Why a valid text is probably not what the user meant. */
 function misreading(form: TextForm | undefined, value: unknown, source: () => string): string | undefined {
   if (typeof value === 'string')
-    return form && lists[form].test(value)
+    return form && looksLikeList(form, value)
       ? 'is read as one item: put a list in brackets, as in [a, b]'
       : undefined
   if (typeof value !== 'number') return undefined
@@ -70,8 +73,15 @@ function misreading(form: TextForm | undefined, value: unknown, source: () => st
   return isChanged ? 'YAML reads this as a number, and so changes it: put it in quotes' : undefined
 }
 
+/** A block scalar (`>` or `|`) ends with a line break, which is no part of a name, a URL or a path. */
+const unfolded = (shape: Shape, value: unknown): unknown =>
+  shape.type === 'string' && shape.form && typeof value === 'string'
+    ? value.replace(/^(\S+)\n+$/, '$1')
+    : value
+
 /** Returns the value in the form that the shape describes, without empty fields, and appends to `mistakes`. Texts are never quoted: they may be secret. */
-export function readShape(shape: Shape, value: unknown, field: string, reading: Reading): unknown {
+export function readShape(shape: Shape, written: unknown, field: string, reading: Reading): unknown {
+  const value = unfolded(shape, written)
   const { mistakes } = reading
   const refuse = (message: string): undefined => void mistakes.push({ field, message })
   switch (shape.type) {

@@ -96,7 +96,9 @@ function readRouters({ bgp = {} }: ConfigDocument, mistakes: Mistake[]): Omit<Pa
     return { routers, routerObjects, passwordFiles }
   } catch (error) {
     if (!(error instanceof CarillonError)) throw error
-    mistakes.push({ field: `bgp.${error.details.field}`, message: String(error.details.reason) })
+    // The selectors are generated from `nodes`.
+    const field = `bgp.${error.details.field}`.replace(/\.nodeSelectors\b.*/, '.nodes')
+    mistakes.push({ field, message: String(error.details.reason) })
     return {}
   }
 }

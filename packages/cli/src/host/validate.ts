@@ -1,10 +1,12 @@
 // The rules between the settings of a host.
 import { splitSelector } from '@carillon/host/unstable'
+import { isLabelValue } from '@carillon/model/unstable'
 import { canonicalAddress, tryParseAddress } from '@carillon/runtime'
 import { nearest, redactUrl } from '@carillon/runtime/unstable'
 import { configErrors } from '@carillon/speaker/unstable'
 import { fieldOfFlag, flagFields, type SettingKey } from '../config/flag-fields.ts'
 import { attempt, type Mistake, suggestion } from '../config/mistake.ts'
+import { looksLikeList } from '../config/shape.ts'
 import { vipChecksOf, vipHooksOf } from './checks-and-hooks.ts'
 import { runSettings } from './run-settings.ts'
 import type { HostSettings, HostVip, Values } from './settings.ts'
@@ -38,6 +40,16 @@ function checkEntry(vip: HostVip, { quorum, values }: HostSettings, refuse: Refu
     for (const [i, text] of (vip[name] ?? []).entries())
       if (splitSelector(text)[1] !== text)
         refuse(`${name}[${i}]`, 'applies to this VIP: remove the part up to the "="')
+}
+
+/** Hosts are selected by a label that has their name as its value. */
+function checkHostNames(vip: HostVip, mistakes: Mistake[]): void {
+  const message =
+    'expected a host name: up to 63 letters, digits, "-", "_" and ".", with a letter or digit at each end'
+  for (const list of ['nodes', 'preferredNodes'] as const)
+    for (const [i, name] of (vip[list] ?? []).entries())
+      if (!isLabelValue(name) && !looksLikeList('host', name))
+        mistakes.push({ field: `${vip.field}.${list}[${i}]`, message, isTolerated: true })
 }
 
 function whyNotOnInterface(vip: HostVip, { values }: HostSettings): string | undefined {
@@ -97,7 +109,8 @@ function checkAttributes(
   if (routers.length === 0 || Object.keys(vip.bgp ?? {}).length === 0 || isFromDhcp(vip.address)) return
   const names = routers.map(({ name }) => name)
   const unknown = vip.bgp?.peers?.find(name => !names.includes(name))
-  const [error] = configErrors(objectsOf({ vips: [vip], routerObjects }))
+  const onAllHosts = { ...vip, nodes: undefined, preferredNodes: undefined }
+  const [error] = configErrors(objectsOf({ vips: [onAllHosts], routerObjects }))
   if (unknown !== undefined)
     refuse('bgp.peers', `no router is named ${unknown}${suggestion(nearest(unknown, names))}`)
   else if (error) refuse(`bgp.${error.field.replace(/^spec\./, '')}`, error.message)
@@ -130,6 +143,7 @@ function checkVips(vips: readonly HostVip[], settings: HostSettings, mistakes: M
       attempt(mistakes, () => vipHooksOf(vip, 'onMove'))
       attempt(mistakes, () => vipHooksOf(vip, 'onRelease'))
     }
+    checkHostNames(vip, mistakes)
     checkAttributes(vip, settings, refuse)
     const obstacle = vip.onInterface ? whyNotOnInterface(vip, settings) : undefined
     if (obstacle) refuse('onInterface', obstacle)

@@ -6,6 +6,7 @@ import { speakerSettingRows } from '@carillon/runtime/unstable'
 import { bgpWarnings, noOwnerMessage } from '@carillon/speaker/unstable'
 import { defaultOf, fieldOfFlag } from '../config/flag-fields.ts'
 import type { Mistake } from '../config/mistake.ts'
+import { selfCheckWarnings } from './self-check-warnings.ts'
 import { type HostSettings, hostListsOf } from './settings.ts'
 import { isFromDhcp } from './vip-text.ts'
 
@@ -64,4 +65,5 @@ export const warningsOf = (settings: HostSettings, hasManifests: boolean): reado
   ...ignoredByBgp(settings, hasManifests),
   ...addressesAsNames(settings),
   ...groupsOfOne(settings),
+  ...selfCheckWarnings(settings),
 ]

@@ -27,7 +27,8 @@ const isKey = (text: string): boolean => {
   return name.length <= 63 && label.test(name)
 }
 
-const isValue = (text: string): boolean => text === '' || (text.length <= 63 && label.test(text))
+/** Whether Kubernetes accepts the text as the value of a label. */
+export const isLabelValue = (text: string): boolean => text === '' || (text.length <= 63 && label.test(text))
 
 const operators = ['In', 'NotIn', 'Exists', 'DoesNotExist'] as const
 
@@ -102,7 +103,7 @@ export function compileSelector(
     if (!isKey(key)) refuse(where, invalidValue('labelKey', key))
   }
   const checkValue = (value: string, where: FieldPath): void => {
-    if (!isValue(value)) refuse(where, invalidValue('labelValue', value))
+    if (!isLabelValue(value)) refuse(where, invalidValue('labelValue', value))
   }
   for (const [key, value] of Object.entries(selector.matchLabels ?? {})) {
     const where = path.at('matchLabels').at(key)

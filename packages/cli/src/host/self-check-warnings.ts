@@ -1,0 +1,49 @@
+import { checksOf, selects, splitSelector, type VipSelector } from '@carillon/host/unstable'
+import { fieldOfFlag } from '../config/flag-fields.ts'
+import { attempt, type Mistake } from '../config/mistake.ts'
+import { settingError } from '../setting-error.ts'
+import type { HostSettings, HostVip } from './settings.ts'
+import { selectorOf, servicesOf } from './source.ts'
+
+type WrittenCheck = readonly [field: string, selector: VipSelector, target: string]
+
+function* writtenChecks({ vips = [], values, origins }: HostSettings): Iterable<WrittenCheck> {
+  if (origins.check === 'file')
+    for (const [i, text] of (values.check ?? []).entries())
+      yield [`${fieldOfFlag.check}[${i}]`, ...splitSelector(text)]
+  for (const vip of vips)
+    for (const [i, text] of (vip.healthCheck ?? []).entries())
+      yield [`${vip.field}.healthCheck[${i}]`, selectorOf(vip), text]
+}
+
+/** The IPs that a check mentions. An invalid check has none; `validate` reports it. */
+function targetsOf([field, selector, target]: WrittenCheck): readonly string[] {
+  const checks = attempt([], () =>
+    checksOf(target, { selector, refuse: why => settingError(field, '', why) }),
+  )
+  return checks?.flatMap(({ targets = [] }) => targets) ?? []
+}
+
+/**
+ * Finds the checks that connect to a layer 2 VIP whose owner they decide. A failed host passes such a check through the new owner, and
+ * takes the VIP back. A VIP with BGP is exempt, because each host keeps it on lo for the check.
+ */
+export function* selfCheckWarnings(settings: HostSettings): Iterable<Mistake> {
+  const { vips = [] } = settings
+  const layer2Vips = new Map(vips.filter(({ bgp }) => !bgp).map(vip => [vip.address, vip]))
+  const services = servicesOf(vips)
+  const groupOf = (vip: HostVip): readonly HostVip[] =>
+    vip.syncGroup === undefined ? [vip] : vips.filter(({ syncGroup }) => syncGroup === vip.syncGroup)
+
+  for (const check of writtenChecks(settings)) {
+    const [field, selector] = check
+    const isGuarded = ({ address }: HostVip): boolean =>
+      selects(selector, { address, services: [services.get(address) ?? ''] })
+    const vip = targetsOf(check)
+      .flatMap(address => layer2Vips.get(address) ?? [])
+      .find(target => groupOf(target).some(isGuarded))
+    if (!vip) continue
+    const message = `a check of the VIP ${vip.address} tests its owner, not this host, so a failed host can take the VIP back: check localhost or the server's process instead`
+    yield { field, message }
+  }
+}
