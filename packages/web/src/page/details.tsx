@@ -18,11 +18,15 @@ async function fetchExplanation(address: string, signal: AbortSignal): Promise<E
   }
 }
 
-/** Describes why a candidate ranks above the next candidate. */
-function rankReason({ score, aheadBy }: Candidate, next: Candidate | undefined): string {
-  if (aheadBy === 'score') return `preferred: weight ${score} over ${next?.score ?? 0}`
-  if (aheadBy === 'digest') return 'lower hash'
-  return 'ranked last'
+/** The role of a candidate, and why it ranks above the next candidate. */
+function describeCandidate(
+  { node, score, aheadBy }: Candidate,
+  next: Candidate | undefined,
+  owner: string | undefined,
+): string {
+  const role = node === owner ? 'owner' : 'standby'
+  if (aheadBy === 'score') return `${role}, preferred: weight ${score} over ${next?.score ?? 0}`
+  return aheadBy === 'digest' ? `${role}, lower hash` : role
 }
 
 function FailoverOrder({ explanation }: { explanation: ExplanationResponse }): JSX.Element {
@@ -41,10 +45,7 @@ function FailoverOrder({ explanation }: { explanation: ExplanationResponse }): J
         {candidates.slice(0, maxCandidates).map((candidate, i) => (
           <li key={candidate.node} class={candidate.node === row.owner ? 'owner' : ''}>
             <b>{candidate.node}</b>
-            <span class="quiet">
-              {candidate.node === row.owner ? 'owner, ' : ''}
-              {rankReason(candidate, candidates[i + 1])}
-            </span>
+            <span class="quiet">{describeCandidate(candidate, candidates[i + 1], row.owner)}</span>
             <code title={`SHA-256 of ${candidate.node}#${explanation.address}`}>
               {candidate.digest.slice(0, 8)}
             </code>

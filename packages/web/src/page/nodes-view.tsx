@@ -6,9 +6,9 @@ import type { Store } from './store.ts'
 import { type Column, type Sorting, Table } from './table.tsx'
 
 const livenessLabels: Readonly<Record<NodeRow['liveness'], string>> = {
-  alive: 'alive',
+  alive: 'up',
   suspect: 'suspected',
-  dead: 'dead',
+  dead: 'down',
   left: 'left',
   absent: 'no speaker',
 }
@@ -122,7 +122,12 @@ export function NodesView({ store, items, sorting, sort, find }: NodesProps): JS
             {name}
           </button>
           {name === localNode && <span class="tag">local</span>}
-          {address !== undefined && <span class="quiet under"> {address.replace(/:7946$/, '')}</span>}
+          {address !== undefined && (
+            <span class="quiet under" title={address}>
+              {' '}
+              {address.replace(/:7946$/, '')}
+            </span>
+          )}
         </>
       ),
     },

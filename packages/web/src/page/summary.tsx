@@ -63,13 +63,7 @@ export function Summary({ parts, now }: { parts: Parts; now: number }): JSX.Elem
       <Tile
         title="Nodes"
         tone={down > 0 ? 'bad' : absent > 0 ? 'warn' : ''}
-        note={
-          down > 0
-            ? `${number(down)} not alive`
-            : absent > 0
-              ? `${number(absent)} without speaker`
-              : 'all alive'
-        }
+        note={down > 0 ? `${number(down)} down` : absent > 0 ? `${number(absent)} without speaker` : 'all up'}
       >
         {number(alive)}
         {alive < nodes.length && <small> of {number(nodes.length)}</small>}

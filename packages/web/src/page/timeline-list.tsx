@@ -72,7 +72,7 @@ function Entry({ entry, now, unit }: { entry: TimelineEntry; now: number; unit: 
     <li class={lost && from !== undefined ? 'bad' : (classByType[type] ?? 'plain')}>
       <time dateTime={at}>{timeOfDay(at, now)}</time>
       <p class="what">
-        {type === 'moved' ? (from === undefined ? `${plural(count, unit)} ${message}` : message) : message}
+        {type === 'moved' && from === undefined ? `${plural(count, unit)} ${message}` : message}
         {type !== 'moved' && count > 1 && <span class="quiet"> ×{number(count)}</span>}
       </p>
       {type === 'moved' && (
@@ -98,6 +98,19 @@ function Entry({ entry, now, unit }: { entry: TimelineEntry; now: number; unit: 
     </li>
   )
 }
+
+/** Entries this close together, in milliseconds, belong to one failure. */
+const sameFailureMs = 2000
+
+/** Whether the entry only says that a node is down, which a move already names as its cause. */
+const repeatsMove = ({ type, message, at }: TimelineEntry, entries: readonly TimelineEntry[]): boolean =>
+  type === 'nodeDown' &&
+  entries.some(
+    move =>
+      move.because === 'notAlive' &&
+      message.startsWith(`${move.from} `) &&
+      Math.abs(Date.parse(move.at) - Date.parse(at)) < sameFailureMs,
+  )
 
 /** Returns the entries that match the search. */
 export function findEntries(entries: readonly TimelineEntry[], search: string): readonly TimelineEntry[] {
@@ -129,9 +142,12 @@ export function TimelineList({
         <p class="calm">No matching events since this speaker started.</p>
       ) : (
         <ol>
-          {items.slice(0, maxEntries).map(entry => (
-            <Entry key={entry.id} entry={entry} now={now} unit={unit} />
-          ))}
+          {items
+            .filter(entry => !repeatsMove(entry, items))
+            .slice(0, maxEntries)
+            .map(entry => (
+              <Entry key={entry.id} entry={entry} now={now} unit={unit} />
+            ))}
         </ol>
       )}
     </section>
