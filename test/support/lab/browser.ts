@@ -42,8 +42,11 @@ export class LabBrowser implements AsyncDisposable {
     return new LabBrowser(await chromium.launch({ executablePath: program, args: flags }), folder)
   }
 
-  /** Opens a page, and waits until it is live. */
-  async open(url: string, options: { readonly dark?: boolean } = {}): Promise<Page> {
+  /** Opens a page, and waits until the dashboard, which the demo has in a frame, is live. */
+  async open(
+    url: string,
+    options: { readonly dark?: boolean; readonly isFramed?: boolean } = {},
+  ): Promise<Page> {
     const page = await this.#browser.newPage({
       viewport: { width: 1440, height: 900 },
       colorScheme: options.dark ? 'dark' : 'light',
@@ -58,7 +61,7 @@ export class LabBrowser implements AsyncDisposable {
     })
     page.on('request', request => this.origins.add(new URL(request.url()).origin))
     await page.goto(url)
-    await page.locator('.connection.live').waitFor()
+    await (options.isFramed ? page.frameLocator('iframe') : page).locator('.connection.live').waitFor()
     return page
   }
 

@@ -2,6 +2,8 @@
 interface Lab {
   readonly nodes: readonly string[]
   readonly addresses: readonly string[]
+  /** Names of further Services, which get free addresses of the pool. */
+  readonly otherServices?: readonly string[]
 }
 
 /** The lab for layer 2. */
@@ -59,8 +61,22 @@ spec:
   )
 }
 
-function cluster({ nodes, addresses }: Lab, announced: string): string {
-  const pool = addresses.map(address => `    - ${address}/${address.includes(':') ? 128 : 32}`).join('\n')
+/** A range that starts at `address`, which ends in a decimal number. It has spare addresses, because a full pool raises a warning. */
+const rangeFrom = (address: string): string =>
+  `${address}-${address.replace(/\d+$/, last => String(Number(last) + 19))}`
+
+function cluster({ nodes, addresses, otherServices = [] }: Lab, announced: string): string {
+  const pool = addresses.map(address => `    - ${rangeFrom(address)}`).join('\n')
+  const serviceObjects = otherServices.map(
+    name => `---
+apiVersion: v1
+kind: Service
+metadata: { name: ${name} }
+spec:
+  type: LoadBalancer
+  ports: [{ port: 80 }]
+`,
+  )
   const nodeObjects = nodes.map(
     node => `---
 apiVersion: v1
@@ -87,5 +103,5 @@ metadata:
 spec:
   type: LoadBalancer
   ports: [{ port: 80 }]
-${nodeObjects.join('')}`
+${serviceObjects.join('')}${nodeObjects.join('')}`
 }

@@ -5,8 +5,10 @@ import type { Feed } from '../../dashboard/feed.ts'
 import { serveDashboard } from '../../http/dashboard.ts'
 import { querySchemas } from '../../http/query-schema.ts'
 import { serveFeed } from '../../http/stream.ts'
-import { type Answer, sumUp } from '../answers.ts'
+import type { Answer } from '../answers.ts'
+import { labAddresses } from '../failover-lab.ts'
 import { controlFiles } from './control-page.ts'
+import { lastTransition, liveStrip } from './request-strip.ts'
 import type { SimulatedLab } from './simulated-lab.ts'
 import type { SimulatedNode } from './simulated-node.ts'
 
@@ -31,15 +33,16 @@ const actions: Readonly<Record<string, (node: SimulatedNode) => Promise<void> | 
   },
 }
 
-/** @param since the time of the last action */
-function describeClient(answers: readonly Answer[], now: number, since: number): string {
+function describeClient(answers: readonly Answer[], now: number): string {
   const last = answers.at(-1)
   if (!last || now - last.at > servedMs) return 'The client gets no response.'
-  const beforeAction = answers.findLastIndex(({ at }) => at <= since)
-  const served = `The client is served by ${last.node}.`
-  if (beforeAction === -1) return served
-  const gapMs = sumUp(answers.slice(beforeAction))?.gapMs ?? 0
-  return `${served} Its downtime since the last click: ${Math.round(gapMs)} ms.`
+  return `The client is served by ${last.node}.`
+}
+
+/** Whether the node owns the client's VIP. The view of a node that is down is outdated. */
+function isOwner(node: SimulatedNode, name: string): boolean {
+  if (node.state !== 'up') return false
+  return node.status()?.services.find(({ addresses }) => addresses.includes(labAddresses[0]))?.owner === name
 }
 
 function feedOf({ feed }: SimulatedNode): Feed {
@@ -50,7 +53,7 @@ function feedOf({ feed }: SimulatedNode): Feed {
 /** Serves the control page and the dashboard of each node, on a free loopback port. */
 export async function serveDemo(lab: SimulatedLab): Promise<FastifyInstance> {
   const app = fastify({ schemaController: querySchemas, forceCloseConnections: true })
-  let actedAt = Number.NEGATIVE_INFINITY
+  const openedAt = lab.now()
   app.addHook('onRequest', async ({ headers: { host, origin } }, reply) => {
     // Other sites in the user's browser can reach loopback too.
     const isOwnPage = origin === undefined || origin === `http://${host}`
@@ -68,8 +71,14 @@ export async function serveDemo(lab: SimulatedLab): Promise<FastifyInstance> {
       return reply.type(type).send(Buffer.from(body))
     })
   app.get('/state', async () => ({
-    nodes: lab.nodes.map(name => ({ name, state: lab.node(name).state })),
-    client: describeClient(lab.answers, lab.now(), actedAt),
+    nodes: lab.nodes.map(name => ({
+      name,
+      state: lab.node(name).state,
+      isOwner: isOwner(lab.node(name), name),
+    })),
+    client: describeClient(lab.answers, lab.now()),
+    live: liveStrip(lab.answers, lab.now()),
+    transition: lastTransition(lab.answers, lab.now(), openedAt),
   }))
   for (const name of lab.nodes) {
     const node = lab.node(name)
@@ -78,7 +87,6 @@ export async function serveDemo(lab: SimulatedLab): Promise<FastifyInstance> {
       serveFeed(scope, () => feedOf(node))
       for (const [action, act] of Object.entries(actions))
         scope.post(`/${action}`, async (_request, reply) => {
-          actedAt = lab.now()
           await act(node)
           return reply.code(204).send()
         })

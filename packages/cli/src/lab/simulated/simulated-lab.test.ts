@@ -42,7 +42,11 @@ it.each(['cut', 'kill', 'freeze', 'stop'])(
     const { click, state, origin } = await dashboard()
     expect(await state()).toMatchObject({ client: 'The client is served by node-b.' })
     await click(`node-b/${action}`)
-    expect(await state()).toMatchObject({ client: expect.stringContaining('served by node-c') })
+    expect(await state()).toMatchObject({
+      client: expect.stringContaining('served by node-c'),
+      nodes: three.map(name => ({ name, isOwner: name === 'node-c' })),
+      transition: { from: 'node-b', to: 'node-c', ...(action !== 'cut' && { downtimeMs: 0 }) },
+    })
     await click('node-b/restore')
     expect(await state()).toMatchObject({
       client: expect.stringContaining('served by node-b'),

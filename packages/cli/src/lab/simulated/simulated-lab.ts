@@ -20,9 +20,12 @@ export class SimulatedLab implements FailoverLab {
   readonly #nodes = new Map<string, SimulatedNode>()
   readonly #watchers = new Set<() => void>()
   readonly #disposed = new AbortController()
+  readonly #otherServices: readonly string[]
   #manifests = ''
 
-  constructor(nodes: readonly string[]) {
+  /** @param otherServices names of Services that the client does not use */
+  constructor(nodes: readonly string[], otherServices: readonly string[] = []) {
+    this.#otherServices = otherServices
     this.nodes = nodes
     this.title = `${nodes.length} nodes and a client, on simulated machines: all times are simulated`
   }
@@ -69,7 +72,12 @@ export class SimulatedLab implements FailoverLab {
   }
 
   edit(without: readonly string[]): void {
-    this.#manifests = labManifests({ nodes: this.nodes, addresses: labAddresses, without })
+    this.#manifests = labManifests({
+      nodes: this.nodes,
+      addresses: labAddresses,
+      otherServices: this.#otherServices,
+      without,
+    })
     for (const changed of this.#watchers) changed()
   }
 

@@ -10,7 +10,8 @@ const arpType = 0x0806
 const webType = 0x88b5
 const headerBytes = 14
 const broadcast = new Uint8Array(6).fill(255)
-const requestIntervalMs = 5
+/** The time between two requests of the client. */
+export const requestIntervalMs = 5
 /** Ten minutes of responses. Beyond that the older half is dropped, because the dashboard runs without end. */
 const maxAnswers = 120_000
 

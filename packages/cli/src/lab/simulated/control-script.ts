@@ -1,0 +1,109 @@
+/** The script of the control page. It polls `/state`, and inserts names only as text. */
+export const controlScript = `const pollMs = 250
+// Red is reserved for lost requests.
+const hues = [75, 250, 160, 305, 205, 335, 125, 100, 275]
+const reducedMotion = matchMedia('(prefers-reduced-motion: reduce)')
+const frame = document.querySelector('iframe')
+const byId = id => document.getElementById(id)
+const panels = new Map()
+let shown
+
+// Screen readers repeat a status whenever its text is replaced.
+function setText(id, text) {
+  if (byId(id).textContent !== text) byId(id).textContent = text
+}
+
+function colour(element, name) {
+  element.classList.add('coloured')
+  element.style.setProperty('--hue', hues[[...panels.keys()].indexOf(name) % hues.length])
+}
+
+function panelOf(name) {
+  if (panels.has(name)) return panels.get(name)
+
+  const panel = document.querySelector('template').content.firstElementChild.cloneNode(true)
+  panel.setAttribute('aria-label', name)
+  panel.querySelector('b').textContent = name
+  for (const button of panel.querySelectorAll('button'))
+    button.onclick = () => fetch('nodes/' + name + '/' + button.value, { method: 'POST' })
+
+  byId('nodes').append(panel)
+  panels.set(name, panel)
+  colour(panel, name)
+  return panel
+}
+
+function showNode({ name, state, isOwner }) {
+  const panel = panelOf(name)
+  const isUp = state === 'up'
+  panel.classList.toggle('owner', isOwner)
+  panel.querySelector('.state').className = isUp ? 'state alive' : 'state dead'
+  panel.querySelector('.state span').textContent = isUp ? state : 'down: ' + state
+
+  for (const button of panel.querySelectorAll('button'))
+    button.disabled = button.value === 'restore' ? isUp : !isUp
+}
+
+function showStrip(id, { spanMs, bars, gaps }) {
+  const marks = [...bars, ...gaps].map(({ node, from, to }) => {
+    const mark = document.createElement('i')
+    mark.style.left = (100 * from) / spanMs + '%'
+    mark.style.width = (100 * (to - from)) / spanMs + '%'
+    if (node) colour(mark, node)
+    else mark.className = 'lost'
+    return mark
+  })
+  byId(id).replaceChildren(...marks)
+}
+
+function showLive(strip) {
+  showStrip('live', strip)
+  // The strip overhangs its window by one step, and slides in until the next poll.
+  const step = (100 * pollMs) / strip.spanMs + '%'
+  byId('live').style.left = '-' + step
+  if (!reducedMotion.matches) byId('live').animate({ translate: [step, '0%'] }, pollMs)
+}
+
+function showTransition({ from, to, downtimeMs, strip }) {
+  const time = downtimeMs < 1000 ? downtimeMs + ' ms' : (downtimeMs / 1000).toFixed(1) + ' s'
+  showStrip('close-up', strip)
+  setText('transition', from === to ? 'Last outage' : 'Last move')
+  setText('downtime', downtimeMs > 0 ? time + ' downtime' : 'no request lost')
+  byId('downtime').className = downtimeMs > 0 ? 'bad' : 'good'
+  setText('from', from)
+  setText('to', to)
+}
+
+function show({ nodes, client, live, transition }) {
+  for (const node of nodes) showNode(node)
+  setText('client', client)
+  showLive(live)
+  if (transition) showTransition(transition)
+
+  // Each node has its own dashboard. That of a failed node would show nothing new.
+  const up = nodes.filter(({ state }) => state === 'up').map(({ name }) => name)
+  if (up.length > 0 && !up.includes(shown)) {
+    shown = up.at(-1)
+    frame.src = 'nodes/' + shown + '/'
+  }
+}
+
+function followDashboard() {
+  const app = frame.contentDocument?.querySelector('.app')
+  if (!app) return
+  document.documentElement.dataset.theme = frame.contentDocument.documentElement.dataset.theme
+  frame.style.setProperty('--content-height', app.offsetHeight + 2 + 'px')
+}
+
+frame.onload = () => {
+  const link = Object.assign(document.createElement('link'), { rel: 'stylesheet', href: '/frame.css' })
+  frame.contentDocument?.head.append(link)
+}
+
+setInterval(() => {
+  followDashboard()
+  fetch('state')
+    .then(response => response.json())
+    .then(show, () => setText('client', 'The demo has ended.'))
+}, pollMs)
+`
