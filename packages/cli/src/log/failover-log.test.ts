@@ -80,10 +80,11 @@ describe('failover log', () => {
 
   afterEach(() => speaker[Symbol.asyncDispose]())
 
-  it('has exactly three lines with one id, however many addresses move', async () => {
+  it('has a line for each pair of owners and three more with one id, however many addresses move', async () => {
     const started = lines()
     expect(started.map(({ message }) => message)).toEqual([
       'configuration applied',
+      ...Array(3).fill(expect.stringMatching(/^\d+ VIPs \(.*\) assigned to node-[abc]$/)),
       'address owners changed',
       'announced',
     ])
@@ -91,7 +92,17 @@ describe('failover log', () => {
 
     company.become('node-a', 'node-c')
     await pass(30_000)
-    const [death, move, done, ...more] = lines()
+    const [death, first, second, move, done, ...more] = lines()
+    expect([first?.to, second?.to].sort()).toEqual(['node-a', 'node-c'])
+    expect([first, second].find(line => line?.to === 'node-a')).toEqual({
+      message: expect.stringMatching(/ moved from node-b to node-a: node-b is down$/),
+      takeover: death?.takeover,
+      vips: Array(5).fill(expect.stringMatching(/^10\.0\.0\./)),
+      count: move?.takes,
+      from: 'node-b',
+      to: 'node-a',
+      cause: 'node-b is down',
+    })
     expect(more).toEqual([])
     expect(death).toEqual({
       message: 'cluster membership changed',
@@ -123,13 +134,20 @@ describe('failover log', () => {
     await pass(1000)
     expect(lines()).toMatchObject([
       { message: 'cluster membership changed', came: ['node-b'], alive: 3 },
+      ...[first, second].map(line => ({
+        count: line?.count,
+        cause: `node-b is up and preempts ${line?.to}`,
+      })),
       { message: 'address owners changed', takes: 0, gives: move?.takes },
     ])
 
     source.set(resources(addresses.slice(1)))
     await pass(1000)
     const edited = lines()
-    expect(edited.map(({ message }) => message)).toEqual(['address owners changed'])
+    expect(edited.map(({ message }) => message)).toEqual([
+      expect.stringMatching(/^10.0.0.20 released by node-., with no new owner: the configuration changed$/),
+      'address owners changed',
+    ])
 
     company.become('node-a', 'node-b', 'node-c')
     await pass(10_000)

@@ -1,4 +1,5 @@
 import { escapeUnprintable } from '../terminal.ts'
+import { formatFields } from './format-fields.ts'
 
 /** Priorities of syslog, by which `journalctl -p` selects. */
 const priorities: Readonly<Record<string, number>> = {
@@ -8,12 +9,6 @@ const priorities: Readonly<Record<string, number>> = {
   info: 6,
   debug: 7,
   trace: 7,
-}
-
-/** Formats a field value. Strings are quoted only if they contain white space or quotes. */
-function formatValue(value: unknown): string {
-  const text = typeof value === 'string' ? value : JSON.stringify(value)
-  return typeof value === 'string' && /[\s"]/.test(text) ? JSON.stringify(text) : text
 }
 
 /** The error's message, without its stack trace. */
@@ -35,7 +30,5 @@ export function journalFormat(line: string): string {
     ...fields
   } = JSON.parse(line) as Readonly<Record<string, unknown>>
   const where = component === undefined ? '' : `${String(component)}: `
-  const rest = Object.entries(fields).map(([name, value]) => `${name}=${formatValue(value)}`)
-  const details = rest.length === 0 ? '' : ` (${rest.join(' ')})`
-  return `<${priorities[String(level)] ?? 6}>${escapeUnprintable(`${where}${String(msg)}${causeOf(err)}${details}`)}\n`
+  return `<${priorities[String(level)] ?? 6}>${escapeUnprintable(`${where}${String(msg)}${causeOf(err)}${formatFields(fields)}`)}\n`
 }

@@ -4,8 +4,8 @@ import { isJournal } from './journal.ts'
 import { journalFormat } from './journal-format.ts'
 import { LogOutput } from './log-output.ts'
 import { prettyFormat } from './pretty-format.ts'
-import { LogRateLimiter } from './rate-limiter.ts'
 import { serializeError } from './serialize-error.ts'
+import { textLog } from './text-log.ts'
 
 export const logLevels = ['trace', 'debug', 'info', 'warn', 'error', 'silent'] as const
 export type LogLevel = (typeof logLevels)[number]
@@ -50,7 +50,7 @@ async function textOutput(
   output: LogOutput,
 ): Promise<{ write(line: string): void }> {
   const text = format === 'journal' ? journalFormat : await prettyFormat(process.stderr.isTTY === true)
-  return new LogRateLimiter({
+  return textLog({
     write: line => output.write(text(line)),
     later: (run, ms) => void setTimeout(run, ms).unref(),
   })

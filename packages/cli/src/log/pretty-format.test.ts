@@ -8,8 +8,8 @@ it('escapes control characters and line breaks in messages and fields', async ()
   const err = { type: 'Error', message: hostile, stack: `Error: ${hostile}\n    at main.ts:1:1` }
   const fields = { level: 'warn', service: hostile, [hostile]: { labels: [hostile] }, err, msg: hostile }
   const lines = (await prettyFormat(false))(JSON.stringify(fields)).trimEnd().split('\n')
-  expect(lines[0]).toBe(`WARN: ${shown}`)
-  expect(lines).toContain(`    service: "${shown}"`)
+  const quoted = `"${shown.replace('x1b', 'u001b')}"`
+  expect(lines[0]).toBe(`WARN: ${shown} (service=${quoted} ${shown}={"labels":[${quoted}]})`)
   expect(lines.map(line => line.trim())).toContain(`Error: ${shown}`)
   expect(lines.map(line => line.trim())).toContain('at main.ts:1:1')
   // biome-ignore lint/suspicious/noControlCharactersInRegex: these are looked for

@@ -1,4 +1,5 @@
 import { escapeUnprintable } from '../terminal.ts'
+import { formatFields } from './format-fields.ts'
 
 /** Line breaks between stack frames, as opposed to line breaks inside an error message. */
 const stackBreak = /\n(?=\s+at |caused by: )/
@@ -14,9 +15,30 @@ function printable(value: unknown, key = ''): unknown {
   )
 }
 
-/** Returns a function that formats a JSON line of a log as readable text. */
+/** Returns a function that formats a JSON line of a log as one line of text, followed by its error, if any. */
 export async function prettyFormat(colorize: boolean): Promise<(line: string) => string> {
   const { prettyFactory } = await import('pino-pretty')
   const pretty = prettyFactory({ colorize, translateTime: 'SYS:HH:MM:ss.l' })
-  return line => pretty(printable(JSON.parse(line))) ?? ''
+  return line => {
+    const {
+      level,
+      time,
+      msg = '',
+      component,
+      node: _,
+      err,
+      ...fields
+    } = JSON.parse(line) as Readonly<Record<string, unknown>>
+    const text = `${component === undefined ? '' : `${component}: `}${msg}${formatFields(fields)}`
+    return (
+      pretty(
+        printable({
+          level,
+          ...(time !== undefined && { time }),
+          msg: text,
+          ...(err !== undefined && { err }),
+        }),
+      ) ?? ''
+    )
+  }
 }

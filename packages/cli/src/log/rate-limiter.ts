@@ -7,7 +7,8 @@ interface Repeated {
   readonly last: { readonly level: string; readonly component?: string }
 }
 
-interface LogRateLimiterOptions {
+/** Options of a `LogRateLimiter`. */
+export interface LogRateLimiterOptions {
   readonly write: (line: string) => void
   /** Schedules a callback without keeping the process alive. */
   readonly later: (run: () => void, ms: number) => void

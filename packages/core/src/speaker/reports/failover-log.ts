@@ -3,6 +3,7 @@ import type { Advertisement } from '@carillon/model'
 import type { Clock, Logger } from '@carillon/runtime'
 import { withoutHostPrefix } from '../announcers/announcement.ts'
 import type { SpeakerEvent } from '../speaker-event.ts'
+import { type MoveLine, moveLines, type VipMove, vipLine } from './move-lines.ts'
 import { describeFailure } from './owner-failure.ts'
 
 /** The newly acquired addresses of one announcer, tracked until all are announced or have failed. */
@@ -21,9 +22,9 @@ const maxAddresses = 5
 const maxNodes = 8
 
 /**
- * Summarizes each failover in up to three kinds of log line, regardless of the number of addresses: the
- * membership change, the moved addresses, and the time until they were announced. The lines share an id in
- * the field `takeover`.
+ * Summarizes each failover in a few log lines, regardless of the number of addresses: the membership change,
+ * the moves in words, their totals for programs, and the time until the addresses were announced. The lines
+ * share an id in the field `takeover`.
  *
  * The speaker calls `start` when a change arrives, then `begin` and `end` around applying the plan.
  * Announcers may finish after `end`.
@@ -41,6 +42,8 @@ export class FailoverLog {
   #cause: string | undefined
   #acquired = new Set<string>()
   #released = new Set<string>()
+  /** The announcers of `#acquired` and of `#released`. */
+  readonly #announcers = { acquired: new Set<string>(), released: new Set<string>() }
   /** By announcer and address, whether the announcement succeeded. Holds results that arrive before `end`. */
   #announced = new Map<string, Map<string, boolean>>()
   #started: { readonly announcer: string; readonly addresses: readonly string[] }[] = []
@@ -102,6 +105,8 @@ export class FailoverLog {
     for (const { address } of added) if (!released.delete(address)) acquired.push(address)
     for (const address of released) this.#released.add(withoutHostPrefix(address))
     for (const address of acquired) this.#acquired.add(withoutHostPrefix(address))
+    if (acquired.length > 0) this.#announcers.acquired.add(announcer)
+    if (released.size > 0) this.#announcers.released.add(announcer)
     const pending = this.#pending.get(announcer)
     for (const address of released) pending?.waiting.delete(address)
     // The remaining addresses were released before they were announced.
@@ -129,8 +134,10 @@ export class FailoverLog {
   }
 
   /** Logs the moved addresses. Call after applying a plan. */
-  end(): void {
+  end(moves: readonly VipMove[]): void {
     const since = this.#since ?? this.#clock.now()
+    for (const { fields, message } of [...moveLines(moves), ...this.#localLines(moves)])
+      this.#log.info({ takeover: this.takeover, ...fields }, message)
     if (this.#acquired.size + this.#released.size + this.#moves.size > 0) {
       const addresses = [...this.#acquired]
       const fields = {
@@ -166,6 +173,18 @@ export class FailoverLog {
     this.#released = new Set()
     this.#announced = new Map()
     this.#started = []
+    this.#announcers.acquired.clear()
+    this.#announcers.released.clear()
+  }
+
+  /** Words the changes of this node that no move explains, as with an anycast route, or a lease that follows its election. */
+  #localLines(moves: readonly VipMove[]): readonly MoveLine[] {
+    return (['acquired', 'released'] as const).flatMap(verb => {
+      const rest = new Set(verb === 'acquired' ? this.#acquired : this.#released)
+      if (rest.size > 0) for (const { address } of moves) rest.delete(address)
+      const announcers = [...this.#announcers[verb]].join(', ')
+      return rest.size > 0 ? vipLine([...rest], `${verb} by this node (${announcers})`) : []
+    })
   }
 
   #complete(announcer: string, pending: PendingAnnouncements, address: string, succeeded: boolean): void {

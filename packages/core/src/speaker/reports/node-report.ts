@@ -30,6 +30,7 @@ export class NodeReport implements Disposable {
   readonly #options: NodeReportOptions
   readonly #downGauge: Gauge
   readonly #absent = new Map<string, Absence>()
+  readonly #justLeft = new Set<string>()
   #alive: ReadonlySet<string> = new Set()
 
   constructor(options: NodeReportOptions) {
@@ -45,7 +46,11 @@ export class NodeReport implements Disposable {
     return [...members, ...reaped.map(([name, { address }]): Member => ({ name, address, liveness: 'dead' }))]
   }
 
+  /** Whether a peer left gracefully in the latest `update`. */
+  readonly hasLeft = (name: string): boolean => this.#justLeft.has(name)
+
   update(alive: ReadonlySet<string> | undefined, { nodes }: Pick<Plan, 'nodes'>): void {
+    this.#justLeft.clear()
     if (!alive) return
     const { node, membership, standalone, report } = this.#options
     const before = this.#alive
@@ -60,6 +65,7 @@ export class NodeReport implements Disposable {
       const cancelExpiry = this.#options.clock.after(retentionMs, () => this.#forget(name))
       this.#absent.set(name, { address, isDown, cancelExpiry })
       if (isDown) this.#downGauge.set(1, { peer: name })
+      else this.#justLeft.add(name)
       const message = `${name} ${isDown ? 'is down' : 'left the cluster'}; ${remaining}`
       report({ type: isDown ? 'nodeDown' : 'nodeLeft', node: name, message })
     }

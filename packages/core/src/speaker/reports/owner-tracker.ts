@@ -2,6 +2,8 @@ import type { Plan, ServicePlan, SilenceReason } from '@carillon/model'
 import type { Clock } from '@carillon/runtime'
 import { Interner } from '@carillon/runtime/unstable'
 import type { SpeakerEvent } from '../speaker-event.ts'
+import { editCause, moveCause, type PlanChange } from './move-cause.ts'
+import type { VipMove } from './move-lines.ts'
 import { ownerFailure, type PreviousOwner } from './owner-failure.ts'
 
 interface Ownership {
@@ -31,6 +33,8 @@ export class OwnerTracker {
   readonly #report: (event: Omit<SpeakerEvent, 'at'>) => void
   readonly #silentMs: (node: string) => number | undefined
   readonly #owners = new Map<string, Ownership>()
+  /** By address. A Service that gets another VIP can change its owner although no VIP moves. */
+  readonly #vipOwners = new Map<string, string>()
   /** Number of placements of each Service that has more than one. */
   readonly #placementCounts = new Map<string, number>()
   /** The failure of each sync group's previous owner, for the current plan. */
@@ -57,18 +61,27 @@ export class OwnerTracker {
     return this.#owners.get(keyOf(service, place))?.since
   }
 
-  update(plan: Plan): void {
+  /** Returns the moves since the previous plan. */
+  update(
+    plan: Plan,
+    { isEdited = false, hasLeft = () => false }: Partial<Pick<PlanChange, 'isEdited' | 'hasLeft'>> = {},
+  ): readonly VipMove[] {
     // `plan.changed` is relative to the planner's previous plan, which may be a warm-up plan that was never
     // passed here.
     const previous = this.#plan
-    if (plan === previous) return
+    if (plan === previous) return []
     this.#plan = plan
     const changed = previous ? plan.changed : plan.services.keys()
     this.#groupFailures.clear()
     const since = this.#clock.date()
     const ownerships = new Interner<Ownership>()
+    const change: PlanChange = { nodesBefore: previous?.nodes, nodes: plan.nodes, isEdited, hasLeft }
+    const moves: VipMove[] = []
     for (const service of changed) {
       const planned = plan.services.get(service)
+      const old = previous?.services.get(service)
+      // A Service that is gone has the name that it had in the previous plan.
+      const named = planned ?? old
       const placements = planned?.placements ?? []
       const places = Math.max(placements.length, this.#placementCounts.get(service) ?? 1)
       if (placements.length > 1) this.#placementCounts.set(service, placements.length)
@@ -77,22 +90,51 @@ export class OwnerTracker {
         const key = keyOf(service, place)
         const before = this.#owners.get(key)?.owner
         const { owner, addresses = [] } = placements[place] ?? {}
-        if (owner === before) continue
-        if (owner === undefined) this.#owners.delete(key)
-        else this.#owners.set(key, ownerships.of(owner, { owner, since }))
-        // A Service that is gone has the name that it had in the previous plan.
-        const named = planned ?? previous?.services.get(service)
-        if (named) this.#reportMove(plan, planned, named, { before, owner, addresses })
+        const event =
+          owner === before || !named
+            ? undefined
+            : this.#eventOf(plan, planned, named, { before, owner, addresses })
+        if (owner !== before) {
+          if (owner === undefined) this.#owners.delete(key)
+          else this.#owners.set(key, ownerships.of(owner, { owner, since }))
+        }
+        if (!named) continue
+        if (event) this.#report(event)
+        for (const address of addresses) {
+          // Another Service may share the VIP.
+          const to = owner ?? plan.addresses.get(address)?.node
+          const from = this.#replaceOwner(address, to)
+          if (from === to) continue
+          const move =
+            event && from === before && to === owner
+              ? event
+              : this.#eventOf(plan, planned, named, { before: from, owner: to, addresses })
+          moves.push({ address, from, to, cause: moveCause(move, addresses, change) })
+        }
+      }
+      for (const address of old?.addresses ?? []) {
+        if (planned?.addresses.includes(address) || plan.addresses.get(address)?.node !== undefined) continue
+        const from = this.#replaceOwner(address, undefined)
+        if (from !== undefined) moves.push({ address, from, to: undefined, cause: editCause })
       }
     }
+    return moves
   }
 
-  #reportMove(
+  /** Returns the previous owner of the VIP. */
+  #replaceOwner(address: string, owner: string | undefined): string | undefined {
+    const before = this.#vipOwners.get(address)
+    if (owner === undefined) this.#vipOwners.delete(address)
+    else this.#vipOwners.set(address, owner)
+    return before
+  }
+
+  #eventOf(
     plan: Plan,
     planned: ServicePlan | undefined,
     named: ServicePlan,
     { before, owner, addresses }: Move,
-  ): void {
+  ): Omit<SpeakerEvent, 'at'> {
     const [address] = addresses
     const { displayName, entryKey, key } = named
     const subject =
@@ -102,7 +144,7 @@ export class OwnerTracker {
     const facts = before === undefined ? undefined : plan.nodes.get(before)
     const previous = { because: why, facts, gapMs }
     const syncGroup = planned?.syncGroup
-    this.#report({
+    return {
       type: 'ownerChanged',
       message: `${subject}: ${before ?? 'nobody'} -> ${owner ?? 'nobody'}`,
       services: [entryKey ?? key],
@@ -114,7 +156,7 @@ export class OwnerTracker {
       ...(syncGroup === undefined
         ? ownerFailure(previous, addresses)
         : { syncGroup: entryKey ?? syncGroup, ...this.#groupFailure(plan, syncGroup, previous) }),
-    })
+    }
   }
 
   #groupFailure(plan: Plan, group: string, previous: PreviousOwner): ReturnType<typeof ownerFailure> {

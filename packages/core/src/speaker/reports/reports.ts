@@ -61,6 +61,7 @@ export class Reports implements Disposable {
   readonly #preferredHosts: PreferredHosts | undefined
   /** A split brain adds a fault for each VIP, and the metrics read all faults. */
   readonly #faultMetrics: Debounce
+  #configDigest: string | undefined
   #active: { readonly vips: Vips; readonly plan: Plan } | undefined
 
   constructor(options: SpeakerOptions, context: ReportsContext) {
@@ -169,7 +170,9 @@ export class Reports implements Disposable {
     // Causes are reported before the moves that they lead to.
     this.#nodes.update(alive, plan)
     this.#health.update(plan, alive)
-    this.owners.update(plan)
+    const isEdited = vips.electionConfig.digest !== this.#configDigest
+    this.#configDigest = vips.electionConfig.digest
+    const moves = this.owners.update(plan, { isEdited, hasLeft: this.#nodes.hasLeft })
     journal.flush()
     this.outcomes.setPlan(plan, this.#impliedLayer2(vips))
     this.verdicts.setPlan(plan)
@@ -177,7 +180,7 @@ export class Reports implements Disposable {
     this.#preferredHosts?.update(vips, alive ?? [this.#options.node], this.#options.namedHosts?.())
     this.faultMonitor.update(plan)
     this.#outdated.update(reconciler.outdated, this.#options.source.addressList)
-    journal.failoverLog.end()
+    journal.failoverLog.end(moves)
     this.metrics.update(plan.pools, announcers)
   }
 
@@ -248,6 +251,7 @@ export class Reports implements Disposable {
       isCutOff: inputs.rejoin.policy.isIsolated && !announcers.vips.isAnyVerified,
       events: journal.history.list(),
       ineligibleReasonsOf: (name, member) => this.eligibility.reasonsFor(name, member),
+      isWitness: (name, member) => this.eligibility.isWitness(name, member),
       whyPending: assignments === 'adopt' ? whyPending : undefined,
       of,
     }
