@@ -81,14 +81,18 @@ addresses: [10.77.0.100]
     await chmod(key, 0o600)
     const settings = { keyFile: key, peers: ['10.77.0.11:7956'] }
     const status = JSON.stringify({ node: 'node-c', members: [], services: [], problems: [], settings })
-    const mock = `import http.server as h
+    const mock = `import http.server as h, socketserver as s
+s.TCPServer.allow_reuse_address = True
 class Status(h.BaseHTTPRequestHandler):
   def do_GET(s): s.send_response(200); s.end_headers(); s.wfile.write(b'${status}')
-server = h.HTTPServer(('127.0.0.1', 7472), Status); print(flush=True); server.serve_forever()`
+server = s.TCPServer(('127.0.0.1', 7472), Status); print(flush=True); server.serve_forever()`
     const nobody = ['--reuid', '65534', '--regid', '65534', '--clear-groups']
-    const child = lab.net.spawn('node-c', 'setpriv', [...nobody, 'python3', '-c', mock, ...words])
+    const child = lab.net.spawn('node-c', 'setpriv', [...nobody, '/usr/bin/python3', '-c', mock, ...words])
     onTestFinished(() => void child.kill())
-    await new Promise(resolve => child.stdout?.once('data', resolve))
+    await new Promise((resolve, reject) => {
+      child.stdout?.once('data', resolve)
+      child.stderr?.once('data', error => reject(new Error(String(error))))
+    })
     const output = await doctor('node-c', '--all')
     expect(output).toContain('the members need the gossip key')
     expect(output).not.toContain('10.77.0.11:7956')

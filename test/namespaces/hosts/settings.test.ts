@@ -41,10 +41,10 @@ addresses:
       `validate ${site.path}`,
       `run ${site.path}`,
     ]
-    // `drain` has flags of its own. A speaker without a key gets advice for every way to set one.
+    // `drain` and `doctor` have flags of their own. A speaker without a key gets advice for every way to set one.
     // The event type `manifestsDiffer` is a released code, and keeps its spelling.
     const foreign =
-      /address-\d|host-addresses|(?:L2|BGP)Advertisement|advertisements?\b|IPAddressPool|BGPPeer|Selectors|\bpool\b|manifests\b|s3cret|--(?!hold|release|gossip-key-file|ml-secret)[a-z]/
+      /address-\d|host-addresses|(?:L2|BGP)Advertisement|advertisements?\b|IPAddressPool|BGPPeer|Selectors|\bpool\b|manifests\b|s3cret|--(?!all\b|hold|release|gossip-key-file|ml-secret)[a-z]/
     const wrong = []
     for (const command of commands) {
       const { stdout, stderr } = await lab.carillon('node-a', ...command.split(' '))

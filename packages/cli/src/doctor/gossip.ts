@@ -92,7 +92,12 @@ export function checkReach(
       case 'answered':
         return finding(`${subject} TCP`, 'ok', 'answers')
       case 'refused':
-        return finding(`${subject} TCP`, 'error', `is reachable but rejects this host: ${stream.why}`, keys)
+        return finding(
+          `${subject} TCP`,
+          'error',
+          `is reachable but rejects this host: ${stream.why === 'noKeyFits' ? 'the gossip keys differ (noKeyFits)' : stream.why}`,
+          keys,
+        )
       case 'silent':
         return finding(
           `${subject} TCP`,

@@ -10,9 +10,11 @@ const colours: Readonly<Record<Result, Paint>> = {
 
 const isProblem = ({ result }: Finding): boolean => result === 'error' || result === 'warning'
 
-/** Problems, the state of the speaker, and checks whose result is unknown, because these may hide a problem. */
+/** Problems, the state of the speaker, and peers that could not be probed. */
 const isNotable = (finding: Finding): boolean =>
-  isProblem(finding) || finding.check === 'speaker' || finding.message.startsWith('unknown:')
+  isProblem(finding) ||
+  finding.check === 'speaker' ||
+  (finding.check === 'gossip' && finding.message.startsWith('unknown:'))
 
 function summary(findings: readonly Finding[]): string {
   const count = (wanted: Result): number => findings.filter(({ result }) => result === wanted).length

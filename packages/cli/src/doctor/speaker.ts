@@ -44,8 +44,13 @@ export function checkSpeaker(status: SpeakerStatus | undefined): readonly Findin
   return [
     ...(outage ? [finding('API server', 'warning', outage, apiOutageAdvice)] : []),
     // An error would change the exit code, which is about this host. The cause of a verdict may be elsewhere.
-    ...problems.map(({ subject, verdict: { message, advice } }) =>
-      finding('', 'warning', `${subject}: ${message}`, advice),
+    ...problems.map(({ subject, verdict: { message, advice, cause } }) =>
+      finding(
+        '',
+        'warning',
+        `${subject}: ${message}`,
+        cause === 'isolated' ? 'correct the gossip errors of this host, or ask another node' : advice,
+      ),
     ),
     ...(obstacles.length === 0
       ? [finding('', 'ok', 'eligible for all of its roles')]
