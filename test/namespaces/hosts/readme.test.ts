@@ -1,5 +1,5 @@
 import { execFileSync } from 'node:child_process'
-import { mkdtempSync, readFileSync, rmSync } from 'node:fs'
+import { mkdtempSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { fileURLToPath } from 'node:url'
@@ -9,16 +9,16 @@ import { KubeApiServer } from '@carillon/test-apiserver'
 import { afterAll, beforeAll, expect, it } from 'vitest'
 import { GuideShell } from '../../repository/docs/support/guide-shell.ts'
 import { commands } from '../../repository/docs/support/kubernetes-guide.ts'
+import { hostsExample } from '../../repository/docs/support/readme.ts'
 import { snippets } from '../../repository/docs/support/snippets.ts'
 import { noClusterPrograms } from '../../support/cluster-programs.ts'
 import { eventually } from '../../support/eventually.ts'
 import { describeLab } from '../../support/lab/needs.ts'
 import { serveWeb } from '../../support/lab/web.ts'
 
-const readme = readFileSync(new URL('../../../README.md', import.meta.url), 'utf8')
 const programs = fileURLToPath(new URL('../../../node_modules/.bin', import.meta.url))
-const [, createKey = '', share = ''] = snippets('README.md', 'Quick start')
-const request = /`(curl [^`]+)`/.exec(readme)?.[1] ?? ''
+const { createKey, install, request } = hostsExample
+const [, configuration = ''] = /<<'END'\n(.*?)^END$/ms.exec(install) ?? []
 const hosts = ['first', 'second'] as const
 const elected =
   elect(
@@ -27,7 +27,7 @@ const elected =
   ) ?? ''
 const standby = hosts.find(host => host !== elected) ?? ''
 
-describeLab('README quick start', ['curl'], () => {
+describeLab("the README's configuration file without systemd", ['curl'], () => {
   const net = new LabNet('readme')
   const folder = mkdtempSync(join(tmpdir(), 'carillon-'))
   const answer = async (): Promise<string> =>
@@ -39,6 +39,7 @@ describeLab('README quick start', ['curl'], () => {
 
   beforeAll(async () => {
     execFileSync('sh', ['-ec', createKey], { cwd: folder })
+    writeFileSync(join(folder, 'carillon.yaml'), configuration.replace('/etc/carillon', folder))
     await net.bridge('switch')
     await net.host('client')
     await net.join('switch', 'client', ['192.168.1.9/24'])
@@ -47,7 +48,7 @@ describeLab('README quick start', ['curl'], () => {
       await net.join('switch', host, [`192.168.1.${i + 1}/24`])
       stops.set(host, await serveWeb(net, host))
       const env = { ...process.env, PATH: `${programs}:${process.env.PATH}`, STATE_DIRECTORY: folder }
-      const named = ['--uts', 'sh', '-c', `hostname ${host}; cd ${folder}; exec ${share}`]
+      const named = ['--uts', 'sh', '-c', `hostname ${host}; cd ${folder}; exec carillon run carillon.yaml`]
       net.spawn(host, 'unshare', named, { env, stdio: 'ignore' })
     }
   })
