@@ -20,26 +20,25 @@ const maxLines = 8
 /** Maximum number of VIPs, nodes or causes listed in a line. */
 const maxListed = 5
 
-const kindOf = ({ from, to }: VipMove): string => `${from === undefined} ${to === undefined}`
+const isSameKind = (a: VipMove, b: VipMove): boolean => !a.from === !b.from && !a.to === !b.to
 
 /** Words the moves of one plan. Every VIP is counted in one of at most `maxLines` lines. */
 export function moveLines(moves: readonly VipMove[]): readonly MoveLine[] {
-  let groups = grouped(moves, ({ from = '', to = '', cause }) => `${from} ${to} ${cause}`)
-  groups ??= grouped(moves, move => `${kindOf(move)} ${move.cause}`)
-  groups ??= grouped(moves, kindOf)
+  let groups = grouped(moves, (a, b) => a.to === b.to && a.from === b.from && a.cause === b.cause)
+  groups ??= grouped(moves, (a, b) => isSameKind(a, b) && a.cause === b.cause)
+  groups ??= grouped(moves, isSameKind)
   return groups?.map(lineOf) ?? []
 }
 
 /** Undefined if there are more than `maxLines` groups. */
-function grouped(moves: readonly VipMove[], keyOf: (move: VipMove) => string): VipMove[][] | undefined {
-  const groups = new Map<string, VipMove[]>()
+function grouped(moves: readonly VipMove[], isAlike: typeof isSameKind): VipMove[][] | undefined {
+  const groups: [VipMove, ...VipMove[]][] = []
   for (const move of moves) {
-    const key = keyOf(move)
-    const group = groups.get(key)
+    const group = groups.find(members => isAlike(members[0], move))
     if (group) group.push(move)
-    else if (groups.set(key, [move]).size > maxLines) return undefined
+    else if (groups.push([move]) > maxLines) return undefined
   }
-  return [...groups.values()]
+  return groups
 }
 
 function lineOf(moves: readonly VipMove[]): MoveLine {

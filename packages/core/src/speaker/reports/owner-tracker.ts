@@ -11,6 +11,11 @@ interface Ownership {
   readonly since: Date
 }
 
+interface UpdateContext extends Partial<Pick<PlanChange, 'isEdited' | 'hasLeft'>> {
+  /** Whether every Service is known to have kept its VIPs. */
+  readonly hasSameVips?: boolean
+}
+
 interface Move {
   readonly before: string | undefined
   readonly owner: string | undefined
@@ -64,7 +69,7 @@ export class OwnerTracker {
   /** Returns the moves since the previous plan. */
   update(
     plan: Plan,
-    { isEdited = false, hasLeft = () => false }: Partial<Pick<PlanChange, 'isEdited' | 'hasLeft'>> = {},
+    { isEdited = false, hasSameVips = false, hasLeft = () => false }: UpdateContext = {},
   ): readonly VipMove[] {
     // `plan.changed` is relative to the planner's previous plan, which may be a warm-up plan that was never
     // passed here.
@@ -76,10 +81,12 @@ export class OwnerTracker {
     const since = this.#clock.date()
     const ownerships = new Interner<Ownership>()
     const change: PlanChange = { nodesBefore: previous?.nodes, nodes: plan.nodes, isEdited, hasLeft }
+    // All VIPs of a node that is not alive have one cause.
+    const nodeCauses = new Map<string | undefined, string | undefined>()
     const moves: VipMove[] = []
     for (const service of changed) {
       const planned = plan.services.get(service)
-      const old = previous?.services.get(service)
+      const old = planned && hasSameVips ? undefined : previous?.services.get(service)
       // A Service that is gone has the name that it had in the previous plan.
       const named = planned ?? old
       const placements = planned?.placements ?? []
@@ -109,7 +116,9 @@ export class OwnerTracker {
             event && from === before && to === owner
               ? event
               : this.#eventOf(plan, planned, named, { before: from, owner: to, addresses })
-          moves.push({ address, from, to, cause: moveCause(move, addresses, change) })
+          const cause = nodeCauses.get(from) ?? moveCause(move, addresses, change)
+          if (move.because === 'notAlive') nodeCauses.set(from, cause)
+          moves.push({ address, from, to, cause })
         }
       }
       for (const address of old?.addresses ?? []) {

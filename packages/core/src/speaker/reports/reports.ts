@@ -61,7 +61,7 @@ export class Reports implements Disposable {
   readonly #preferredHosts: PreferredHosts | undefined
   /** A split brain adds a fault for each VIP, and the metrics read all faults. */
   readonly #faultMetrics: Debounce
-  #configDigest: string | undefined
+  #appliedVips: Vips | undefined
   #active: { readonly vips: Vips; readonly plan: Plan } | undefined
 
   constructor(options: SpeakerOptions, context: ReportsContext) {
@@ -170,9 +170,10 @@ export class Reports implements Disposable {
     // Causes are reported before the moves that they lead to.
     this.#nodes.update(alive, plan)
     this.#health.update(plan, alive)
-    const isEdited = vips.electionConfig.digest !== this.#configDigest
-    this.#configDigest = vips.electionConfig.digest
-    const moves = this.owners.update(plan, { isEdited, hasLeft: this.#nodes.hasLeft })
+    const isEdited = vips.electionConfig.digest !== this.#appliedVips?.electionConfig.digest
+    const hasSameVips = vips.specs === this.#appliedVips?.specs
+    this.#appliedVips = vips
+    const moves = this.owners.update(plan, { isEdited, hasSameVips, hasLeft: this.#nodes.hasLeft })
     journal.flush()
     this.outcomes.setPlan(plan, this.#impliedLayer2(vips))
     this.verdicts.setPlan(plan)
