@@ -17,6 +17,7 @@ import { planOf } from '../commands/plan.ts'
 import { parseAddressFlag, parseEndpoint } from '../endpoint.ts'
 import type { HostSettings } from '../host/settings.ts'
 import { objectsOf } from '../host/source.ts'
+import { isFromDhcp } from '../host/vip-text.ts'
 import { resolveJoinTargets } from '../join-targets.ts'
 import type { Printer } from '../terminal.ts'
 import { verdictsIn } from '../verdict-lines.ts'
@@ -61,11 +62,14 @@ export async function collectContext(
   const named = (options.address ?? []).map(text => ({
     address: parseAddressFlag('--address', text),
   }))
+  // The file has no Nodes, so its plan announces nothing.
+  const listed = file?.vips?.filter(({ address, layer2 }) => layer2 !== 'off' && !isFromDhcp(address)) ?? []
   const known = new Map<string, KnownAddress>()
   const planned =
     snapshot && planOf(snapshot, { standalone: true, ignoreExcludeLb: false, brief: true }, examined)
   for (const entry of [
     ...named,
+    ...listed.map(({ address }) => ({ address })),
     ...addressesOf(planned?.services ?? []),
     ...addressesOf(status?.services ?? []),
   ])
