@@ -48,7 +48,7 @@ function showStrip(id, { spanMs, bars, gaps }) {
   const marks = [...bars, ...gaps].map(({ node, from, to }) => {
     const mark = document.createElement('i')
     mark.style.left = (100 * from) / spanMs + '%'
-    mark.style.width = (100 * (to - from)) / spanMs + '%'
+    mark.style.right = 100 - (100 * to) / spanMs + '%'
     if (node) colour(mark, node)
     else mark.className = 'lost'
     return mark
