@@ -168,7 +168,7 @@ function* nodeAlerts(context: AlertContext): Iterable<Alert> {
         severity: 'warning',
         title:
           because === 'otherManifests'
-            ? `${name} has different manifests`
+            ? `${name} has a different configuration`
             : `${name} is ineligible for some addresses`,
         detail: `it ${message}`,
         advice,

@@ -202,7 +202,7 @@ async function announce(
     },
     'speaker running',
   )
-  if (isWitness) log.info({}, 'this host is a witness: it has no manifests and never holds a VIP')
+  if (isWitness) log.info({}, 'this host is a witness: it has no addresses and never holds a VIP')
   const warning = !settings.hasObjects && (await unusedPathsWarning(source.usedFiles(), values.manifests))
   if (warning) log.warn({}, warning)
 
