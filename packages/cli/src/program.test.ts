@@ -373,7 +373,9 @@ describe('queries to a running speaker', () => {
     expect(status.out).toMatch(
       /^node-a {2}carillon 1\.2\.3, up 0 s, configuration valid, 2 of 2 members alive$/m,
     )
-    expect(status.out).toMatch(/^default\/web +192\.168\.1\.240 +node-a +0 s +node-d +unknown$/m)
+    expect(status.out).toMatch(
+      /^default\/web +192\.168\.1\.240 +node-a +0 s +node-d +unknown +no node has confirmed it$/m,
+    )
     const json = JSON.parse((await carillon('status', '--http', at(), '--json')).out) as SpeakerStatus
     expect(json).toMatchObject({
       node: 'node-a',
