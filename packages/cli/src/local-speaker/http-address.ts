@@ -9,12 +9,13 @@ const packagedConfig = '/etc/carillon/carillon.yaml'
 
 /** The HTTP address for a command without `--http`: `usual` if that port is open, or else the address of this host's only speaker. */
 export async function localHttpAddress(usual: string): Promise<string> {
+  if (await accepts(usual)) return usual
+
   const open = await listeners()
   const isOpen = (http: string): boolean => {
     const wanted = parseEndpoint('--http', http, 7472).port
     return open.some(({ port }) => port === wanted)
   }
-  if (await accepts(usual)) return usual
   try {
     const http = await configuredAddress()
     return http !== undefined && http !== 'off' && isOpen(http) ? http : usual
