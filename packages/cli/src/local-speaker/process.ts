@@ -35,7 +35,8 @@ async function inspect(pid: number): Promise<SpeakerProcess | undefined> {
   const status = await read('status')
   const ids = (field: string): readonly number[] =>
     new RegExp(`^${field}:(.*)`, 'm').exec(status)?.[1]?.match(/\d+/g)?.map(Number) ?? []
-  const [[uid], [gid]] = [ids('Uid'), ids('Gid')]
+  const [uid] = ids('Uid')
+  const [gid] = ids('Gid')
   if (uid === undefined || gid === undefined) return undefined
   const fds = await readdir(`/proc/${pid}/fd`).catch(() => [])
   const open = new Set(await Promise.all(fds.map(fd => readlink(`/proc/${pid}/fd/${fd}`).catch(() => ''))))

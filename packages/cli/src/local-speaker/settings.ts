@@ -25,7 +25,8 @@ export function settingsOfProcess(speaker: SpeakerProcess): SpeakerSettings {
     flagValuesIn(words, nameOf(key)).at(-1) ?? (env[flags[key]?.env ?? ''] || undefined)
   const common = definedFields({ http: given('http'), gossipLabel: given('gossipLabel') })
   if (command === 'speaker') {
-    const [address, folder] = [given('mlBindaddr'), given('mlSecretKeyPath')]
+    const address = given('mlBindaddr')
+    const folder = given('mlSecretKeyPath')
     return {
       ...common,
       ...(address && { gossipBind: formatEndpoint({ address, port: Number(given('mlBindport') || 7946) }) }),

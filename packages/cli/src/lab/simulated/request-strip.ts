@@ -80,7 +80,8 @@ export function lastTransition(
     const previous = answers[i - 1]
     return previous !== undefined && (previous.node !== node || isLoss(at - previous.at))
   })
-  const [before, after] = [answers[index - 1], answers[index]]
+  const before = answers[index - 1]
+  const after = answers[index]
   if (!before || !after || after.at <= since) return undefined
 
   const silenceMs = after.at - before.at

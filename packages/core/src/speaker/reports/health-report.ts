@@ -91,7 +91,8 @@ export class HealthReport {
     if (now.size > 0) this.#failures.set(node, now)
     else this.#failures.delete(node)
     const failed = notCovered(now, before)
-    const [signBefore, sign] = [signIn(before), signIn(now)]
+    const signBefore = signIn(before)
+    const sign = signIn(now)
     if (failed.size > 0 && node === this.#node) this.#failureCounter.inc()
     if (sign && sign !== signBefore)
       this.#report({ type: 'healthCheckFailed', node, message: `${node} ${describeSign(sign)}` })

@@ -36,7 +36,8 @@ function grouped(moves: readonly VipMove[], isAlike: typeof isSameKind): VipMove
   for (const move of moves) {
     const group = groups.find(members => isAlike(members[0], move))
     if (group) group.push(move)
-    else if (groups.push([move]) > maxLines) return undefined
+    else groups.push([move])
+    if (groups.length > maxLines) return undefined
   }
   return groups
 }
