@@ -168,6 +168,25 @@ it('attributes a move to the network only for addresses on the lost link', () =>
   ])
 })
 
+it.each([
+  [true, { failure: 'healthCheck', detail: 'HTTP 503' }],
+  [false, { failure: 'network' }],
+])(
+  'attributes the move from an ineligible node to its check only if that is strict (%s)',
+  (isStrict, cause) => {
+    const range = '10.1.0.1-10.1.0.1'
+    const inability = {
+      unable: {},
+      without: {},
+      lost: new Set([range]),
+      unserved: new Map([[range, 'HTTP 503']]),
+      strict: new Set(isStrict ? [range] : []),
+    }
+    const owner = { because: 'cannotAnnounce', facts: { inability }, gapMs: undefined } as never
+    expect(ownerFailure(owner, ['10.1.0.1'])).toEqual(cause)
+  },
+)
+
 it('counts conflicts with another node as split brain, but not conflicts with a foreign device', async () => {
   const { settle, start } = cluster('a')
   const { speaker, metrics } = await start('a')

@@ -25,7 +25,7 @@ export function moveCause(
 ): string | undefined {
   const { from, to } = move
   if (from === undefined) return undefined
-  const loss = lossOf(from, move, addresses, change)
+  const loss = lossOf(from, move, change)
   if (loss !== undefined) return loss
 
   const { nodesBefore, nodes, isEdited } = change
@@ -49,16 +49,12 @@ export function moveCause(
 function lossOf(
   from: string,
   move: OwnerChange,
-  addresses: readonly string[],
   { nodes, isEdited, hasLeft }: PlanChange,
 ): string | undefined {
   const facts = nodes.get(from)
   if (!facts?.alive) return hasLeft(from) ? `${from} left the cluster` : `${from} is down`
   if (facts.inability?.stopping) return `${from} is stopping`
   if (facts.inability?.drained) return `${from} is drained`
-  // A strict check makes its node ineligible, which the event reports as a failure of the network.
-  const strict = facts.inability?.strict?.size ? failureOf(facts, addresses) : undefined
-  if (strict?.failure === 'healthCheck') return describeFailure({ from, ...strict })
   if (move.failure) return describeFailure(move)
 
   const { because } = move

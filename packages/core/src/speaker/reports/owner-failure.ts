@@ -24,7 +24,7 @@ export function ownerFailure(
   addresses: readonly string[],
 ): Pick<SpeakerEvent, 'failure' | 'detail'> {
   if (because === 'notAlive') return gapMs === 0 ? {} : { failure: 'nodeDown' }
-  const { unserved, drained } = facts?.inability ?? {}
+  const { unserved, strict, drained } = facts?.inability ?? {}
   if (drained) return {}
   const isIneligible = because === 'cannotAnnounce' || because === 'nodeNetworkUnavailable'
   const otherwise = isIneligible ? ({ failure: 'network' } as const) : {}
@@ -34,10 +34,13 @@ export function ownerFailure(
   if (!facts || !(isIneligible || mayBeOutranked)) return otherwise
   const ranges = parsed.get(facts) ?? new SegmentIndex(unserved?.keys())
   parsed.set(facts, ranges)
-  const [failing = ''] = addresses.flatMap(address => ranges.containing(address))
-  const detail = unserved?.get(failing)
-  if (detail !== undefined && !isIneligible)
-    return { failure: 'healthCheck', ...(detail !== '' && { detail }) }
+  const failing = addresses.flatMap(address => ranges.containing(address))
+  // Only a strict check makes a node ineligible, so no other check can be the cause of that.
+  const cause = isIneligible ? failing.find(range => strict?.has(range)) : failing[0]
+  if (cause !== undefined) {
+    const detail = unserved?.get(cause)
+    return detail ? { failure: 'healthCheck', detail } : { failure: 'healthCheck' }
+  }
   const [failed] = addresses.flatMap(address => linkProblemOf(facts.inability, address) ?? [])
   if (failed === undefined) return otherwise
   const rangeProblem = facts.inability?.lacksRouters ? lacksRoutersReason : 'its replies do not arrive'
