@@ -10,7 +10,6 @@ const pagesIn = folder =>
     .map(name => `${folder}/${name}`)
 
 const references = [
-  'bgp',
   'configuration',
   'files',
   'flags',
