@@ -77,6 +77,18 @@ export interface DirectReturnOptions extends DataPlaneOptions, RefusalOptions {
  * - A node gets new connections only while all Pods in its rules serve, by the sender's EndpointSlices. It publishes these Pods
  *   after it has loaded the rules. If no node qualifies, kube-proxy takes the connections.
  * - A node whose kernel refuses an update takes no new connections, and its outdated rules leave them to kube-proxy.
+ *
+ * Transient states:
+ *
+ * - While a node lacks its peers' claims, it copies unknown packets to all nodes and resets nothing. That
+ *   happens briefly when a speaker starts or rejoins, while all other speakers have crashed, and throughout
+ *   an upgrade from a version without claims. Meanwhile, only QUIC can start a flow on UDP port 443.
+ * - The reset of a failed node's connection waits until each node on its detour has loaded new rules. Nodes
+ *   that share a CPU do that in turn, which takes seconds.
+ * - If the VIP's owner lags, it can send a new connection to a node whose Pods are gone. That node drops the
+ *   first SYN, and leaves the second to kube-proxy. The connection is then masqueraded, and gets no reset if
+ *   the Pod's node fails.
+ * - If several changes overlap, a packet visits one node for each of them, until the older connections end.
  */
 export class DirectReturn implements Disposable {
   readonly #options: DirectReturnOptions
