@@ -96,9 +96,14 @@ function comments(short: string): string {
     .join('')
 }
 
+const guidePaths = [
+  ...readdirSync(join(root, 'docs/library')).map(name => `docs/library/${name}`),
+  'docs/hosts/leased-vip.md',
+]
+
 /** The prefix keeps the folders of a guide apart from those of a package with the same name. */
-const guides: readonly Page[] = readdirSync(join(root, 'docs/library')).map(name =>
-  page(`docs/library/${name}`, `guide-${basename(name, '.md')}`, read('docs/library', name)),
+const guides: readonly Page[] = guidePaths.map(path =>
+  page(path, `guide-${basename(path, '.md')}`, read(path)),
 )
 
 const pages: readonly Page[] = [

@@ -58,8 +58,8 @@ const removedHookMs = 30_000
 const idOf = (details: HookDetails): unknown => details.id ?? details
 
 /**
- * Runs the move hooks and release hooks for the VIPs of a speaker, so that the last call for each VIP matches the role of this
- * host; see "Roles" in docs/reference/hosts.md. Disposing stops only the move hooks.
+ * Runs the move hooks and release hooks for the VIPs of a speaker, so that the last call for each VIP matches
+ * the role of this host; see "Roles" in docs/hosts/checks-and-hooks.md. Disposing stops only the move hooks.
  */
 export class VipHooks implements Disposable {
   readonly #speaker: HookedSpeaker
