@@ -15,8 +15,7 @@ import { crd } from './generate/crd.mjs'
 import { Declarations } from './generate/declarations.mjs'
 import { flagReference } from './generate/flags.mjs'
 import { kubernetesModels } from './generate/kubernetes-models.mjs'
-import { libraryReference } from './generate/library.mjs'
-import { methodReference } from './generate/methods.mjs'
+import { libraryReference } from './generate/methods.mjs'
 import { reference } from './generate/reference.mjs'
 import { loadSchemas } from './generate/schemas.mjs'
 import { settingsReference } from './generate/settings.mjs'
@@ -89,7 +88,6 @@ await main(async () => {
     new Map([
       ['docs/reference/flags.md', await flagReference()],
       ['docs/reference/library.md', await libraryReference(declarations)],
-      ['docs/reference/methods.md', methodReference(declarations)],
       ['docs/reference/settings.md', await settingsReference(declarations)],
       ...(await configFiles()),
     ]),

@@ -24,7 +24,7 @@ const librarySections = {
 }
 
 function allSettings() {
-  const sections = reference('library').split(/^## /m)
+  const sections = reference('library').split(/^#+ /m)
   const options = Object.entries(librarySections).flatMap(([heading, prefix]) =>
     firstColumn(sections.find(text => text.startsWith(heading))).map(name => prefix + name),
   )
