@@ -1,4 +1,4 @@
-// npm run simulate -- --help: runs whole speakers under random faults; see docs/contributing/simulation.md.
+// npm run simulate -- --help: runs whole speakers under random faults; see test/support/simulator/README.md.
 // The simulator is bundled from the sources, so it needs no build.
 import './lib/node-version.mjs'
 import { rmSync } from 'node:fs'

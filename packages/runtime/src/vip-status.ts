@@ -1,6 +1,9 @@
 // Shared by both threads. The network thread does not load the model, which would delay its first announcement.
 
-/** The state of a VIP for which this node is elected, and the cause of the last transition. docs/contributing/failover-rules.md has the diagram. */
+/**
+ * The state of a VIP for which this node is elected, and the cause of the last transition. `VipState` in
+ * arp/src/vip/step.ts has the diagram.
+ */
 export interface VipStatus {
   readonly name: 'probing' | 'deferring' | 'unconfirmed' | 'active'
   readonly cause: 'elected' | 'claimed' | 'linkChanged' | 'noReception' | 'unanswered' | 'verified'

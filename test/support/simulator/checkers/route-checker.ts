@@ -11,7 +11,7 @@ export const reconnectMs = 30_000
 /** A host may keep a VIP this much longer than a router could keep its route. */
 const expiryMarginMs = 10_000
 
-/** Checks the route to one VIP through one node. docs/contributing/simulation.md lists the invariants. */
+/** Checks the route to one VIP through one node. The simulator's README lists the invariants. */
 export class RouteChecker {
   readonly node: ClusterNode
   readonly #cluster: Cluster

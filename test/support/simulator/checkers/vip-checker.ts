@@ -23,7 +23,7 @@ const orphanedListMs = 10_000
 
 const names = (nodes: readonly ClusterNode[]): string => nodes.map(({ name }) => name).join() || 'no node'
 
-/** Checks one layer 2 VIP from outside the speakers. docs/contributing/simulation.md lists the invariants. */
+/** Checks one layer 2 VIP from outside the speakers. The simulator's README lists the invariants. */
 export class VipChecker {
   readonly address: string
   /** The periods in which an eligible node could have served the client, but none did. */

@@ -1,4 +1,5 @@
-// The exceptions and transients of "Routine work" in docs/reference/guarantees.md. Nothing else excuses a finding.
+// The exceptions and transients of "Guarantees for routine work" in docs/operations/maintenance.md. Nothing
+// else excuses a finding.
 import { bgpDrainMs, lingerMs } from '../deadlines.ts'
 import type { Period } from '../history.ts'
 import { addressesOf, isListAction } from '../scenario.ts'

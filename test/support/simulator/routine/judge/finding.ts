@@ -1,4 +1,4 @@
-/** docs/contributing/simulation.md describes each rule. */
+/** The simulator's README describes each rule. */
 export type Rule =
   | 'bystander'
   | 'needlessMove'
