@@ -71,7 +71,7 @@ export interface Alert {
 export interface TimelineEntry {
   readonly id: number
   readonly at: string
-  /** `moved`, or an event type; see docs/reference/files.md. */
+  /** `moved`, or an event type; see "Speaker events" in docs/reference/reason-codes.md. */
   readonly type: string
   readonly message: string
   /** For `moved`: the previous owner. */
