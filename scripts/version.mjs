@@ -5,7 +5,13 @@ import { main, run } from './lib/run.mjs'
 import { setVersion, setVersionInPages } from './lib/versions.mjs'
 
 /** These pages name versions of the past. */
-const histories = ['CHANGELOG.md', 'docs/operations/upgrading.md', 'docs/benchmarks.md', 'bench/README.md']
+const histories = [
+  'CHANGELOG.md',
+  'docs/operations/upgrading.md',
+  'docs/operations/older-upgrades.md',
+  'docs/benchmarks.md',
+  'bench/README.md',
+]
 
 await main(async () => {
   const from = manifest.version

@@ -222,7 +222,7 @@ describe.skipIf(noClusterPrograms).each([3, 4])('Helm %i', major => {
     "the upgrade guide's way back to 2bc3f564, installed by Helm %i",
     installer => {
       const [prepare = '', rollback = '', downgrade = ''] = snippets(
-        'docs/operations/upgrading.md',
+        'docs/operations/older-upgrades.md',
         'Helm rollback to 0.1.0',
       )
       const upgrade = `helm upgrade ${release} ${pool('lan', large)}`

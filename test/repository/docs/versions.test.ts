@@ -29,7 +29,7 @@ const readmesIn = (folder: string): readonly string[] =>
     .filter(path => existsSync(new URL(path, root)))
 
 /** The benchmarks name the build that they measured. */
-const exempt = ['docs/operations/upgrading.md', 'docs/benchmarks.md']
+const exempt = ['docs/operations/upgrading.md', 'docs/operations/older-upgrades.md', 'docs/benchmarks.md']
 
 const manual = readdirSync(new URL('docs', root), { recursive: true, encoding: 'utf8' })
   // docs/api is the output of `npm run docs`.
