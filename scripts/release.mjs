@@ -1,5 +1,5 @@
 // npm run release [-- options]: writes all release artifacts into one folder. It publishes nothing; see
-// CONTRIBUTING.md. Runs the packaging checks first, except with --compare. Requires root on Debian or Ubuntu,
+// scripts/README.md. Runs the packaging checks first, except with --compare. Needs root on Debian or Ubuntu,
 // because the image is built without a container engine.
 //   --to FOLDER         output folder (default: `release`)
 //   --sign-with KEY     signs the checksums and the apt index with this GPG key

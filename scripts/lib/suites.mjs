@@ -1,4 +1,4 @@
-// The test suites. CONTRIBUTING.md describes them, and vitest.config.ts maps folders to projects.
+// The test suites. test/README.md describes them, and vitest.config.ts maps folders to projects.
 
 /**
  * @typedef {object} Suite

@@ -30,10 +30,10 @@ describe('suites', () => {
     expect(all.filter(file => file.endsWith('.test.ts') && !covered.includes(file))).toEqual([])
   })
 
-  it('the nightly workflow runs every part, and CONTRIBUTING.md describes it', () => {
+  it('the nightly workflow runs every part, and test/README.md describes it', () => {
     const { jobs } = parse(readFileSync(at('.github/workflows/full-suite.yml'), 'utf8'))
     expect(jobs.part.strategy.matrix.part).toEqual(Object.keys(parts))
-    const guide = readFileSync(at('CONTRIBUTING.md'), 'utf8')
+    const guide = readFileSync(at('test/README.md'), 'utf8')
     expect(Object.keys(parts).filter(name => !guide.includes(`| \`${name}\` |`))).toEqual([])
   })
 
