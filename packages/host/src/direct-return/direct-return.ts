@@ -69,6 +69,8 @@ export interface DirectReturnOptions extends DataPlaneOptions, RefusalOptions {
  * established connections stay where they are. Each node therefore publishes *claims*, the buckets in which it may have
  * connections, and a packet that the chosen node does not know takes a *detour* through the claimants, or is dropped.
  *
+ * Each distinct placement of Pods takes up to 1,024 nftables map elements, and each moved bucket takes more.
+ *
  * Invariants:
  * - A node publishes a claim before its rules accept connections in that bucket, and withdraws it only after a conntrack scan.
  * - A node passes on the detours of a bucket for some seconds after it has withdrawn its claim.

@@ -71,6 +71,10 @@ function summariesOf(exact: readonly HealthRange[]): readonly (readonly HealthRa
  * 3. A summary of the failing addresses. Peers elect from `details`.
  * 4. Truncated subnets and interfaces. Peers take those from `details` too.
  *
+ * Form 2 has room for about 200 separate runs of failing VIPs in one subnet, and for fewer if the IPs are far
+ * apart. The summary of form 3 also covers healthy VIPs. If peers cannot fetch `details` over TCP, those VIPs
+ * can therefore have two owners.
+ *
  * @param hasOlderPeers some peers cannot unpack, and elect from the summary until `details` arrive, so the summary gets all the room
  */
 export function fitMetadata(complete: NodeMetadata, hasOlderPeers: boolean): FittedMetadata {

@@ -16,6 +16,9 @@ import type { MembershipState } from '@carillon/runtime'
  * That is too early: the node may have stale resources, unresolved neighbours and outdated kube-proxy rules, while a peer serves
  * the addresses well. So a node that may have been replaced has a `reason`, and the lowest priority until it is `connected`.
  *
+ * A node learns that it was replaced from its peers, after a partition from its default gateway, and in a
+ * pair from its probes. Heavy packet loss can hide all three, and the node then skips its hold-down.
+ *
  * Invariants:
  *
  * - The status from gossip overrides every state except `starting`: the node is `isolated` or `paused` for as long as gossip says so.
