@@ -242,7 +242,7 @@ Each lost member has an arbitrary survivor as its standby. Traffic is counted pe
     title: 'Simulated rack loss',
     topic: 'rack',
     method:
-      'Whole speakers in the [simulator](../docs/contributing/simulation.md), where code takes no time. A random quarter loses power; a client uses 20 VIPs.',
+      'Whole speakers in the [simulator](../test/support/simulator/README.md), where code takes no time. A random quarter loses power; a client uses 20 VIPs.',
     products: carillon,
     rows: ['', ', 99th percentile'].map(end => ({
       name: `100 speakers, rack lost: downtime of the worst VIP${end}`,
