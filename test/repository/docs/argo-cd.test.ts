@@ -17,7 +17,7 @@ interface Ignored {
   readonly jsonPointers: readonly string[]
 }
 
-const page = readFileSync(new URL('../../../deploy/helm/carillon/README.md', import.meta.url), 'utf8')
+const page = readFileSync(new URL('../../../docs/kubernetes/install.md', import.meta.url), 'utf8')
 const [, snippet = ''] = /```yaml\n(ignoreDifferences:\n.*?)```/s.exec(page) ?? []
 const { ignoreDifferences } = parse(snippet) as { readonly ignoreDifferences: readonly Ignored[] }
 

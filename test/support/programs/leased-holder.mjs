@@ -1,5 +1,5 @@
-// The program of docs/hosts/leased-vip.md: `leased-holder.mjs NAME VIPS PEERS KEY_FILE`, with comma-separated lists. It serves its name on port 8080,
-// and prints `holds` or the error for each term.
+// The program of docs/hosts/leased-vip.md: `leased-holder.mjs NAME VIPS PEERS KEY_FILE`, with comma-separated
+// lists. It serves its name on port 8080, and prints `holds` or the error for each term.
 import { once } from 'node:events'
 import { createServer } from 'node:http'
 import { join } from '@carillon/group'
