@@ -106,4 +106,11 @@ server = s.TCPServer(('127.0.0.1', 7472), Status); print(flush=True); server.ser
     expect(stdout).toMatch(/^error gossip 10.77.0.11:7956 TCP: .*use the same gossip key \(keyFile\)/m)
     expect(code).toBe(1)
   })
+
+  it('only warns about a peer that was stopped gracefully', async () => {
+    await lab.stop('node-b')
+    const { stdout, code } = await lab.carillon('node-a', 'doctor')
+    expect(stdout).toMatch(/^warning +gossip +10.77.0.12:7956 +has left the cluster/m)
+    expect(code).toBe(0)
+  })
 })

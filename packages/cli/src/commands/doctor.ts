@@ -87,6 +87,9 @@ export async function doctor(
           links: all,
           bind,
           members: lacksKey ? [] : members,
+          left: new Set(
+            status?.members.filter(({ liveness }) => liveness === 'left').map(({ address }) => address),
+          ),
           keyring,
           name,
           ...label,

@@ -78,6 +78,15 @@ function portAdvice(command: string, move: string): string {
 export const unknownMember = (name: string): Finding =>
   finding(name, 'error', 'its name cannot be resolved', 'correct it, or add it to DNS or /etc/hosts')
 
+/** Finding for a member that has left the cluster, and whose speaker does not run. That is normal during maintenance. */
+export const stoppedMember = (to: Endpoint, name: SettingName): Finding =>
+  finding(
+    formatEndpoint(to),
+    'warning',
+    'has left the cluster, and its speaker is stopped',
+    `start the speaker there, or remove the host from ${name('gossipJoin')}`,
+  )
+
 /** Whether a member is reachable in both directions. */
 export function checkReach(
   to: Endpoint,

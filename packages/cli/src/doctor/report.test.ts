@@ -4,6 +4,7 @@ import { type Finding, findingsOf } from './finding.ts'
 import { checkGateways } from './gateway.ts'
 import { checkPort } from './gossip.ts'
 import { printReport } from './report.ts'
+import { checkSpeaker } from './speaker.ts'
 
 const healthy = [
   findingsOf('speaker')('', 'ok', 'eligible'),
@@ -36,4 +37,30 @@ it('counts problems, and names Docker Swarm on the gossip port', () => {
     'Docker Swarm needs this port: use another port on every node, in --gossip-bind and --gossip-join',
   )
   expect(text).toContain('Found 1 error and 1 warning; 2 checks passed')
+})
+
+it('prints the hint of a check that passes', () => {
+  const text = report([...healthy, findingsOf('bgp')('tor', 'ok', 'has a session', 'set a policy')])
+  expect(text).toContain('If traffic still does not arrive:\nset a policy')
+  expect(text).not.toContain('has a session')
+})
+
+it.each([
+  ['down', [['error', '192.0.2.1 is down: every check fails']]],
+  ['serving', [['error', 'has the lowest priority']]],
+])('reports a failing check once while the VIP is %s', (state, expected) => {
+  const address = '192.0.2.1'
+  const obstacle = {
+    because: 'cannotAnnounce',
+    addresses: `${address}-${address}`,
+    healthCheck: 'refused',
+    message: 'has the lowest priority',
+  }
+  const verdict = { address, state, cause: 'healthCheck', message: 'every check fails' }
+  const status = {
+    node: 'a',
+    members: [{ name: 'a', obstacles: [obstacle] }],
+    services: [{ addresses: [address], verdicts: [verdict] }],
+  }
+  expect(checkSpeaker(status as never).map(({ result, message }) => [result, message])).toEqual(expected)
 })

@@ -41,7 +41,8 @@ export function printReport(findings: readonly Finding[], all: boolean, terminal
     terminal.print(
       `${paint(terminal, colours[result], result)} ${check}${subject === '' ? '' : ` ${subject}`}: ${advice}`,
     )
-  const hints = new Set(shown.flatMap(({ result, advice }) => (result === 'ok' && advice ? [advice] : [])))
+  // A hint concerns a failure that no check can see, so it is printed although its check is not.
+  const hints = new Set(findings.flatMap(({ result, advice }) => (result === 'ok' && advice ? [advice] : [])))
   if (hints.size > 0) terminal.print(['', 'If traffic still does not arrive:', ...hints])
   terminal.print(['', `${summary(findings)}${all ? '' : ' Add --all to list every check.'}`])
 }

@@ -1,14 +1,25 @@
 import type { SpeakerStatus } from '@carillon/core'
 import { oftenRemoved } from '@carillon/host/unstable'
+import { SegmentIndex } from '@carillon/model/unstable'
 import { expectedReasons } from '../eligibility-lines.ts'
 import { apiOutage, apiOutageAdvice } from '../source-failure.ts'
-import { problemGroups, verdictsIn } from '../verdict-lines.ts'
+import { type ProblemGroup, problemGroups, verdictsIn } from '../verdict-lines.ts'
 import { type Finding, findingsOf, type Result } from './finding.ts'
 
 const finding = findingsOf('speaker')
 
 const resultOf = (because: string): Result =>
   because === 'cannotAnnounce' ? 'error' : expectedReasons.has(because) ? 'ok' : 'warning'
+
+type Obstacle = NonNullable<SpeakerStatus['members'][number]['obstacles']>[number]
+
+/** Whether the VIPs of a problem are down because of the failing check of an obstacle, and the same failure on the peers. */
+function isCauseOf({ verdict, addresses }: ProblemGroup, obstacle: Obstacle): boolean {
+  if (verdict.state !== 'down' || verdict.cause !== 'healthCheck') return false
+  if (obstacle.healthCheck === undefined || obstacle.addresses === undefined) return false
+  const range = new SegmentIndex([obstacle.addresses])
+  return addresses.some(address => range.has(address))
+}
 
 /** Without BFD or ranked routes, a router keeps the route of a dead host for the hold time. */
 function checkFailoverTime(status: SpeakerStatus & { readonly ranksRoutes?: boolean }): readonly Finding[] {
@@ -43,20 +54,21 @@ export function checkSpeaker(status: SpeakerStatus | undefined): readonly Findin
   const outage = apiOutage(status)
   return [
     ...(outage ? [finding('API server', 'warning', outage, apiOutageAdvice)] : []),
-    // An error would change the exit code, which is about this host. The cause of a verdict may be elsewhere.
-    ...problems.map(({ subject, verdict: { message, advice, cause } }) =>
-      finding(
+    ...problems.map(problem => {
+      const { message, advice, cause } = problem.verdict
+      // An error changes the exit code, which is about this host. The cause of a verdict may be elsewhere.
+      const isCausedHere = obstacles.some(obstacle => isCauseOf(problem, obstacle))
+      return finding(
         '',
-        'warning',
-        `${subject}: ${message}`,
+        isCausedHere ? 'error' : 'warning',
+        `${problem.subject}: ${message}`,
         cause === 'isolated' ? 'correct the gossip errors of this host, or ask another node' : advice,
-      ),
-    ),
-    ...(obstacles.length === 0
-      ? [finding('', 'ok', 'eligible for all of its roles')]
-      : obstacles.map(({ because, duty = '', message, advice }) =>
-          finding(duty, resultOf(because), message, advice),
-        )),
+      )
+    }),
+    ...(obstacles.length === 0 ? [finding('', 'ok', 'eligible for all of its roles')] : []),
+    ...obstacles
+      .filter(obstacle => !problems.some(problem => isCauseOf(problem, obstacle)))
+      .map(({ because, duty = '', message, advice }) => finding(duty, resultOf(because), message, advice)),
     ...[...local.values()].map(({ code, message, advice }) => finding(code, 'error', message, advice)),
     ...checkFailoverTime(status),
     ...egress.flatMap(({ service, because }) =>

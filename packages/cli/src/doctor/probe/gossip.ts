@@ -1,8 +1,15 @@
 import { answerPings, type Keyring, type NonMemberOptions, probeMember } from '@carillon/gossip'
-import { CarillonError, type Clock, type Endpoint, type Link, type Network } from '@carillon/runtime'
+import {
+  CarillonError,
+  type Clock,
+  type Endpoint,
+  formatEndpoint,
+  type Link,
+  type Network,
+} from '@carillon/runtime'
 import { localAddressFor } from '@carillon/runtime/unstable'
 import type { Finding } from '../finding.ts'
-import { checkPort, checkReach, type Holder, type SettingName } from '../gossip.ts'
+import { checkPort, checkReach, type Holder, type SettingName, stoppedMember } from '../gossip.ts'
 import { holderOf } from './proc.ts'
 
 export interface GossipProbe {
@@ -12,6 +19,8 @@ export interface GossipProbe {
   readonly links: readonly Link[]
   readonly bind: Endpoint
   readonly members: readonly Endpoint[]
+  /** The members that have left gracefully, as `IP:port`. */
+  readonly left: ReadonlySet<string>
   readonly keyring: Keyring
   readonly name: SettingName
   readonly label?: string
@@ -19,7 +28,7 @@ export interface GossipProbe {
 
 /** Checks the port of the gossip, and the connection to its members. */
 export async function probeGossip(options: GossipProbe): Promise<readonly Finding[]> {
-  const { name, ...probe } = options
+  const { name, left, ...probe } = options
   const { network, bind, members, keyring, label } = probe
   const outsider: NonMemberOptions = { network, keyring, ...(label === undefined ? {} : { label }) }
   // Without a running speaker this process has to respond when members are asked to probe back.
@@ -32,7 +41,11 @@ export async function probeGossip(options: GossipProbe): Promise<readonly Findin
       members.map(async to => {
         const own = ownAddress(bind, to, probe.links)
         const back = canRespond && own !== undefined ? { back: { address: own, port: bind.port } } : {}
-        return checkReach(to, await probeMember({ ...probe, ...outsider, to, ...back }), name)
+        const result = await probeMember({ ...probe, ...outsider, to, ...back })
+        // A member that has left is still probed, because it may have restarted with another key.
+        const isClosed = result.stream.state === 'unreachable' && result.stream.code === 'ECONNREFUSED'
+        if (isClosed && left.has(formatEndpoint(to))) return [stoppedMember(to, name)]
+        return checkReach(to, result, name)
       }),
     )
     return [checkPort(bind, 'UDP', udp, name), checkPort(bind, 'TCP', tcp, name), ...found.flat()]
