@@ -103,6 +103,7 @@ it.each([
   `${vip}    healthCheck: tcp://192.0.2.2:80\n  - 192.0.2.2`,
   `${vip}  - 192.0.2.2\nhealthCheck: 192.0.2.1=tcp://192.0.2.2:80`,
   `${vip}healthCheck: 192.0.2.1=tcp://127.0.0.1:80`,
+  `${vip}    healthCheck: /usr/bin/curl -sf -H Host:192.0.2.1 http://127.0.0.1/`,
   `${vip}    layer2: false\n    healthCheck: tcp://192.0.2.1:80\n${peer('port: 179')}`,
   'layer2: { excludeInterfaces: "^veth.{1,3}$" }',
   `${vip}    healthCheck: /bin/grep -q a, /etc/file`,

@@ -16,8 +16,13 @@ function* writtenChecks({ vips = [], values, origins }: HostSettings): Iterable<
       yield [`${vip.field}.healthCheck[${i}]`, selectorOf(vip), text]
 }
 
-/** The IPs that a check mentions. An invalid check has none; `validate` reports it. */
+const loopback = /\b(?:127\.0\.0\.1|localhost)\b|\[::1\]/
+
+/** The IPs that a check may connect to. An invalid check has none; `validate` reports it. */
 function targetsOf([field, selector, target]: WrittenCheck): readonly string[] {
+  // A check that connects to this host can still name the VIP, for example in a Host header.
+  if (loopback.test(target)) return []
+
   const checks = attempt([], () =>
     checksOf(target, { selector, refuse: why => settingError(field, '', why) }),
   )
