@@ -59,6 +59,8 @@ function lossOf(
 
   const { because } = move
   if (because === undefined || because === 'notOwner' || facts.apart) return undefined
+  // A node also holds itself down after a rejoin, which the user has not configured.
+  if (because === 'heldDown') return `${from} is rejoining`
   if (because === 'noMatchingAdvertisement' && isEdited) return editCause
   return `on ${from}, ${reasonText(because, 'layer2').sentence}`
 }
