@@ -129,7 +129,11 @@ ${many.map(address => `  - ${address}`).join('\n')}`,
       `quorum: [${voters}]\naddresses:\n  - { address: ${vip}, lease: true, nodes: [${nodes}], preferredNodes: node-a }`,
       voters,
     )
-    const { lab, holds, calls } = site
+    const { lab, holds, calls, launch } = site
+    // A leased VIP is sticky, so node-b keeps it if that host has started first.
+    await lab.stop('node-b')
+    await expect.poll(() => holds('node-a'), poll).toBe(true)
+    launch('node-b')
     const verdict = async () => (await lab.status('node-b'))?.services[0]?.verdicts?.[0]
     await expect.poll(verdict, poll).toMatchObject({ state: 'serving', nodes: ['node-a'] })
     await expect.poll(() => calls('node-a'), poll).toContain(`master ${vip}`)
