@@ -141,7 +141,7 @@ describeLab('a Service with a single replica', programs, () => {
       async () => {
         const { services } = JSON.parse(await cluster.carillon('n1', 'status', '--json'))
         return services.flatMap(({ verdicts = [] }) =>
-          verdicts.map(({ state, nodes }) => `${state} ${nodes}`),
+          verdicts.map(({ state, nodes, message }) => `${state} ${String(nodes) || message}`),
         )
       },
       verdicts => `${verdicts}` === 'degraded n2,degraded n2,degraded n2',
