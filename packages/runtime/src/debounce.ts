@@ -6,12 +6,16 @@ import type { Clock } from './clock.ts'
  */
 export const cooldownFactor = 4
 
+/** Upper limit of `Debounce.cooldownMs`, so that a failure in a burst still takes effect promptly. */
+const maxCooldownMs = 150
+
 /** Combines calls: `run` is called once, within the shortest of the requested delays. */
 export class Debounce {
   readonly #clock: Clock
   readonly #run: () => void
   #scheduled: { readonly at: number; readonly cancel: () => void } | undefined
   #ranAt = Number.NEGATIVE_INFINITY
+  #tookMs = 0
 
   constructor(clock: Clock, run: () => void) {
     this.#clock = clock
@@ -31,6 +35,11 @@ export class Debounce {
     return this.#clock.now() - this.#ranAt
   }
 
+  /** The rest of the cooldown after the last run. 0 after a pause, so only the later calls of a burst wait. */
+  get cooldownMs(): number {
+    return Math.max(0, Math.min(cooldownFactor * this.#tookMs, maxCooldownMs) - this.idleMs)
+  }
+
   /** Runs as soon as `gapMs` have passed since the last run, which may be at once. */
   throttle(gapMs: number): void {
     if (this.idleMs >= gapMs) this.now()
@@ -40,8 +49,10 @@ export class Debounce {
   /** Runs at once. */
   now(): void {
     this.cancel()
+    const startedAt = this.#clock.now()
     this.#run()
     this.#ranAt = this.#clock.now()
+    this.#tookMs = this.#ranAt - startedAt
   }
 
   /** Cancels the pending run. */

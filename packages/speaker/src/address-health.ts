@@ -32,7 +32,8 @@ export class AddressHealth implements ServiceHealth, Disposable {
     this.#changes = new Debounce(clock, () => this.#emit())
     this.#checks = new SharedChecks(clock, intervalMs, keys => {
       for (const key of keys) this.#answeredKeys.add(key)
-      this.#changes.within(0)
+      // Each batch of results costs a plan.
+      this.#changes.within(this.#changes.cooldownMs)
     })
   }
 

@@ -1,6 +1,6 @@
 import { type Service, type ServiceHealth, type ServiceHealthEvents, serviceKey } from '@carillon/model'
 import { type Clock, EventEmitter } from '@carillon/runtime'
-import { msUntilAligned } from '@carillon/runtime/unstable'
+import { Debounce, msUntilAligned } from '@carillon/runtime/unstable'
 import { selects } from '../vip-selector.ts'
 import type { Check } from './check.ts'
 import { CheckLoop } from './check-loop.ts'
@@ -31,7 +31,14 @@ export class HostHealth implements ServiceHealth, Disposable {
   readonly events: EventEmitter<ServiceHealthEvents> = new EventEmitter()
   /** See `ServiceHealth`. Emit `health:changed` after setting it. */
   staleReason?: string | undefined
-  #loops: readonly CheckLoop[]
+  #loops: readonly CheckLoop[] = []
+  /** The loops without a `Check.address`. */
+  #generalLoops: readonly CheckLoop[] = []
+  /** For each `Check.address`, its loops and the general loops, in the order of `#loops`. */
+  #loopsByAddress: ReadonlyMap<string, readonly CheckLoop[]> = new Map()
+  /** The checks whose new results have not been reported yet. */
+  readonly #unreported = new Set<Check>()
+  readonly #reports: Debounce
   readonly #ports: Ports | undefined
   readonly #readDrained: (() => boolean) | undefined
   #isDrained = false
@@ -42,12 +49,46 @@ export class HostHealth implements ServiceHealth, Disposable {
   constructor({ clock, checks, ports, isDrained }: HostHealthOptions) {
     this.#readDrained = isDrained
     this.#clock = clock
-    this.#loops = checks.map(check => new CheckLoop(check, clock, this.#changed))
+    this.#reports = new Debounce(clock, () => this.#reportResults())
+    this.#setLoops(checks.map(check => this.#loopOf(check)))
     this.#ports = ports?.(this.#changed)
   }
 
   readonly #changed = (): void => {
     this.events.emit('health:changed')
+  }
+
+  #loopOf(check: Check): CheckLoop {
+    return new CheckLoop(check, this.#clock, () => this.#onResult(check))
+  }
+
+  #setLoops(loops: readonly CheckLoop[]): void {
+    const general: CheckLoop[] = []
+    const byAddress = new Map<string, CheckLoop[]>()
+    for (const loop of loops) {
+      const { address } = loop.check
+      if (address === undefined) for (const list of [general, ...byAddress.values()]) list.push(loop)
+      else byAddress.set(address, [...(byAddress.get(address) ?? general), loop])
+    }
+    this.#loops = loops
+    this.#generalLoops = general
+    this.#loopsByAddress = byAddress
+  }
+
+  /** Each report costs a plan. The first result of a burst is reported at once, and the rest in batches. */
+  #onResult(check: Check): void {
+    this.#unreported.add(check)
+    const { cooldownMs } = this.#reports
+    if (cooldownMs === 0) this.#reports.now()
+    else this.#reports.within(cooldownMs)
+  }
+
+  #reportResults(): void {
+    const addresses = Array.from(this.#unreported, ({ address }) => address)
+    this.#unreported.clear()
+    // A check without an address may apply to any VIP.
+    if (addresses.every(address => address !== undefined)) this.events.emit('health:changed', addresses)
+    else this.#changed()
   }
 
   /** Unstable: the running checks. */
@@ -61,17 +102,17 @@ export class HostHealth implements ServiceHealth, Disposable {
    */
   async replace(checks: readonly Check[]): Promise<() => void> {
     const running = new Map(this.#loops.map(loop => [loop.check.id ?? loop.check, loop]))
-    const next = checks.map(
-      check => running.get(check.id ?? check) ?? new CheckLoop(check, this.#clock, this.#changed),
-    )
-    const added = next.filter(loop => !this.#loops.includes(loop))
+    const next = checks.map(check => running.get(check.id ?? check) ?? this.#loopOf(check))
+    const known = new Set(this.#loops)
+    const added = next.filter(loop => !known.has(loop))
     await Promise.all(added.map(loop => loop.start()))
-    this.#loops = [...this.#loops, ...added]
+    this.#setLoops([...this.#loops, ...added])
     if (this.#isClosed) this[Symbol.dispose]()
     this.#changed()
     return () => {
-      for (const loop of this.#loops) if (!next.includes(loop)) loop[Symbol.dispose]()
-      this.#loops = next
+      const kept = new Set(next)
+      for (const loop of this.#loops) if (!kept.has(loop)) loop[Symbol.dispose]()
+      this.#setLoops(next)
       this.#changed()
     }
   }
@@ -146,12 +187,14 @@ export class HostHealth implements ServiceHealth, Disposable {
   #failing(service: Service, address: string): readonly CheckLoop[] {
     const vip = { address, services: [serviceKey(service)] }
     const applies = (check: Check): boolean => selects(check, vip) && !check.except?.includes(address)
-    return this.#loops.filter(({ check, failure }) => failure !== undefined && applies(check))
+    const loops = this.#loopsByAddress.get(address) ?? this.#generalLoops
+    return loops.filter(({ check, failure }) => failure !== undefined && applies(check))
   }
 
   [Symbol.dispose](): void {
     this.#isClosed = true
     this.#cancel?.()
+    this.#reports.cancel()
     for (const loop of this.#loops) loop[Symbol.dispose]()
     this.#ports?.[Symbol.dispose]()
   }
