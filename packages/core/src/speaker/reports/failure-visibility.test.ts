@@ -41,10 +41,13 @@ function cluster(preferred = 'b') {
   const start = async (node: string) => {
     const [log, metrics, membership] = [new RecordingLogger(), new RecordingMetrics(), gossip.join(node)]
     let failure: string | undefined
+    /** The only failing addresses, if not all fail. */
+    let failing: readonly string[] | undefined
     const health = {
       events: new EventEmitter<ServiceHealthEvents>(),
       isDrained: false,
-      failureOf: () => failure,
+      failureOf: (_: unknown, address: string) =>
+        failing?.includes(address) === false ? undefined : failure,
     }
     const speaker = new Speaker({
       node,
@@ -80,11 +83,15 @@ function cluster(preferred = 'b') {
       health.events.emit('health:changed')
       return settle()
     }
+    const failOnly = (...addresses: readonly string[]): Promise<void> => {
+      failing = addresses
+      return setHealth('port 80 is closed')
+    }
     const nodeEvents = (): readonly string[] =>
       speaker.status().events.flatMap(({ node, type, message }) => (node ? `${type}: ${message}` : []))
     const failovers = (reason: string): number | undefined =>
       metrics.value('carillon_failovers_total', { reason })
-    return { speaker, log, metrics, membership, setHealth, nodeEvents, failovers }
+    return { speaker, log, metrics, membership, setHealth, failOnly, nodeEvents, failovers }
   }
   return { gossip, settle, start }
 }
@@ -147,6 +154,20 @@ it('names a failed health check in the events of every node, and in the metrics 
   expect(b.metrics.value('carillon_health_check_failures_total')).toBe(1)
   // One handover when b joined, and one when its check passed again.
   expect(b.failovers('handover')).toBe(2)
+})
+
+it('logs no recovery of a VIP while its check still fails', async () => {
+  const { start } = cluster()
+  await start('a')
+  const { log, failOnly } = await start('b')
+  const recoveries = (): readonly string[] =>
+    log.lines.map(({ message }) => message).filter(message => message.includes('normal priority'))
+  await failOnly('10.1.0.1')
+  await failOnly('10.1.0.1', '10.1.0.2')
+  await failOnly('10.1.0.2')
+  expect(recoveries()).toEqual([])
+  await failOnly()
+  expect(recoveries()).toEqual(['this node has normal priority for 10.1.0.2 again'])
 })
 
 it('counts a drain as a handover, and ignores the health checks of the drained node', async () => {

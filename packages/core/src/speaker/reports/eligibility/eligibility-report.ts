@@ -1,4 +1,5 @@
 import type { LabelMap, NodeConditions, Plan, SpeakerRole } from '@carillon/model'
+import { SegmentIndex } from '@carillon/model/unstable'
 import type { Clock, Gauge, Link, Logger, Member, Membership, Metrics } from '@carillon/runtime'
 import { Debounce, listed } from '@carillon/runtime/unstable'
 import { isEmptyConfig } from '../../inputs/election-config/election-config.ts'
@@ -46,6 +47,21 @@ const unlabelled: LabelMap = {}
 
 const keyOf = ({ duty, advertisement, addresses }: IneligibleReason): string =>
   `${duty} ${advertisement ?? ''} ${addresses ?? ''}`
+
+const boundsOf = (range: string): readonly string[] => range.split('-')
+
+const failingRangesOf = (reasons: Iterable<IneligibleReason>): readonly string[] =>
+  [...reasons].flatMap(({ addresses, healthCheck }) => (healthCheck === undefined ? [] : (addresses ?? [])))
+
+/** The ranges of `before` that overlap a range of `after`. Their bounds have changed, but a check still fails. */
+function stillFailing(before: readonly string[], after: readonly string[]): ReadonlySet<string> {
+  const beforeIndex = new SegmentIndex(before)
+  const afterIndex = new SegmentIndex(after)
+  return new Set([
+    ...before.filter(range => boundsOf(range).some(bound => afterIndex.has(bound))),
+    ...after.flatMap(boundsOf).flatMap(bound => beforeIndex.containing(bound)),
+  ])
+}
 
 const roleTexts: Readonly<Record<SpeakerRole, string>> = {
   ipv4: 'is eligible for IPv4 addresses',
@@ -190,8 +206,12 @@ export class EligibilityReport {
       })
     }
     const isHealthy = reasons.every(({ healthCheck }) => healthCheck === undefined)
-    for (const [key, { duty, advertisement, addresses, healthCheck }] of before) {
-      if (own.has(key) || (duty && !this.#roles.has(duty))) continue
+    const vanished = [...before].flatMap(([key, reason]) => (own.has(key) ? [] : reason))
+    if (vanished.length === 0) return
+    const unrecovered = stillFailing(failingRangesOf(vanished), failingRangesOf(reasons))
+    for (const { duty, advertisement, addresses, healthCheck } of vanished) {
+      if (duty && !this.#roles.has(duty)) continue
+      if (addresses !== undefined && unrecovered.has(addresses)) continue
       const part =
         advertisement === undefined || wasGeneratedAd?.(advertisement)
           ? ''
