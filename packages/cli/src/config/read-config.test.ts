@@ -239,3 +239,12 @@ it('accepts a sync group with one member, with a warning', () => {
     { severity: 'warning', field: 'addresses[0].syncGroup', message: 'no other VIP is in this group' },
   ])
 })
+
+it('locates a mistake in each of 10,000 entries', () => {
+  const entries = Array.from(
+    { length: 10_000 },
+    (_, i) => `  - address: 10.0.${i >> 8}.${i & 255}\n    onMove:\n`,
+  )
+  const { problems } = parse(`addresses:\n${entries.join('')}`)
+  expect(problems.map(({ place }) => place?.line)).toEqual(entries.map((_, i) => 3 + 2 * i))
+})

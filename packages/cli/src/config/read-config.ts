@@ -69,9 +69,11 @@ export function parseConfig(file: ManifestFile, flags: PartialSettings = noFlags
   }
 
   const placeOf = (field: string, isKey?: boolean): ManifestPlace => placeOfField(first.text, 0, field, isKey)
+  let lines: readonly string[] | undefined
   const sourceOf = (field: string): string => {
     const { line, column } = placeOf(field)
-    const text = first.text.text.split('\n')[line - first.text.firstLine] ?? ''
+    lines ??= first.text.text.split('\n')
+    const text = lines[line - first.text.firstLine] ?? ''
     return /^[^\s,\]}]*/.exec(text.slice(column - 1))?.[0] ?? ''
   }
   const mistakes: Mistake[] = []
