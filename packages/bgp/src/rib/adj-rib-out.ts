@@ -69,7 +69,10 @@ export class AdjRibOut<Route extends { readonly prefix: string }> {
    */
   declare(routes: readonly Route[]): void {
     const before = this.#declared
-    if (before === undefined || !this.#replace(before, routes)) this.#declareAll(routes)
+    // A difference parses each removed prefix again, which is slower than a new list if most are removed.
+    const isComparable = before !== undefined && 2 * routes.length >= before.length
+    const isReplaced = isComparable && this.#replace(before, routes)
+    if (!isReplaced) this.#declareAll(routes)
   }
 
   /** Adds a route, or replaces the route with the same prefix. Throws `BAD_ROUTE`. */
