@@ -57,8 +57,6 @@ const wrapper = { before: '(function(exports,require,module,$placeOf,$thread,$im
 const places = `const $placeOf=path=>new URL('../../../'+path,require('node:url').pathToFileURL(__filename)).href;`
 
 const ownModule = /[\\/]packages[\\/][a-z-]+[\\/]dist[\\/].*\.js$/
-/** The only modules that are imported for their side effects. */
-const threadEntries = ['cli/dist/thread.js', 'runtime/dist/thread/worker.js']
 
 /** @param {string} path */
 const placeOf = path => relative(at('..'), path).split(sep).join('/')
@@ -66,21 +64,11 @@ const placeOf = path => relative(at('..'), path).split(sep).join('/')
 /** @type {import('esbuild').Plugin} */
 const ownModules = {
   name: 'own modules',
-  setup({ onLoad, onResolve, resolve }) {
+  setup({ onLoad }) {
     // Modules locate the addon, the dashboard and the threads relative to their own URL, so each keeps the URL of its file.
     onLoad({ filter: ownModule }, ({ path }) => ({
       contents: readFileSync(path, 'utf8').replaceAll('import.meta.url', `$placeOf('${placeOf(path)}')`),
     }))
-
-    // Modules are declared free of side effects, or the bundles would keep all modules behind the index of a package.
-    onResolve({ filter: /^(\.|@carillon\/)/ }, async ({ path, kind, importer, resolveDir, pluginData }) => {
-      // `resolve` calls this plugin again, and that call must fall through to esbuild.
-      if (pluginData === 'nested') return undefined
-
-      const found = await resolve(path, { kind, importer, resolveDir, pluginData: 'nested' })
-      if (!ownModule.test(found.path)) return undefined
-      return { path: found.path, sideEffects: threadEntries.includes(placeOf(found.path)) }
-    })
   },
 }
 
