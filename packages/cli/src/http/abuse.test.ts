@@ -91,6 +91,7 @@ describe('HTTP server under abuse', () => {
     ],
     ['two lengths', request('POST /healthz', 'Content-Length: 5', 'Content-Length: 6'), '400'],
     ['a header that is broken over lines', request('GET /healthz', 'X-A: b\r\n c\0d: e'), '400'],
+    ['a folded header', request('GET /healthz', 'X-A: b\r\n c'), '400'],
     ['bytes that are no HTTP', '\x16\x03\x01\x02\x00\x01\x00\x01\xfc\x03\x03\r\n\r\n', '400'],
   ])('%s', async (_, text, status) => {
     expect(statuses(await exchange(text))).toEqual([expect.stringMatching(new RegExp(`^${status}$`))])

@@ -12,8 +12,11 @@ const requestTimeoutMs = 1000
 /** With this many connections waiting for a request, new connections are handed over immediately. */
 const maxWaiting = 32
 
-/** A complete liveness probe request. */
-const livenessProbe = /^(?<method>GET|HEAD) \/healthz(\?\S*)? HTTP\/1\.[01]\r\n[\s\S]*\r\n\r\n$/
+const requestLine = /(?<method>GET|HEAD) \/healthz(?:\?\S*)? HTTP\/1\.[01]\r\n/
+/** A well-formed header (RFC 9110 section 5). */
+const header = /[\w!#$%&'*+.^`|~-]+:[\t -~\x80-\xff]*\r\n/
+/** A complete liveness probe. The main thread's parser decides on any other request. */
+const livenessProbe = new RegExp(`^${requestLine.source}(?:${header.source})*\\r\\n$`)
 
 function formatResponse(code: string, status: string, withBody: boolean): string {
   const body = JSON.stringify({ status })
