@@ -1,5 +1,6 @@
 // The folder of a test selects its project. scripts/lib/suites.mjs groups the projects into `npm test` and the parts.
-import { defineConfig, type TestProjectInlineConfiguration } from 'vitest/config'
+import { existsSync } from 'node:fs'
+import { defaultExclude, defineConfig, type Plugin, type TestProjectInlineConfiguration } from 'vitest/config'
 
 type Settings = NonNullable<TestProjectInlineConfiguration['test']>
 
@@ -46,20 +47,57 @@ const buildImages = 'test/support/cluster/build-images.ts'
 const cluster: Settings = { ...serialLab, isolate: true, hookTimeout: 600_000, globalSetup: buildImages }
 const k3s: Settings = { ...cluster, globalSetup: [buildImages, 'test/support/k3s.ts'] }
 
-const conditions = ['@carillon/source']
+/**
+ * Replaces each source of a package by its compiled file, which Node loads faster than vitest transforms the
+ * source. The tests then also run the threads, which only a compiled package has. Test files are not compiled.
+ */
+const compiledPackages: Plugin = {
+  name: 'compiled packages',
+  enforce: 'pre',
+  async resolveId(id, importer, options) {
+    const found = await this.resolve(id, importer, options)
+    const compiled = found?.id.replace(/(\/packages\/[\w-]+)\/src\/(.*)\.tsx?$/, '$1/dist/$2.js')
+    return compiled && existsSync(compiled) ? compiled : found
+  },
+}
+const server = { deps: { external: [/\/packages\/[\w-]+\/dist\//] } }
 /** Examples import the packages by the names that users do. */
 const alias = [{ find: /^carillon\//, replacement: '@carillon/' }]
 
-/** A project that runs the tests in `folders` against the package sources. */
-const project = (name: string, settings: Settings, ...folders: string[]): TestProjectInlineConfiguration => ({
-  resolve: { conditions, alias },
-  ssr: { resolve: { conditions } },
-  test: { name, include: folders.map(folder => `${folder}/*.test.ts`), ...settings },
+/**
+ * The slowest deterministic tests run in the part `slow`, so that `npm test` stays short. That part gets only
+ * the CPU time that the labs leave, so these tests must not wait in real time.
+ */
+const slowFiles = [
+  'packages/model/src/allocation/properties.test.ts',
+  'packages/model/src/ownership/plan.test.ts',
+  'packages/speaker/src/addresses/compile/list-compiler.test.ts',
+  'test/memory/speakers/{exact-health,key-migration,metallb-keys,simulator}.test.ts',
+  'test/repository/checks/{chart,deploy,imports,schemas}.test.ts',
+]
+/** `vi.mock` replaces only modules that vitest loads itself, so these tests run against the sources. */
+const mockingFiles = ['packages/cli/src/commands/run.test.ts']
+
+/** A project that runs test files against the last build. */
+const projectOf = (name: string, settings: Settings): TestProjectInlineConfiguration => ({
+  plugins: [compiledPackages],
+  resolve: { alias },
+  test: { name, server, ...settings },
 })
+
+/** The project of the tests in `folders`. */
+const project = (name: string, settings: Settings, ...folders: string[]): TestProjectInlineConfiguration =>
+  projectOf(name, {
+    include: folders.map(folder => `${folder}/*.test.ts`),
+    exclude: [...defaultExclude, ...slowFiles, ...mockingFiles],
+    ...settings,
+  })
+
+const conditions = ['@carillon/source']
 
 export default defineConfig({
   test: {
-    // All projects and runs share the transformed sources.
+    // All projects and runs share the transformed tests.
     experimental: { fsModuleCache: true, fsModuleCachePath: 'node_modules/.cache/vitest' },
     projects: [
       project('unit', deterministic, 'packages/*/src/**', 'test/memory/fuzz', 'bench/support/**'),
@@ -71,6 +109,12 @@ export default defineConfig({
         'test/memory/{controller,conformance}',
         'test/packages/cli',
       ),
+      projectOf('slow', { ...longSimulations, include: slowFiles }),
+      {
+        resolve: { conditions },
+        ssr: { resolve: { conditions } },
+        test: { ...longSimulations, name: 'mocking', include: mockingFiles, isolate: true },
+      },
       project('simulated-long', longSimulations, 'test/memory/simulation'),
       project('lab', shortLab, 'test/namespaces/lab', 'test/namespaces/lab/{bgp,gossip,sockets,tools}'),
       project('lab-apiserver', realApiServer, 'test/namespaces/lab/apiserver'),

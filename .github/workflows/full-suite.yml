@@ -15,6 +15,7 @@ jobs:
       matrix:
         part:
           [
+            slow,
             simulation,
             lab,
             hosts,

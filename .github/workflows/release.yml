@@ -22,6 +22,7 @@ jobs:
           go-version-file: test/support/kubernetes/go.mod
           cache-dependency-path: test/support/*/go.sum
       - run: npm test
+      - run: npm run test:part -- slow
       - run: node scripts/rehearse-release.mjs
   publish:
     needs: [full-suite, test]

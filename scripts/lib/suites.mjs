@@ -25,8 +25,9 @@ export const deterministic = {
 /** @type {Omit<Suite, 'runs'>} */
 const inCluster = { needs: ['lab', 'cluster'], kubernetes: 'current-etcd' }
 
-/** `npm run test:part`. `.ci/run` includes `lab`. @type {Readonly<Record<string, Suite>>} */
+/** `npm run test:part`. `.ci/run` includes `slow` and `lab`. @type {Readonly<Record<string, Suite>>} */
 export const parts = {
+  slow: { runs: [['slow', 'mocking']], alongside: 'lab' },
   simulation: { runs: [['simulated-long']], alongside: 'lab' },
   lab: { runs: [['lab'], ['lab-apiserver']], needs: ['lab'], kubernetes: 'prebuilt' },
   hosts: { runs: [['hosts']], needs: ['lab', 'hosts', 'browser'] },
@@ -49,7 +50,7 @@ export const parts = {
   },
   random: {
     scripts: { fuzzer: ['scripts/fuzz.mjs'] },
-    runs: [['unit'], ['simulated', 'repository', 'simulated-long'], ['soak']],
+    runs: [['unit'], ['simulated', 'repository', 'slow', 'simulated-long'], ['soak']],
     needs: ['lab', 'soak'],
     isRandom: true,
   },

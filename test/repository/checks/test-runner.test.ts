@@ -52,7 +52,7 @@ describe('suites', () => {
   })
 
   it('lists the parts if none is named', () => {
-    expect(() => selected('--part', 'host')).toThrow('Name a part: simulation, lab, hosts,')
+    expect(() => selected('--part', 'host')).toThrow('Name a part: slow, simulation, lab, hosts,')
   })
 })
 

@@ -2,14 +2,18 @@ import { createSocket } from 'node:dgram'
 import { once } from 'node:events'
 import { createServer } from 'node:net'
 import { tmpdir } from 'node:os'
-import { openLocalDelivery, removeStaleState } from '@carillon/host/accept'
+import { removeStaleState } from '@carillon/host/accept'
+import { openKernelDelivery } from '@carillon/host/unstable'
 import { beforeEach, expect, it, vi } from 'vitest'
 import { program } from '../program.ts'
 
-vi.mock('@carillon/host/accept', () => ({
-  openLocalDelivery: vi.fn(() => Promise.reject(new Error('this host has been changed'))),
+vi.mock('@carillon/host/accept', async original => ({
+  ...(await original()),
   removeStaleState: vi.fn(async () => {}),
-  usualGossipPort: 7946,
+}))
+vi.mock('@carillon/host/unstable', async original => ({
+  ...(await original()),
+  openKernelDelivery: vi.fn(() => Promise.reject(new Error('this host has been changed'))),
 }))
 
 const host = '127.0.0.1'
@@ -24,7 +28,7 @@ async function runAlongside(...ports: readonly string[]): Promise<string> {
 }
 
 beforeEach(() => {
-  vi.mocked(openLocalDelivery).mockClear()
+  vi.mocked(openKernelDelivery).mockClear()
 })
 
 it('does not touch addresses on lo while another speaker uses its HTTP port', async () => {
@@ -32,7 +36,7 @@ it('does not touch addresses on lo while another speaker uses its HTTP port', as
   await once(other, 'listening')
   const { port } = other.address() as { port: number }
   expect(await runAlongside('--http', `${host}:${port}`, '--gossip-bind', `${host}:0`)).toContain('--http')
-  expect(openLocalDelivery).not.toHaveBeenCalled()
+  expect(openKernelDelivery).not.toHaveBeenCalled()
   other.close()
 })
 
@@ -42,7 +46,7 @@ it('does not touch addresses on lo while another speaker uses its gossip port', 
   expect(await runAlongside('--http', 'off', '--gossip-bind', `${host}:${other.address().port}`)).toMatch(
     /EADDRINUSE.*use another port on every node, in --gossip-bind and --gossip-join$/,
   )
-  expect(openLocalDelivery).not.toHaveBeenCalled()
+  expect(openKernelDelivery).not.toHaveBeenCalled()
   other.close()
 })
 
