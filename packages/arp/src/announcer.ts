@@ -1,6 +1,5 @@
 import type {
   AddressAnswer,
-  AddressConflict,
   AddressQuery,
   Advertisement,
   AnnouncementStatus,
@@ -10,19 +9,18 @@ import type {
   ClosableAnnouncer,
   VipStatus,
 } from '@carillon/model'
-import { type Family, formatMac, type Link, type Links, type Logger } from '@carillon/runtime'
+import type { Family, Link, Links, Logger } from '@carillon/runtime'
 import { type AddressLike, describeVip, holdsVip, toAdvertisements } from '@carillon/runtime/unstable'
 import { EventEmitter } from 'eventemitter3'
 import { abilityOn, sameAbility, unable, unusableReasons } from './ability.ts'
 import { announcementStatus, sameStatus } from './announcement-status.ts'
 import { BurstSender } from './burst-sender.ts'
-import { ConflictTracker } from './conflicts/conflict-tracker.ts'
-import { IgnoredReplies } from './conflicts/ignored-replies.ts'
+import { ForeignHosts } from './conflicts/foreign-hosts.ts'
 import { Counters } from './counters.ts'
 import { type DesiredAddress, readAdvertisement, sameInterfaces } from './desired.ts'
-import { unusable } from './eligibility.ts'
 import { FollowUps } from './follow-ups.ts'
 import { HostRouting } from './host-routing.ts'
+import { InterfaceChoice } from './interface-choice.ts'
 import {
   type AcceptanceCheck,
   type InterfaceAddress,
@@ -36,25 +34,21 @@ import type { OwnedAddress } from './owned.ts'
 import type { Protocol } from './protocol.ts'
 import { AddressResolver } from './resolution/address-resolver.ts'
 import { NeighbourResolver } from './resolution/neighbour-resolver.ts'
-import { isMac } from './responder.ts'
 import { SharedSegments } from './shared-segments.ts'
-import { outranks } from './stacked-links.ts'
-import { isOnSubnet, Subnets } from './subnets.ts'
+import { Subnets } from './subnets.ts'
 import { UnusableInterfaces } from './unusable-interfaces.ts'
-import { EarlyProbes } from './vip/early-probes.ts'
+import { EarlyProbeRound } from './vip/early-probe-round.ts'
 import { timeouts } from './vip/timeouts.ts'
 import { VipMachines } from './vip/vip-machines.ts'
+import { vipStatusOn } from './vip/vip-status.ts'
 
-/** Maximum time that a reply may be in flight or queued in a socket. */
-const lateReplyMs = 1000
 /** Consecutive calls of the main thread arrive within this time. */
 const sameCallMs = 10
-/** Further VIPs are probed for only once gossip has declared the peer dead, so that a false alarm costs few frames. */
-const maxEarlyProbes = 32
 
 /**
  * The announcer for both ARP and NDP. Runs one `InterfaceResponder` per usable interface, assigns addresses
- * to the responders, schedules gratuitous announcements and reports address conflicts.
+ * to the responders as `InterfaceChoice` decides, and schedules gratuitous announcements. `ForeignHosts` handles
+ * the frames of other hosts.
  */
 export class Layer2Announcer implements ClosableAnnouncer {
   readonly name: string
@@ -74,19 +68,15 @@ export class Layer2Announcer implements ClosableAnnouncer {
   readonly #context: AnnouncerContext
   readonly #log: Logger
   readonly #counters: Counters
-  readonly #conflicts: ConflictTracker
+  readonly #foreignHosts: ForeignHosts
+  readonly #choice: InterfaceChoice
   readonly #sender: BurstSender
   readonly #followUps: FollowUps
-  readonly #ignoredReplies: IgnoredReplies
-  readonly #isSilent: (address: string) => boolean
   readonly #runQueueDelayMs: () => number
   /** Present while this node probes before it announces. */
   #machines: VipMachines | undefined
-  /** Emptied a second after the probes began, which limits their rate. */
-  readonly #earlyProbes = new Map<InterfaceResponder, EarlyProbes>()
-  #cancelEarlyProbes: (() => void) | undefined
+  readonly #earlyProbes: EarlyProbeRound
   readonly #responders = new Map<number, InterfaceResponder>()
-  readonly #conflictLog: LimitedLog
   readonly #stateLog: LimitedLog
   readonly #responderContext: InterfaceResponderContext
   readonly #neighbours: NeighbourResolver
@@ -124,14 +114,8 @@ export class Layer2Announcer implements ClosableAnnouncer {
     this.#segments = new SharedSegments(protocol.family, context.network)
     this.#settings = settings
     this.#context = context
-    this.#isSilent = isSilent
 
     this.#log = context.log.child({ component: protocol.name })
-    this.#conflictLog = new LimitedLog(
-      context.clock,
-      (...line) => this.#log.warn(...line),
-      'more address conflicts were detected but not logged individually',
-    )
     this.#stateLog = new LimitedLog(
       context.clock,
       (...line) => this.#log.info(...line),
@@ -146,16 +130,34 @@ export class Layer2Announcer implements ClosableAnnouncer {
     })
     this.#followUps = new FollowUps(context.clock, settings.probe)
     this.#runQueueDelayMs = runQueueDelayMs
-    this.#ignoredReplies = new IgnoredReplies(context.clock)
 
-    this.#conflicts = new ConflictTracker(context.clock, settings.conflictGraceMs, {
-      probe: (owned, name) => this.#entryOn(name, owned)?.responder.probe(owned),
-      defend: (owned, name) => {
-        if (settings.defend) this.#entryOn(name, owned)?.responder.announce(owned)
+    const { network, clock } = context
+    const { family } = protocol
+    const responders = this.#responders
+    const links = (): readonly Link[] => this.#links?.current() ?? []
+    this.#choice = new InterfaceChoice({ settings, segments: this.#segments, responders, links })
+    this.#earlyProbes = new EarlyProbeRound({ responders, choice: this.#choice, desired: this.#desired })
+
+    const isCurrent = (entry: InterfaceAddress): boolean =>
+      !this.#isShuttingDown && !isSilent(entry.owned.text) && this.#holds(entry)
+    this.#foreignHosts = new ForeignHosts(
+      { clock, log: this.#log, counters: this.#counters, settings, responders },
+      {
+        isShuttingDown: () => this.#isShuttingDown,
+        isSilent,
+        isCurrent,
+        holds: entry => this.#holds(entry),
+        machines: () => this.#machines,
+        onForeignClaim: address => this.onForeignClaim(address),
+        onDeferral: (address, mac) => this.onDeferral(address, mac),
+        onTakenOver: address => this.onTakenOver(address),
+        onConflict: (owned, conflict) => {
+          this.#updateStatus([owned.text])
+          this.events.emit('address:conflict', conflict)
+        },
+        onConflictEnded: owned => this.#updateStatus([owned.text]),
       },
-      reported: (owned, conflict, isNew) => this.#reportConflict(owned, conflict, isNew),
-      ended: owned => this.#updateStatus([owned.text]),
-    })
+    )
 
     this.#responderContext = {
       protocol,
@@ -166,61 +168,18 @@ export class Layer2Announcer implements ClosableAnnouncer {
       settings,
       acceptance,
       routing: new HostRouting(context.network, context.clock),
-      isCurrent: entry => !this.#isShuttingDown && !isSilent(entry.owned.text) && this.#holds(entry),
+      isCurrent,
       isOwnMac: (frame, at) => this.#ownMacs.has(frame, at),
       // After a process pause, the sockets hold stale requests that the new owner has already answered.
       maySend: (entry, request) =>
         !isSilent(entry.owned.text) && (this.#machines?.allow(entry, request) ?? true),
-      foreignClaim: (responder, owned, frame, at) => this.#handleForeignClaim(responder, owned, frame, at),
-      probed: (entry, frame, at) => this.#onProbe(entry, frame, at),
+      foreignClaim: (responder, owned, frame, at) => this.#foreignHosts.onClaim(responder, owned, frame, at),
+      probed: (entry, frame, at) => this.#foreignHosts.onProbe(entry, frame, at),
       changed: responder => this.#onResponderChanged(responder),
     }
 
-    const { network, clock } = context
-    const { family } = protocol
-    const responders = this.#responders
     this.#neighbours = new NeighbourResolver({ network, clock, log: this.#log, family, responders })
     this.#addresses = new AddressResolver({ protocol, network, clock, responders })
-  }
-
-  /** Handles a frame in which another host says that it has one of this node's addresses. Its MAC address starts at `at`. */
-  #handleForeignClaim(
-    responder: InterfaceResponder,
-    owned: OwnedAddress,
-    frame: Uint8Array,
-    at: number,
-  ): void {
-    owned.conflicts++
-    this.#counters.count(owned)
-
-    // A host that has ignored this node's replies cannot receive. This node does not defer to it, but announces again.
-    const entry = responder.entries.get(owned)
-    const holds = entry && this.#holds(entry)
-    const hasIgnoredReplies = entry && this.#ignoredReplies.onForeignClaim(entry, frame, at)
-    const isFromDeafHost = hasIgnoredReplies && holds
-    if (entry && !isFromDeafHost)
-      this.#machines?.handle(entry, isMac(frame, 0, responder.link.mac) ? 'claim' : 'broadcastClaim')
-    if (entry && !holds) this.onDeferral(owned.text, formatMac(frame.subarray(at, at + 6)))
-    if (this.#isShuttingDown) this.onTakenOver(owned.text)
-
-    // After `prepareShutdown`, a claim comes from the next owner and is not a conflict.
-    if (this.#isShuttingDown || this.#isLateReply(responder, owned, frame)) return
-    if (isFromDeafHost && this.#settings.defend && !this.#isSilent(owned.text)) responder.announceNow(owned)
-    this.#conflicts.recordForeignClaim(owned, responder.link.name, () =>
-      formatMac(frame.subarray(at, at + 6)),
-    )
-    if (!this.#machines && !isFromDeafHost) this.onForeignClaim(owned.text)
-  }
-
-  /** Handles another host's probe for one of this node's addresses. Its MAC address starts at `at`. */
-  #onProbe(entry: InterfaceAddress, frame: Uint8Array, at: number): void {
-    // An isolated successor defers for as long as this node replies.
-    if (this.#isShuttingDown) this.onTakenOver(entry.owned.text)
-    // A host that only probes after its claim has released the address, but clients may still map it to that host.
-    const mayMisleadClients = this.#ignoredReplies.onProbe(entry, frame, at)
-    if (mayMisleadClients && this.#settings.defend && this.#responderContext.isCurrent(entry))
-      entry.responder.announce(entry.owned)
-    this.#machines?.onProbe(entry, frame.subarray(at, at + 6))
   }
 
   #onResponderChanged(responder: InterfaceResponder): void {
@@ -234,18 +193,6 @@ export class Layer2Announcer implements ClosableAnnouncer {
     if (this.#segments.hasAny) this.#reassignInterfaces()
     this.#updateStatus(addressesOn(responder))
     this.#updateAbility()
-  }
-
-  #reportConflict(owned: OwnedAddress, conflict: AddressConflict, isNew: boolean): void {
-    const entry = this.#entryOn(conflict.interface, owned)
-    const isLeft = entry !== undefined && !this.#holds(entry)
-    const message = isLeft
-      ? 'address conflict: this node is isolated and defers to another host that uses the address'
-      : 'address conflict: another host uses an address that this node announces'
-    if (isNew) this.#conflictLog.write(conflict, message)
-
-    this.#updateStatus([owned.text])
-    this.events.emit('address:conflict', { ...conflict, ...(isLeft && { isLeft }) })
   }
 
   /** Resolves when every usable interface is open or has failed. Rejects when links cannot be watched. */
@@ -307,7 +254,7 @@ export class Layer2Announcer implements ClosableAnnouncer {
     const changed = new Set<InterfaceResponder>()
     const added: InterfaceAddress[] = []
     for (const owned of released) {
-      this.#conflicts.release(owned)
+      this.#foreignHosts.conflicts.release(owned)
       for (const responder of this.#responders.values()) this.#withdraw(responder, owned, changed)
     }
     this.#counters.forget(released)
@@ -317,7 +264,7 @@ export class Layer2Announcer implements ClosableAnnouncer {
       if (!owned) continue
       owned.since ??= this.#context.clock.now()
       for (const responder of this.#responders.values()) {
-        if (!this.#shouldAnnounce(owned, responder)) this.#withdraw(responder, owned, changed)
+        if (!this.#choice.shouldAnnounce(owned, responder)) this.#withdraw(responder, owned, changed)
         else if (!responder.entries.has(owned)) {
           added.push(responder.add(owned))
           changed.add(responder)
@@ -347,7 +294,9 @@ export class Layer2Announcer implements ClosableAnnouncer {
     if (isNeeded === (this.#machines !== undefined) || this.#disposed) return
     const heldBack = this.#machines?.close() ?? []
     const held = [...this.#responders.values()].flatMap(({ entries }) => [...entries.values()])
-    this.#machines = isNeeded ? new VipMachines(this.#probeContext(), held, this.#earlyProbes) : undefined
+    this.#machines = isNeeded
+      ? new VipMachines(this.#probeContext(), held, this.#earlyProbes.byResponder)
+      : undefined
     this.#machines?.start()
 
     // The previous state machines have held back announcements and replies, which are due now.
@@ -372,40 +321,20 @@ export class Layer2Announcer implements ClosableAnnouncer {
 
   /** Starts to probe for the VIPs of the only peer, which gossip is about to declare dead; see `EarlyProbes`. */
   probeEarly(advertisements: Iterable<Advertisement>): void {
-    const isBusy = this.#machines !== undefined || this.#earlyProbes.size > 0
     // A frame budget is too small to spend on what may be a false alarm.
-    if (isBusy || this.#settings.frameBudget > 0 || this.#disposed) return
-
-    const addresses: OwnedAddress[] = []
-    for (const advertisement of advertisements) {
-      const { owned } = readAdvertisement(this.#protocol, advertisement, undefined)
-      if (owned && !this.#desired.has(owned.text)) addresses.push(owned)
-      if (addresses.length === maxEarlyProbes) break
-    }
-
+    if (this.#machines || this.#settings.frameBudget > 0 || this.#disposed) return
     const context = { ...this.#probeContext(), changed: () => {}, claimed: this.onDeferral }
-    for (const responder of this.#responders.values()) {
-      const own = addresses.filter(owned => responder.ready && this.#shouldAnnounce(owned, responder))
-      if (own.length > 0) this.#earlyProbes.set(responder, new EarlyProbes(context, responder, own))
-    }
-    if (this.#earlyProbes.size > 0)
-      this.#cancelEarlyProbes = this.#context.clock.after(timeouts.burstMs, () => this.#endEarlyProbes())
+    this.#earlyProbes.start(advertisements, context)
   }
 
   /** Treats these addresses as claimed by another host, unless this node already holds them. */
   defer(addresses: readonly string[]): void {
-    for (const probes of this.#earlyProbes.values()) probes.discard(addresses)
+    this.#earlyProbes.discard(addresses)
     for (const owned of addresses.flatMap(address => this.#desired.get(address)?.owned ?? []))
       for (const { entries } of this.#responders.values()) {
         const entry = entries.get(owned)
         if (entry && !this.#holds(entry)) this.#machines?.handle(entry, 'claim')
       }
-  }
-
-  #endEarlyProbes(): void {
-    this.#cancelEarlyProbes?.()
-    for (const probes of this.#earlyProbes.values()) probes.close()
-    this.#earlyProbes.clear()
   }
 
   readonly #vipChanged = (entry: InterfaceAddress, { name, cause }: VipStatus): void => {
@@ -414,32 +343,23 @@ export class Layer2Announcer implements ClosableAnnouncer {
       { address: owned.text, interface: responder.link.name },
       `the VIP is ${describeVip({ name, cause })}`,
     )
-    if (name === 'active' && this.#conflicts.of(owned)) this.#conflicts.release(owned)
+    if (name === 'active' && this.#foreignHosts.conflicts.of(owned))
+      this.#foreignHosts.conflicts.release(owned)
     this.#updateStatus([owned.text])
-    if (cause === 'verified' && this.#facesClients(entry)) this.events.emit('address:acquired', owned.text)
+    if (cause === 'verified' && this.#choice.facesClients(entry))
+      this.events.emit('address:acquired', owned.text)
   }
 
   #holds(entry: InterfaceAddress): boolean {
     return !this.#machines || holdsVip(this.#machines.stateOf(entry))
   }
 
-  /** The state of a VIP on the interfaces that face its clients. A claim on any of them counts. */
+  /** The state of a VIP on the interfaces that face its clients. Undefined unless this node probes first. */
   #vipOf(owned: OwnedAddress): VipStatus | undefined {
-    const machines = this.#machines
-    if (!machines) return undefined
-    const states = [...this.#responders.values()].flatMap(({ entries }) => {
-      const entry = entries.get(owned)
-      return entry && this.#facesClients(entry) ? { entry, ...machines.stateOf(entry) } : []
-    })
-    const state =
-      states.find(({ name, cause }) => name === 'deferring' && cause === 'claimed') ??
-      states.find(({ cause }) => cause === 'verified') ??
-      states.find(holdsVip) ??
-      states[0]
-    if (!state) return undefined
-    const { name, cause, isContested, entry } = state
-    const verifiedBy = cause === 'verified' ? machines.neighbourOf(entry) : undefined
-    return { name, cause, ...(verifiedBy && { verifiedBy }), ...(isContested && { isContested }) }
+    if (!this.#machines) return undefined
+    const entries = [...this.#responders.values()].flatMap(({ entries }) => entries.get(owned) ?? [])
+    const facing = entries.filter(entry => this.#choice.facesClients(entry))
+    return vipStatusOn(facing, this.#machines)
   }
 
   status(): readonly AnnouncementStatus[] {
@@ -468,7 +388,7 @@ export class Layer2Announcer implements ClosableAnnouncer {
   recheckConflicts(addresses: readonly string[]): void {
     for (const address of addresses) {
       const owned = this.#desired.get(address)?.owned
-      if (owned) this.#conflicts.recheck(owned)
+      if (owned) this.#foreignHosts.conflicts.recheck(owned)
     }
   }
 
@@ -495,10 +415,10 @@ export class Layer2Announcer implements ClosableAnnouncer {
     this.#sender.stop()
     this.#followUps.stop()
     this.#machines?.close()
-    this.#endEarlyProbes()
-    this.#conflictLog[Symbol.dispose]()
+    this.#earlyProbes.end()
+    this.#foreignHosts[Symbol.dispose]()
     this.#stateLog[Symbol.dispose]()
-    for (const { owned } of this.#desired.values()) if (owned) this.#conflicts.release(owned)
+    for (const { owned } of this.#desired.values()) if (owned) this.#foreignHosts.conflicts.release(owned)
     for (const responder of this.#responders.values()) responder.close()
     this.#responders.clear()
     this.#neighbours.close()
@@ -507,66 +427,6 @@ export class Layer2Announcer implements ClosableAnnouncer {
     const links = this.#links
     this.#links = undefined
     await links?.[Symbol.asyncDispose]()
-  }
-
-  /**
-   * Looks up the entry of an address on the named interface. Returns undefined during shutdown, which
-   * disables probing and defence.
-   */
-  #entryOn(name: string, owned: OwnedAddress): InterfaceAddress | undefined {
-    if (this.#isShuttingDown) return undefined
-    for (const { link, entries } of this.#responders.values())
-      if (link.name === name) return entries.get(owned)
-    return undefined
-  }
-
-  /** False for an interface outside the subnet of the address, if another interface is inside. */
-  #facesClients({ responder, owned }: InterfaceAddress): boolean {
-    const isInside = ({ link }: InterfaceResponder): boolean => isOnSubnet(link, owned.bytes)
-    return isInside(responder) || ![...this.#responders.values()].some(isInside)
-  }
-
-  /** Whether the frame is the previous owner's reply to a request that this node sent before the failover. */
-  #isLateReply({ link }: InterfaceResponder, { since = 0 }: OwnedAddress, frame: Uint8Array): boolean {
-    return isMac(frame, 0, link.mac) && this.#context.clock.now() - since < lateReplyMs
-  }
-
-  /**
-   * Whether this interface should announce the address: the advertisement selects it, and no preferred
-   * interface on the same segment announces the address.
-   */
-  #shouldAnnounce(owned: OwnedAddress, responder: InterfaceResponder): boolean {
-    const isOutranked = this.#segments.stackedWith(responder.link.index).some(index => {
-      const other = this.#responders.get(index)
-      if (!other?.ready || !this.#isFirstInSubnet(owned, other)) return false
-      return outranks(other.link, responder.link, owned.bytes)
-    })
-    return (
-      !isOutranked && this.#isFirstInSubnet(owned, responder) && !this.#belongsElsewhere(owned, responder)
-    )
-  }
-
-  /** See `Layer2Options.hostAddresses`. An interface that is down counts too, so that the address never moves to another network. */
-  #belongsElsewhere(owned: OwnedAddress, { link }: InterfaceResponder): boolean {
-    if (owned.interfaces !== 'all' || !this.#settings.hostAddresses.has(owned.text)) return false
-    return (
-      !isOnSubnet(link, owned.bytes) && this.#selectedLinks().some(other => isOnSubnet(other, owned.bytes))
-    )
-  }
-
-  #selectedLinks(): readonly Link[] {
-    return (this.#links?.current() ?? []).filter(
-      link => unusable({ ...link, up: true }, this.#settings) === undefined,
-    )
-  }
-
-  /** Whether the advertisement selects this interface, and no preferred interface in the same subnet. */
-  #isFirstInSubnet(owned: OwnedAddress, responder: InterfaceResponder): boolean {
-    const isCovered = this.#segments.preferredOver(responder.link.index).some(index => {
-      const other = this.#responders.get(index)
-      return other?.ready && allows(owned, other)
-    })
-    return allows(owned, responder) && !isCovered
   }
 
   /** Re-evaluates which interface announces each address. Needed when several interfaces share a segment. */
@@ -623,7 +483,7 @@ export class Layer2Announcer implements ClosableAnnouncer {
     const responder = new InterfaceResponder(this.#responderContext, link)
     this.#responders.set(link.index, responder)
     for (const { owned } of this.#desired.values())
-      if (owned && this.#shouldAnnounce(owned, responder)) responder.add(owned)
+      if (owned && this.#choice.shouldAnnounce(owned, responder)) responder.add(owned)
     return responder.open()
   }
 
@@ -662,7 +522,7 @@ export class Layer2Announcer implements ClosableAnnouncer {
     const responders = [...this.#responders.values()]
     const ready = responders.filter(responder => responder.ready).map(responder => responder.link.name)
     const subnets = this.#subnets.update(
-      this.#selectedLinks(),
+      this.#choice.selectedLinks(),
       ({ index }) => this.#responders.get(index)?.ready === true,
     )
     const ability = abilityOn(this.name, ready, subnets, () =>
@@ -697,7 +557,7 @@ export class Layer2Announcer implements ClosableAnnouncer {
     return announcementStatus(owned, {
       responders,
       unusable: this.#unusable,
-      conflicts: this.#conflicts,
+      conflicts: this.#foreignHosts.conflicts,
       vip: this.#vipOf(owned),
     })
   }
@@ -705,8 +565,4 @@ export class Layer2Announcer implements ClosableAnnouncer {
 
 function* addressesOn(responder: InterfaceResponder): Generator<string> {
   for (const owned of responder.entries.keys()) yield owned.text
-}
-
-function allows(owned: OwnedAddress, responder: InterfaceResponder): boolean {
-  return owned.interfaces === 'all' || owned.interfaces.has(responder.link.name)
 }

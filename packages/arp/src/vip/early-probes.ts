@@ -11,7 +11,8 @@ export interface ProbeProgress {
   readonly remainingMs: number
 }
 
-type EarlyProbesContext = InterfaceResponderContext &
+/** The dependencies of `EarlyProbes`. */
+export type EarlyProbesContext = InterfaceResponderContext &
   LinkMonitorContext & {
     readonly roundTripMs: () => number
     readonly claimed: (address: string, mac: string) => void
