@@ -1,24 +1,30 @@
+import { AddressHistory } from './address-history.ts'
 import { Divergence } from './divergence.ts'
-import type { ClientMessage, LeaseClientOptions, QueryPeers } from './lease-client-options.ts'
+import type { LeaseClientOptions } from './lease-client-options.ts'
+import { type Granted, grantedBy, LeaseState, longestMs, type Offer } from './lease-state.ts'
 import type { LeasedAddress } from './leased-address.ts'
 import { selectAddress } from './select-address.ts'
+import { ServerExchange } from './server-exchange.ts'
 import type { DhcpMessage } from './wire/message.ts'
 
-/** A lease, with its deadlines in milliseconds of the clock. */
-interface Held {
-  readonly leased: LeasedAddress
-  readonly rebindAt: number
-  readonly endsAt: number
-}
-
 /** An acknowledged lease whose address is being probed. */
-interface Tentative {
-  readonly held: Held
-  readonly renewAt: number
+interface Tentative extends Granted {
   readonly probing: AbortController
 }
 
-type Offer = Required<Pick<DhcpMessage, 'address' | 'server'>>
+/** What the client has learnt and tried in one transaction. */
+interface Negotiation {
+  /** An offer of another address than the wanted one, accepted if nothing better arrives. */
+  offer?: Offer | undefined
+  /** The wanted address has been requested in place of the offered one. */
+  hasInsisted?: boolean
+  /** A server has sent a NAK for the wanted address. */
+  isRefused?: boolean
+  hasTriedOversized?: boolean
+  /** A peer's address that this host is trying to switch to. */
+  yieldTo?: string
+  tentative?: Tentative
+}
 
 /** Retransmission timeouts in milliseconds; the last one repeats (RFC 2131 section 4.1). */
 const timeouts = [1000, 4000, 8000, 16_000, 32_000, 64_000] as const
@@ -34,8 +40,6 @@ const declinedMs = 10_000
 const leaseClaimIntervalMs = 10_000
 /** Jitter of the responses to a peer. */
 const jitterMs = 100
-/** Longest renewal interval, so that a server that has lost its database relearns long leases. */
-const longestMs = 43_200_000
 
 /**
  * The DHCP state machine of one lease. All hosts that use the same name (peers) are one client to the server, and
@@ -54,77 +58,45 @@ const longestMs = 43_200_000
  */
 export class LeaseClient {
   readonly #options: LeaseClientOptions
+  readonly #lease: LeaseState
+  readonly #history: AddressHistory
+  readonly #exchange: ServerExchange
   readonly #divergence = new Divergence()
-  readonly #declined = new Set<string>()
-  #held: Held | undefined
-  #tentative: Tentative | undefined
-  /** The address that this host or a peer used last. */
-  #wanted: string | undefined
-  /** The address that this host used last. */
-  #previous: string | undefined
-  /** The leased address, if the interface has never been in its subnet. That is no sign of a new router. */
-  #offLink: string | undefined
-  /** A peer's address that this host is trying to switch to. */
-  #yieldTo: string | undefined
-  /** A server has sent a NAK for the wanted address. */
-  #isRefused = false
-  /** An offer of another address than the wanted one, accepted if nothing better arrives. */
-  #offer: Offer | undefined
-  /** The wanted address has been requested in place of the offered one. */
-  #hasInsisted = false
-  /** A peer has claimed the wanted address since the last such request went unanswered. */
-  #isClaimed = false
-  /** The latest DISCOVER or REQUEST. */
-  #request: ClientMessage | undefined
-  /** Whether the server has acknowledged the lease only with the over-long client identifier. */
-  #needsOversized = false
-  #hasTriedOversized = false
-  /** Messages in this transaction; 0: no transaction is open. */
-  #attempt = 0
-  #transaction = 0
-  /** Time of the first message since the last ACK. */
-  #startedAt: number | undefined
-  #sentAt = Number.NEGATIVE_INFINITY
-  /** Infinite while a message waits for the rate limit, or an address is tentative. */
-  #sendAt = 0
-  #isFailing = false
+  #negotiation: Negotiation = {}
   #isStopped = false
   #cancelTimer: () => void = () => {}
-  #cancelSend: () => void = () => {}
 
   constructor(options: LeaseClientOptions) {
     this.#options = options
-    this.#wanted = this.#previous = options.last?.address
+    this.#lease = new LeaseState(options)
+    this.#history = new AddressHistory(options.last?.address)
+    this.#exchange = new ServerExchange(options, () => this.#setTimer())
   }
 
   get current(): LeasedAddress | undefined {
-    return this.#held?.leased
+    return this.#lease.held?.leased
   }
 
   get isFailing(): boolean {
-    return this.#isFailing
+    return this.#lease.isFailing
   }
 
   /** Whether a transaction with a server is open. */
   get awaitsReply(): boolean {
-    return this.#attempt > 0
+    return this.#exchange.attempts > 0
   }
 
   /** The unexpired lease: the current one, or the one from before a restart. */
   get #leased(): LeasedAddress | undefined {
     const { clock, last } = this.#options
-    if (this.#held) return this.#held.leased
-    return last && last.until > clock.date() && !this.#declined.has(last.address) ? last : undefined
+    if (this.current) return this.current
+    return last && last.until > clock.date() && !this.#history.declined.has(last.address) ? last : undefined
   }
 
   /** The address to name in a DISCOVER. */
   get #hint(): string | undefined {
-    const address = this.#yieldTo ?? this.#wanted ?? this.#options.wanted
-    return address !== undefined && this.#declined.has(address) ? undefined : address
-  }
-
-  get #elapsedMs(): number {
-    return this.#startedAt === undefined ? 0 : this.#options.clock.now() - this.#startedAt
+    const address = this.#negotiation.yieldTo ?? this.#history.wanted ?? this.#options.wanted
+    return address !== undefined && this.#history.declined.has(address) ? undefined : address
   }
 
   /** Starts a transaction at once, because the network may have changed. */
@@ -133,13 +105,10 @@ export class LeaseClient {
     this.#wake()
   }
 
-  /** Stops, and releases the address. The single message bypasses the rate limit. */
+  /** Stops, and releases the address. */
   release(): void {
-    const { leased } = this.#held ?? {}
     this.stop()
-    if (!leased) return
-    const { address: clientAddress, server } = leased
-    this.#transmit({ type: 'release', transaction: this.#newTransaction(), clientAddress, server })
+    if (this.current) this.#exchange.release(this.current)
   }
 
   stop(): void {
@@ -153,7 +122,7 @@ export class LeaseClient {
     if (this.#isStopped) return
     if (type === 'discover' || type === 'request') this.#onPeerRequest(message)
     else if (type === 'decline') this.#onPeerDecline(message)
-    else this.#onReply(selectAddress(message, this.#request?.requestedAddress))
+    else this.#onReply(selectAddress(message, this.#exchange.request?.requestedAddress))
     this.#setTimer()
   }
 
@@ -161,26 +130,19 @@ export class LeaseClient {
 
   /** Abandons the transaction and any tentative address; the next transaction begins at `at`. */
   #restart(at: number): void {
-    this.#tentative?.probing.abort()
-    this.#tentative = this.#offer = this.#yieldTo = this.#request = undefined
-    this.#attempt = 0
-    this.#hasInsisted = this.#isRefused = this.#hasTriedOversized = false
-    this.#sendNextAt(at)
-  }
-
-  #sendNextAt(at: number): void {
-    this.#cancelSend()
-    this.#sendAt = at
+    this.#negotiation.tentative?.probing.abort()
+    this.#negotiation = {}
+    this.#exchange.restart(at)
   }
 
   readonly #wake = (): void => {
     const now = this.#options.clock.now()
-    const held = this.#held
+    const { held } = this.#lease
     // A stalled process can pass both deadlines at once, and still reports an unanswered renewal before the expiry.
-    if (held && now >= held.rebindAt && (now < held.endsAt || (this.awaitsReply && !this.#isRefused)))
-      this.#fail()
-    if (held && now >= held.endsAt) this.#expire(held)
-    if (now >= this.#sendAt && !this.#isStopped) this.#sendNext()
+    const isUnanswered = this.awaitsReply && !this.#negotiation.isRefused
+    if (held && now >= held.rebindAt && (now < held.endsAt || isUnanswered)) this.#lease.fail()
+    if (held && now >= held.endsAt) this.#expire()
+    if (now >= this.#exchange.sendAt && !this.#isStopped) this.#sendNext()
     this.#setTimer()
   }
 
@@ -188,67 +150,31 @@ export class LeaseClient {
     const { clock } = this.#options
     this.#cancelTimer()
     if (this.#isStopped) return
-    const { rebindAt, endsAt } = this.#held ?? { rebindAt: this.#sendAt, endsAt: this.#sendAt }
-    const next = Math.min(this.#sendAt, this.#isFailing ? endsAt : rebindAt)
+    const { sendAt } = this.#exchange
+    const { rebindAt, endsAt } = this.#lease.held ?? { rebindAt: sendAt, endsAt: sendAt }
+    const next = Math.min(sendAt, this.isFailing ? endsAt : rebindAt)
     this.#cancelTimer = clock.after(Math.min(next - clock.now(), longestMs), this.#wake)
   }
 
   // Messages to servers
 
-  #newTransaction(): number {
-    // DHCPv6 has 24 bits.
-    return Math.floor(this.#options.random() * 2 ** 24)
-  }
-
   #sendNext(): void {
-    if (this.#offer && this.#answerOffer(this.#offer)) return
+    const { offer } = this.#negotiation
+    if (offer && this.#answerOffer(offer)) return
     // A switch to a peer's address gets one attempt.
-    if (this.#yieldTo !== undefined && this.#attempt > 0) this.#restart(this.#sendAt)
-    if (this.#attempt === 0) this.#transaction = this.#newTransaction()
+    if (this.#negotiation.yieldTo !== undefined && this.awaitsReply) this.#restart(this.#exchange.sendAt)
+
+    const { isRefused, yieldTo } = this.#negotiation
+    const { attempts } = this.#exchange
     const hint = this.#hint
     // Only with an unexpired lease: for IPv6, dnsmasq renews any address, even one that is leased to another client.
-    const isRenewal =
-      hint !== undefined && hint === this.#leased?.address && !this.#isRefused && this.#attempt % 2 === 0
-    const step = this.#yieldTo === undefined ? Math.min(this.#attempt, timeouts.length - 1) : 1
+    const isRenewal = hint !== undefined && hint === this.#leased?.address && !isRefused && attempts % 2 === 0
+    const step = yieldTo === undefined ? Math.min(attempts, timeouts.length - 1) : 1
     // Retries speed up before the expiry (RFC 2131 section 4.4.5), so that a server that recovers late gets both messages.
-    const leftMs = (this.#held?.endsAt ?? Number.POSITIVE_INFINITY) - this.#options.clock.now()
+    const leftMs = (this.#lease.held?.endsAt ?? Number.POSITIVE_INFINITY) - this.#options.clock.now()
     const timeoutMs = Math.min(timeouts[step] as number, Math.max(timeouts[1], leftMs / 2))
-    this.#send(isRenewal ? 'request' : 'discover', timeoutMs, hint)
-    if (this.#attempt++ === failingAttempts && !this.#held) this.#resume()
-  }
-
-  /** Queues a message. Its timeout starts when the rate limit lets it pass. */
-  #send(
-    type: 'request' | 'discover',
-    timeoutMs: number,
-    address: string | undefined,
-    more: Pick<ClientMessage, 'server' | 'isOversized'> = {},
-  ): void {
-    const { clock, random, schedule } = this.#options
-    // A REQUEST for an offer repeats the `secs` of the DISCOVER (RFC 2131 section 3.1, step 3).
-    const repeated = more.server === undefined ? undefined : this.#request?.elapsed
-    this.#sendNextAt(Number.POSITIVE_INFINITY)
-    const request: ClientMessage = {
-      type,
-      transaction: this.#transaction,
-      elapsed: repeated ?? this.#elapsedMs / 1000,
-      ...(address !== undefined && { requestedAddress: address }),
-      ...more,
-    }
-    this.#request = request
-    // Renewals and open transactions go ahead of the search for new addresses.
-    this.#cancelSend = schedule(() => {
-      this.#sentAt = clock.now()
-      this.#startedAt ??= this.#sentAt
-      // Without jitter, hosts that started together would stay synchronised.
-      this.#sendAt = this.#sentAt + timeoutMs * (0.9 + 0.2 * random())
-      this.#transmit(request)
-      this.#setTimer()
-    }, type === 'request')
-  }
-
-  #transmit(message: ClientMessage): void {
-    this.#options.send({ isOversized: this.#needsOversized, ...message })
+    this.#exchange.attempt(isRenewal ? 'request' : 'discover', timeoutMs, hint)
+    if (attempts === failingAttempts && !this.current) this.#resume()
   }
 
   /**
@@ -257,35 +183,41 @@ export class LeaseClient {
    * host or a peer gets no reply: it may have been lost, and accepting the offer would replace the lease for all peers.
    */
   #answerOffer(offer: Offer): boolean {
-    const isLeased = this.#wanted !== undefined && this.#wanted === this.#leased?.address
-    if (this.#hasInsisted && (isLeased || this.#isClaimed)) {
-      this.#offer = undefined
-      this.#hasInsisted = this.#isClaimed = false
+    const negotiation = this.#negotiation
+    const { wanted, isClaimed } = this.#history
+    const isLeased = wanted !== undefined && wanted === this.#leased?.address
+    if (negotiation.hasInsisted && (isLeased || isClaimed)) {
+      this.#forgetOffer()
+      this.#history.isClaimed = false
       return false
     }
-    if (this.#wanted !== undefined && !this.#hasInsisted && (isLeased || !this.#isRefused)) {
-      this.#hasInsisted = true
-      this.#send('request', peerWaitMs, this.#wanted, { server: offer.server })
+    if (wanted !== undefined && !negotiation.hasInsisted && (isLeased || !negotiation.isRefused)) {
+      negotiation.hasInsisted = true
+      this.#exchange.send('request', peerWaitMs, wanted, { server: offer.server })
     } else this.#acceptOffer(offer)
     return true
   }
 
   #acceptOffer({ address, server }: Offer): void {
-    this.#offer = undefined
-    this.#hasInsisted = false
-    this.#send('request', timeouts[1], address, { server })
+    this.#forgetOffer()
+    this.#exchange.send('request', timeouts[1], address, { server })
+  }
+
+  #forgetOffer(): void {
+    this.#negotiation.offer = undefined
+    this.#negotiation.hasInsisted = false
   }
 
   // Replies of servers
 
   #onReply(message: DhcpMessage): void {
     const { type, transaction, address, server } = message
-    if (this.#attempt === 0 || transaction !== this.#transaction || server === undefined) return
-    const held = this.#held?.leased
-    const selected = this.#request?.server
+    if (!this.#exchange.expects(transaction) || server === undefined) return
+    const held = this.current
+    const selected = this.#exchange.request?.server
     const isTrusted = !held || server === held.server || address === held.address
     if (type === 'offer') {
-      const hasAccepted = selected !== undefined && !this.#offer
+      const hasAccepted = selected !== undefined && !this.#negotiation.offer
       if (address !== undefined && !hasAccepted) this.#onOffer({ address, server }, isTrusted)
       return
     }
@@ -297,214 +229,176 @@ export class LeaseClient {
 
   #onOffer(offer: Offer, isTrusted: boolean): void {
     const { clock, random, isOnLink, accept = () => true } = this.#options
+    const negotiation = this.#negotiation
     const leased = this.#leased
-    const hasLeft = leased !== undefined && leased.address !== this.#offLink && !isOnLink(leased.address)
-    const hasMoved = hasLeft && isOnLink(offer.address)
+    const hasMoved =
+      leased !== undefined && this.#lease.hasLeftSubnetOf(leased.address) && isOnLink(offer.address)
     const isBest = offer.address === this.#hint || hasMoved
-    if (!isBest && (!isTrusted || this.#offer || this.#yieldTo !== undefined)) return
+    if (!isBest && (!isTrusted || negotiation.offer || negotiation.yieldTo !== undefined)) return
     if (!accept(offer.address)) {
       // No DECLINE: Kea would block the address for a day, also for the lease that uses it.
-      this.#sendAt = Math.max(this.#sendAt, clock.now() + refusedMs)
+      this.#exchange.postpone(clock.now() + refusedMs)
     } else if (isBest) this.#acceptOffer(offer)
     else {
-      this.#offer = offer
+      negotiation.offer = offer
       // A holder acts before a host without a lease.
-      this.#sendNextAt(clock.now() + (this.#held ? peerWaitMs / 2 : peerWaitMs) * (1 + random()))
+      this.#exchange.sendNextAt(clock.now() + (this.current ? peerWaitMs / 2 : peerWaitMs) * (1 + random()))
     }
   }
 
   /** A server that has lost its database also sends a NAK, and may then offer the same address. */
   #onNak(server: string): void {
     const { clock, hasOversizedIdentifier } = this.#options
+    const negotiation = this.#negotiation
+    const exchange = this.#exchange
     const leased = this.#leased
-    const isRevoked = server === leased?.server && this.#request?.requestedAddress === leased.address
+    const isRevoked = server === leased?.server && exchange.request?.requestedAddress === leased.address
     // Servers that accept an over-long identifier may have bound the lease, or a reservation, to it.
-    if (isRevoked && hasOversizedIdentifier && !this.#needsOversized && !this.#hasTriedOversized) {
-      this.#hasTriedOversized = true
-      this.#send('request', timeouts[0], leased.address, { isOversized: true })
+    if (isRevoked && hasOversizedIdentifier && !exchange.needsOversized && !negotiation.hasTriedOversized) {
+      negotiation.hasTriedOversized = true
+      exchange.send('request', timeouts[0], leased.address, { isOversized: true })
       return
     }
-    const isFirst = !this.#isRefused
-    this.#isRefused = true
-    const held = this.#held
-    if (held) {
-      const endsAt = Math.min(held.endsAt, clock.now() + refusedMs)
-      this.#held = { ...held, endsAt, rebindAt: endsAt }
-    }
-    if (this.#offer) this.#acceptOffer(this.#offer)
+    const isFirst = !negotiation.isRefused
+    negotiation.isRefused = true
+    this.#lease.shorten(clock.now() + refusedMs)
+    if (negotiation.offer) this.#acceptOffer(negotiation.offer)
     else if (isFirst) this.#sendNext()
   }
 
-  #onAck(message: DhcpMessage, { address, server }: Offer): void {
-    const { clock, random, isAnnounced } = this.#options
-    const { prefixLength = 32, router, leaseTime } = message
-    if (leaseTime === undefined) return
-    const { renewalTime = leaseTime / 2, rebindingTime = (leaseTime * 7) / 8 } = message
-    const endsAt = this.#sentAt + 1000 * leaseTime
-    const until = new Date(clock.date().getTime() + endsAt - clock.now())
-    const leased = { address, prefixLength, ...(router !== undefined && { router }), until, server }
-    const held = { leased, rebindAt: this.#sentAt + 1000 * rebindingTime, endsAt }
-    // Without jitter, peers would renew at the same time.
-    const renewMs = 1000 * (renewalTime + (random() * Math.max(0, rebindingTime - renewalTime)) / 4)
-    const renewAt = this.#sentAt + Math.min(renewMs, longestMs)
-    this.#needsOversized = this.#request?.isOversized ?? this.#needsOversized
-    this.#startedAt = undefined
-    if (address === this.#held?.leased.address || isAnnounced?.(address)) this.#bind(held, renewAt)
-    else void this.#probe({ held, renewAt, probing: new AbortController() })
+  #onAck(message: DhcpMessage, offer: Offer): void {
+    const granted = grantedBy(message, offer, this.#exchange.sentAt, this.#options)
+    if (!granted) return
+    this.#exchange.onAck()
+    if (offer.address === this.#lease.address || this.#options.isAnnounced?.(offer.address))
+      this.#bind(granted)
+    else void this.#probe({ ...granted, probing: new AbortController() })
   }
 
   // Conflict detection
 
   async #probe(tentative: Tentative): Promise<void> {
-    const { held, renewAt, probing } = tentative
-    const isRestart = this.#request?.server === undefined
+    const { leased } = tentative.held
+    const { signal } = tentative.probing
+    const { request, queryPeers } = this.#exchange
     this.#restart(Number.POSITIVE_INFINITY)
-    this.#tentative = tentative
+    this.#negotiation.tentative = tentative
     // No DISCOVER has been sent yet, and peers may have moved to another server's address while this host was down.
-    if (isRestart)
-      probing.signal.addEventListener(
-        'abort',
-        this.#queryPeers(() => {}),
-      )
-    const mac = await this.#options.findConflict(held.leased.address, this.#queryPeers, probing.signal)
-    if (probing.signal.aborted) return
-    if (mac === undefined) this.#bind(held, renewAt)
-    else this.#decline(held.leased, mac)
+    if (request?.server === undefined) {
+      const cancelQuery = queryPeers(() => {})
+      signal.addEventListener('abort', cancelQuery)
+    }
+    const mac = await this.#options.findConflict(leased.address, queryPeers, signal)
+    if (signal.aborted) return
+    if (mac === undefined) this.#bind(tentative)
+    else this.#decline(leased, mac)
     this.#setTimer()
   }
 
-  /** A DISCOVER that names no address makes every holder send a claim. Offers for it are ignored. */
-  readonly #queryPeers: QueryPeers = sent =>
-    this.#options.schedule(() => {
-      this.#transmit({ type: 'discover', transaction: this.#newTransaction() })
-      sent()
-    }, true)
-
-  #decline({ address, server }: LeasedAddress, mac: string): void {
-    const { log, schedule } = this.#options
-    log.warn({ address, mac, dhcpServer: server }, 'declining a DHCP address that another device uses')
-    const transaction = this.#newTransaction()
-    schedule(() => this.#transmit({ type: 'decline', transaction, requestedAddress: address, server }), true)
+  #decline(leased: LeasedAddress, mac: string): void {
+    const { address, server } = leased
+    this.#options.log.warn(
+      { address, mac, dhcpServer: server },
+      'declining a DHCP address that another device uses',
+    )
+    this.#exchange.decline(leased)
     this.#abandon(address)
   }
 
   #abandon(address: string): void {
     // The pause prevents a loop with a server that repeats an offer. The previous address was this host's own choice.
-    const pauseMs = address === this.#previous ? peerWaitMs : declinedMs
-    this.#declined.add(address)
-    if (this.#previous === address) this.#previous = undefined
-    if (this.#wanted === address) this.#wanted = this.#held?.leased.address
+    const pauseMs = this.#history.wasUsedHere(address) ? peerWaitMs : declinedMs
+    this.#history.onDeclined(address, this.#lease.address)
     this.#restart(this.#options.clock.now() + pauseMs)
   }
 
   // Messages of peers
 
-  #onPeerRequest({ type, requestedAddress: address, server }: DhcpMessage): void {
+  #onPeerRequest(message: DhcpMessage): void {
     const { clock, random } = this.#options
+    const { tentative, isRefused } = this.#negotiation
     const soon = clock.now() + jitterMs * random()
-    const isLeaseClaim = type === 'request' && server === undefined
-    const isOther = address !== this.#wanted
-    const tentative = this.#tentative
-    if (tentative && (this.#held || address === tentative.held.leased.address)) {
-      if (isLeaseClaim && address === tentative.held.leased.address)
-        this.#bind(tentative.held, tentative.renewAt)
-    } else if (this.#held && !this.#isRefused) {
-      // Without a server, all holders send DISCOVER, and would trigger each other forever.
-      if (!isOther && (type === 'request' || this.#attempt > 0)) return
-      if (this.#yieldTo !== undefined || this.#sendAt === Number.POSITIVE_INFINITY) return
-      const ours = this.#held.leased.address
-      const theirs = isLeaseClaim ? address : undefined
-      if (theirs !== undefined && this.#divergence.shouldYield(ours, theirs, clock.now(), this.#elapsedMs)) {
-        this.#restart(soon)
-        this.#declined.delete(theirs)
-        this.#yieldTo = theirs
-        return
-      }
-      // The claim shows the peer this address, and its reply shows this host whether the address is still valid.
-      const at = type === 'discover' ? soon : Math.max(soon, this.#sentAt + leaseClaimIntervalMs)
-      if (at < this.#sendAt) this.#restart(at)
-    } else if (
-      type === 'request' &&
-      address !== undefined &&
-      (isLeaseClaim || !this.#declined.has(address))
+    const isForTentative = tentative && message.requestedAddress === tentative.held.leased.address
+    // A peer's lease shows that no foreign device has the address.
+    if (isForTentative && isLeaseClaim(message)) this.#bind(tentative)
+    if (isForTentative || (tentative && this.current)) return
+
+    if (this.current && !isRefused) this.#answerPeer(message, this.current.address, soon)
+    else this.#followPeer(message, soon)
+  }
+
+  /** A holder shows a peer its own address, or switches to the peer's. */
+  #answerPeer(message: DhcpMessage, ours: string, soon: number): void {
+    const { type, requestedAddress } = message
+    const { sendAt, sentAt, elapsedMs } = this.#exchange
+    // Without a server, all holders send DISCOVER, and would trigger each other forever.
+    if (requestedAddress === this.#history.wanted && (type === 'request' || this.awaitsReply)) return
+    if (this.#negotiation.yieldTo !== undefined || sendAt === Number.POSITIVE_INFINITY) return
+
+    const theirs = isLeaseClaim(message) ? requestedAddress : undefined
+    if (
+      theirs !== undefined &&
+      this.#divergence.shouldYield(ours, theirs, this.#options.clock.now(), elapsedMs)
     ) {
-      this.#declined.delete(address)
-      this.#wanted = address
-      this.#isClaimed = isLeaseClaim || (this.#isClaimed && !isOther)
-      if (isOther || (this.#offer && server !== undefined)) this.#restart(soon)
+      this.#restart(soon)
+      this.#history.declined.delete(theirs)
+      this.#negotiation.yieldTo = theirs
+      return
     }
+    // The claim shows the peer this address, and its reply shows this host whether the address is still valid.
+    const at = type === 'discover' ? soon : Math.max(soon, sentAt + leaseClaimIntervalMs)
+    if (at < sendAt) this.#restart(at)
+  }
+
+  /** A host without a valid lease requests the address that a peer requests. */
+  #followPeer(message: DhcpMessage, soon: number): void {
+    const { type, requestedAddress: address, server } = message
+    if (type !== 'request' || address === undefined) return
+    if (this.#history.declined.has(address) && !isLeaseClaim(message)) return
+
+    const isOther = address !== this.#history.wanted
+    this.#history.onPeerRequest(address, isLeaseClaim(message))
+    if (isOther || (this.#negotiation.offer && server !== undefined)) this.#restart(soon)
   }
 
   #onPeerDecline({ requestedAddress: address }: DhcpMessage): void {
     const { clock, random } = this.#options
     if (address === undefined) return
     // The server decides whether a held lease is still valid.
-    if (address === this.#held?.leased.address) this.#restart(clock.now() + jitterMs * random())
-    else if (address === this.#wanted || address === this.#tentative?.held.leased.address)
+    if (address === this.#lease.address) this.#restart(clock.now() + jitterMs * random())
+    else if (address === this.#history.wanted || address === this.#negotiation.tentative?.held.leased.address)
       this.#abandon(address)
   }
 
   // Changes of the lease
 
-  #bind(held: Held, renewAt: number): void {
-    const { log, changed, isOnLink } = this.#options
-    const { address, until, server } = held.leased
-    const before = this.#held?.leased.address
-    if (isOnLink(address)) this.#offLink = undefined
-    else if (before !== address) this.#offLink = address
-    this.#held = held
-    this.#wanted = this.#previous = address
-    this.#declined.delete(address)
+  #bind({ held, renewAt }: Granted): void {
+    this.#lease.bind(held)
+    this.#history.onBound(held.leased.address)
     this.#restart(renewAt)
-    if (before !== address)
-      log.info({ address, before, until, dhcpServer: server }, 'a DHCP server has leased an address')
-    else if (this.#isFailing) log.info({ address, until, dhcpServer: server }, 'the lease is renewed again')
-    this.#isFailing = this.#isClaimed = false
-    changed()
+    this.#options.changed()
   }
 
   /** If no server responds after a restart, the stored lease is used until it expires (RFC 2131 section 3.2). */
   #resume(): void {
-    const { clock, log, changed, isOverdue } = this.#options
     const leased = this.#leased
-    if (!leased || this.#isRefused) {
-      this.#fail()
+    if (!leased || this.#negotiation.isRefused) {
+      this.#lease.fail()
       return
     }
-    const { address, until } = leased
-    const leftMs = until.getTime() - clock.date().getTime()
-    const rebindMs = isOverdue ? 0 : (leftMs * 7) / 8
-    this.#held = { leased, rebindAt: clock.now() + rebindMs, endsAt: clock.now() + leftMs }
-    this.#wanted = address
-    log.info({ address, until }, 'no DHCP server replies; using the stored lease')
-    changed()
+    this.#lease.resume(leased)
+    this.#history.wanted = leased.address
+    this.#options.changed()
   }
 
-  #expire({ leased: { address } }: Held): void {
-    this.#options.log.warn(
-      { address },
-      'the DHCP lease has expired; withdrawing the address and requesting it again',
-    )
-    this.#held = undefined
-    this.#isFailing = true
-    if (!this.#tentative) {
-      this.#needsOversized = false
+  #expire(): void {
+    this.#lease.expire()
+    if (!this.#negotiation.tentative) {
+      this.#exchange.needsOversized = false
       this.#restart(this.#options.clock.now())
     }
     this.#options.changed()
   }
-
-  #fail(): void {
-    if (this.#isFailing) return
-    this.#isFailing = true
-    const { log, failing } = this.#options
-    const { address, until } = this.#held?.leased ?? {}
-    if (address === undefined) log.warn({}, 'no DHCP server offers an address; retrying')
-    else
-      log.warn(
-        { address, until },
-        'no DHCP server renews the lease; the address is withdrawn when it expires',
-      )
-    failing()
-  }
 }
+
+const isLeaseClaim = ({ type, server }: DhcpMessage): boolean => type === 'request' && server === undefined
