@@ -1,18 +1,14 @@
-import { isDeepStrictEqual } from 'node:util'
-import { type LeasedVips, missingVotersAdvice } from '@carillon/core/unstable'
+import type { LeasedVips } from '@carillon/core/unstable'
 import type { Check } from '@carillon/host'
 import { defaultTiming, LeasedAddresses, leasedVipCheck, type TermStore } from '@carillon/host/unstable'
 import type { AnnouncerContext } from '@carillon/model'
-import type { Gauge } from '@carillon/runtime'
 import { within } from '@carillon/runtime/unstable'
 import { Fences } from './fences.ts'
+import { LeaseReport } from './lease-report.ts'
 import { LeasedVip, type LeasedVipContext, type QuorumLeaseParts } from './leased-vip.ts'
-import { taskOf } from './quorum-group.ts'
 
-/** How often the reason for a missing lease is updated. */
-const reportMs = 500
-/** A lease that the previous holder has to give up first takes this long at most, beyond its own duration. */
-const graceMs = 1000
+/** Interval at which the reports and the kept sessions are updated. */
+const tickMs = 500
 /** How long the leased VIPs may delay the handover of the others, for example by a check that hangs. */
 const stopMs = 1000
 
@@ -20,6 +16,11 @@ const stopMs = 1000
  * The leased VIPs of a node. The speakers elect an owner as for any VIP, and only that node bids for the
  * lease. It holds the VIP while it has the lease, and the kernel enforces the lease. So a wrong election can
  * delay a failover, but cannot cause two holders.
+ *
+ * This class keeps the set of those VIPs across reloads. `LeasedVip` runs the terms of one VIP.
+ *
+ * Invariant: a VIP stays in the set, and so is barred without a lease, until its fence is gone and no plan can
+ * have the VIP.
  */
 export class QuorumLeases {
   /** The leased VIPs whose lease this node does not have; see `SpeakerOptions.barred`. */
@@ -31,29 +32,25 @@ export class QuorumLeases {
   readonly #known = new Map<string, LeasedVip>()
   /** The VIPs that need a lease now. */
   readonly #vips = new Set<LeasedVip>()
-  readonly #voterGauge: Gauge
-  /** Includes the VIPs that this node may not hold. */
-  #allAddresses: readonly string[] = []
-  #state: LeasedVips | undefined
-  #running: QuorumLeaseParts | undefined
-  #cancel: (() => void) | undefined
+  readonly #report: LeaseReport
+  /** The leased VIPs of the whole cluster, including those that this node may not hold. */
+  #allAddresses: ReadonlySet<string> = new Set()
+  /** Set once the node has started. */
+  #parts: QuorumLeaseParts | undefined
+  #cancelTick: (() => void) | undefined
   #isStopped = false
 
   /** @param mark identifies the fences of this node on its host */
   constructor(context: AnnouncerContext, mark: number, terms: TermStore) {
     this.addresses = new LeasedAddresses(context.clock)
     const fences = new Fences(context, mark)
-    this.#context = { ...context, addresses: this.addresses, fences, terms, changed: this.#changed }
-    this.#voterGauge = context.metrics.gauge(
-      'carillon_quorum_voters',
-      'The voters of the leases that answer this node, that do not, and that a lease needs',
-      ['state'],
-    )
+    this.#context = { ...context, addresses: this.addresses, fences, terms, changed: this.#onVipChanged }
+    this.#report = new LeaseReport(context.metrics)
   }
 
   /** See `SpeakerOptions.leasedVips`. */
   get state(): LeasedVips | undefined {
-    return this.#state
+    return this.#report.state
   }
 
   #vipOf(address: string): LeasedVip {
@@ -83,20 +80,21 @@ export class QuorumLeases {
     addresses: readonly string[],
     allAddresses: readonly string[] = addresses,
   ): (isRead: Promise<unknown>) => void {
-    this.#allAddresses = allAddresses
+    this.#allAddresses = new Set(allAddresses)
     for (const vip of addresses.map(address => this.#vipOf(address))) {
       vip.isWanted = !this.#isStopped
       this.#vips.add(vip)
     }
-    this.#bar()
+    this.#updateBarred()
     this.#updateState()
-    this.#running?.node.speaker.replan()
+    this.#parts?.node.speaker.replan()
     return isRead => {
       for (const vip of this.#vips)
         if (vip.isWanted && !addresses.includes(vip.address)) void this.#drop(vip, isRead)
     }
   }
 
+  /** Ends the term of a VIP that a reload has removed. A further reload may restore the VIP meanwhile. */
   async #drop(vip: LeasedVip, isRead: Promise<unknown>): Promise<void> {
     await vip.stop({ keepsSessions: false })
     await vip.untilFenceRemoved()
@@ -104,19 +102,20 @@ export class QuorumLeases {
     await isRead
     if (vip.isWanted || this.#isStopped) return
     this.#vips.delete(vip)
-    this.#changed(vip)
+    this.#onVipChanged(vip)
   }
 
-  #bar(): void {
+  #updateBarred(): void {
     this.addresses.set(Array.from(this.#vips, ({ address }) => address))
     this.barred.clear()
     for (const { address, isHeld } of this.#vips) if (!isHeld) this.barred.add(address)
   }
 
-  readonly #changed = ({ address }: LeasedVip): void => {
-    this.#bar()
-    this.#running?.node.speaker.faults.resolve(address, 'failed', this)
-    this.#running?.node.speaker.replan()
+  readonly #onVipChanged = ({ address }: LeasedVip): void => {
+    this.#updateBarred()
+    if (!this.#parts) return
+    this.#report.resolveFault(this.#parts, address)
+    this.#parts.node.speaker.replan()
   }
 
   /** Call once the node has started. */
@@ -124,7 +123,7 @@ export class QuorumLeases {
     const update = (): void => {
       for (const vip of this.#vips) vip.update(parts)
     }
-    this.#running = parts
+    this.#parts = parts
     parts.node.speaker.events.on('plan:changed', update)
     parts.group.onLeaderChanged(() => this.#updateState())
     update()
@@ -136,62 +135,33 @@ export class QuorumLeases {
   #dropInherited(parts: QuorumLeaseParts): void {
     for (const address of [...this.#context.terms.keys()]) {
       const vip = this.#vipOf(address)
-      const isOrdinary =
-        parts.node.speaker.plan?.addresses.has(address) && !this.#allAddresses.includes(address)
+      // The file still has this VIP, but without a lease, so its sessions continue.
+      const isOrdinary = parts.node.speaker.plan?.addresses.has(address) && !this.#allAddresses.has(address)
       if (this.#vips.has(vip) || isOrdinary) continue
       this.#vips.add(vip)
-      this.#bar()
+      this.#updateBarred()
       vip.update(parts)
       void this.#drop(vip, Promise.resolve())
     }
   }
 
+  /** Follows the holders of the leases, and passes them to the election. */
   #updateState(): void {
-    if (!this.#running || this.#isStopped) return
-    const { node, group, voters } = this.#running
-    const { needed = 0, missingVoters: missing = [] } = group.quorum ?? {}
-    const present = voters.filter(voter => !missing.includes(voter))
-    const addresses = new Set(this.#allAddresses)
-    const holders = new Map<string, string>()
-    for (const address of addresses) {
-      const holder = group.leader(taskOf(address))
-      if (holder !== undefined) holders.set(address, holder)
-    }
+    if (!this.#parts || this.#isStopped) return
+    const { speaker } = this.#parts.node
+    const hasChanged = this.#report.update(this.#parts, this.#allAddresses)
     for (const vip of this.#vips) {
-      const holder = holders.get(vip.address)
-      if (holder !== undefined && holder !== node.speaker.node) vip.onOtherTerm()
+      const holder = this.state?.holders.get(vip.address)
+      if (holder !== undefined && holder !== speaker.node) vip.onOtherTerm()
     }
-    const state = { addresses, holders, needed, present, missing }
-    if (isDeepStrictEqual(state, this.#state)) return
-
-    this.#state = state
-    this.#voterGauge.set(present.length, { state: 'present' })
-    this.#voterGauge.set(missing.length, { state: 'missing' })
-    this.#voterGauge.set(needed, { state: 'needed' })
-    node.speaker.replan()
+    if (hasChanged) speaker.replan()
   }
 
   #tick(parts: QuorumLeaseParts): void {
     this.#updateState()
-    this.#reportMissingLeases(parts)
-    for (const vip of this.#vips) vip.tick(reportMs)
-    this.#cancel = this.#context.clock.after(reportMs, () => this.#tick(parts))
-  }
-
-  #reportMissingLeases({ node, group, leaseMs }: QuorumLeaseParts): void {
-    const { faults, node: name } = node.speaker
-    const { ready = false, needed, missingVoters = [] } = group.quorum ?? {}
-    const lacksQuorum = !ready && missingVoters.length > 0
-    const cause = lacksQuorum
-      ? `no quorum of ${needed} voters; missing voters: ${missingVoters.join(', ')}`
-      : 'the voters have not granted the lease'
-    const advice = lacksQuorum ? missingVotersAdvice : `see the log of ${name}`
-    for (const { address, biddingMs } of this.#vips) {
-      const isOverdue = biddingMs !== undefined && (lacksQuorum || biddingMs > leaseMs + graceMs)
-      const message = `node "${name}" has no lease for ${address}: ${cause}`
-      if (isOverdue) faults.report({ address, code: 'failed', node: name, message, advice }, this)
-      else faults.resolve(address, 'failed', this)
-    }
+    this.#report.updateFaults(parts, this.#vips)
+    for (const vip of this.#vips) vip.tick(tickMs)
+    this.#cancelTick = this.#context.clock.after(tickMs, () => this.#tick(parts))
   }
 
   /**
@@ -202,7 +172,7 @@ export class QuorumLeases {
    */
   async close({ restart }: { readonly restart: boolean }, closeNode: () => Promise<void>): Promise<void> {
     this.#isStopped = true
-    this.#cancel?.()
+    this.#cancelTick?.()
     const vips = [...this.#vips]
     const stopped = Promise.all(vips.map(vip => vip.stop({ keepsSessions: restart })))
     const { clock, log } = this.#context
