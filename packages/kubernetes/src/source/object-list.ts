@@ -1,7 +1,7 @@
+import { sameJson } from '@carillon/model/unstable'
 import { compareText } from '@carillon/runtime/unstable'
 import { isKubeObject, type KubeObject, type WatchEvent } from '../client/index.ts'
 import type { Store } from './informer.ts'
-import { sameValue } from './same-value.ts'
 
 /** Reduces an object to the fields that are needed; undefined drops the object (client-go: TransformFunc). */
 export type ObjectTransform = (object: KubeObject) => KubeObject | undefined
@@ -67,7 +67,7 @@ export class ObjectList implements Store {
   #put(key: string, object: KubeObject): boolean {
     const known = this.#objects.get(key)
     // Equal versions are not enough: a restored etcd reuses them.
-    if (known !== undefined && sameValue(known, object)) return false
+    if (known !== undefined && sameJson(known, object)) return false
     this.#objects.set(key, object)
     this.#items = undefined
     return true

@@ -3,7 +3,6 @@ import fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
 import type { WatchEvent } from '../client/index.ts'
 import { ObjectStore } from './object-store.ts'
-import { sameValue } from './same-value.ts'
 import { watchedKinds } from './watched-kind.ts'
 
 let version = 0
@@ -293,25 +292,6 @@ describe('ObjectStore', () => {
       }),
     )
   })
-})
-
-it('sameValue agrees with JSON equality, regardless of key order', () => {
-  fc.assert(
-    fc.property(fc.jsonValue(), fc.jsonValue(), (a, b) => {
-      expect(sameValue(a, structuredClone(a))).toBe(true)
-      const order = (value: unknown): unknown =>
-        Array.isArray(value)
-          ? value.map(order)
-          : typeof value === 'object' && value !== null
-            ? Object.fromEntries(
-                Object.entries(value)
-                  .map(([key, item]) => [key, order(item)] as const)
-                  .sort(([one], [other]) => (one < other ? -1 : 1)),
-              )
-            : value
-      expect(sameValue(a, b)).toBe(JSON.stringify(order(a)) === JSON.stringify(order(b)))
-    }),
-  )
 })
 
 describe('a list after an interruption', () => {

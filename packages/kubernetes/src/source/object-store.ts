@@ -1,12 +1,11 @@
 import type { Problem, Resource } from '@carillon/model'
-import { readResource, withLastValidValues } from '@carillon/model/unstable'
+import { readResource, sameJson, withLastValidValues } from '@carillon/model/unstable'
 import { compareText, sameList } from '@carillon/runtime/unstable'
 import { apiVersionOf, type WatchEvent } from '../client/index.ts'
 import { isFields } from '../fields.ts'
 import type { Store } from './informer.ts'
 import type { KubernetesSourceOptions } from './kubernetes-source-options.ts'
 import { RestoreDetector } from './restore-detector.ts'
-import { sameValue } from './same-value.ts'
 import { Transformer } from './transform.ts'
 import type { WatchedKind } from './watched-kind.ts'
 
@@ -196,9 +195,9 @@ export class ObjectStore implements Store {
     const ofParser =
       (own && type.group !== '' ? parsed?.problems : asWarnings(parsed?.problems)) ?? noProblems
     const found = kept?.problems.length ? [...ofParser, ...kept.problems] : ofParser
-    const problems = known && sameValue(found, known.problems) ? known.problems : found
+    const problems = known && sameJson(found, known.problems) ? known.problems : found
     // An object that can no longer be parsed keeps its last valid version.
-    const resource = read && !sameValue(read, known?.resource) ? read : known?.resource
+    const resource = read && !sameJson(read, known?.resource) ? read : known?.resource
     if (resource) this.#versionOf?.set(resource, version)
     return { resource, problems: problems.length === 0 ? noProblems : problems, version }
   }

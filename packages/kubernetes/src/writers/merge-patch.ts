@@ -1,5 +1,5 @@
+import { sameJson } from '@carillon/model/unstable'
 import { isFields } from '../fields.ts'
-import { sameValue } from '../source/same-value.ts'
 
 /** Applies a JSON merge patch (RFC 7396). */
 export function mergePatch(target: unknown, patch: unknown): unknown {
@@ -27,4 +27,4 @@ export function patchBetween(from: unknown, to: unknown): unknown {
 
 /** Parsed JSON has no bigints, so a large integer is also compared with its rounded number. */
 const isSame = (from: unknown, to: unknown): boolean =>
-  typeof to === 'bigint' ? from === to || from === Number(to) : sameValue(from, to)
+  typeof to === 'bigint' ? from === to || from === Number(to) : sameJson(from, to)

@@ -1,6 +1,6 @@
+import { sameJson } from '@carillon/model/unstable'
 import { isKubeObject, type KubeObject, type WatchEvent } from '../client/index.ts'
 import type { Store } from '../source/informer.ts'
-import { sameValue } from '../source/same-value.ts'
 import { asNewAs } from './resource-version.ts'
 
 /** The cached state of an existing object. */
@@ -70,7 +70,7 @@ export class PresentObjects<Kept extends Present> implements Store {
     this.#staged = new Map()
     this.#written = undefined
     const changed = [...new Set([...before.keys(), ...listed.keys()])].filter(
-      name => !sameValue(before.get(name), listed.get(name)),
+      name => !sameJson(before.get(name), listed.get(name)),
     )
     this.#changed(changed)
     return changed.length

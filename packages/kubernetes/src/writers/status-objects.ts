@@ -1,8 +1,8 @@
+import { sameJson } from '@carillon/model/unstable'
 import { CarillonError } from '@carillon/runtime'
 import type { Client, KubeMeta, KubeObject, OwnerReference, ResourceType } from '../client/index.ts'
 import { Informer } from '../source/informer.ts'
 import { reflectorDefaults } from '../source/reflector-state.ts'
-import { sameValue } from '../source/same-value.ts'
 import { type Present, PresentObjects } from './present-objects.ts'
 import { StatusPatcher } from './status-patcher.ts'
 import { type Task, WriteQueue, type WriterOptions } from './write-queue.ts'
@@ -173,7 +173,7 @@ export class StatusObjects extends Writer {
     const content = this.#contentOf(present)
     return (
       this.#metadataMatches(desired, content) &&
-      sameValue(content.status, wantedStatus(desired, content.status))
+      sameJson(content.status, wantedStatus(desired, content.status))
     )
   }
 
@@ -321,7 +321,7 @@ export class StatusObjects extends Writer {
       }
       const { status: before } = this.#contentOf(present)
       const status = wantedStatus(desired, before)
-      if (!sameValue(before, status)) {
+      if (!sameJson(before, status)) {
         keep(
           await this.#patcher.patch(
             { namespace, name },
@@ -351,9 +351,9 @@ export class StatusObjects extends Writer {
     const isAsWanted =
       as !== undefined &&
       typeof as.status === 'object' &&
-      sameValue(status, as.status) &&
-      sameValue(labels, as.labels) &&
-      sameValue(owners, this.#owners)
+      sameJson(status, as.status) &&
+      sameJson(labels, as.labels) &&
+      sameJson(owners, this.#owners)
     return { uid, version: resourceVersion, content: isAsWanted ? { as } : { labels, owners, status } }
   }
 
