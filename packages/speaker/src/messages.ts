@@ -1,13 +1,17 @@
 import { type Messages, operatorMessages } from '@carillon/core/unstable'
-import { type Protocol, type ReasonText, reasonText, type SilenceReason } from '@carillon/model'
-import { causeText, type UnannouncedCause } from '@carillon/model/unstable'
-
-type Texts = Partial<Record<SilenceReason, Partial<ReasonText>>>
+import type { ReasonText } from '@carillon/model'
+import {
+  causeText,
+  type Rewording,
+  rewordedCause,
+  rewordedReason,
+  type UnannouncedCause,
+} from '@carillon/model/unstable'
 
 const seeMembers = 'see the members in status()'
 
 /** Advice that names the options and methods of the library, instead of flags and commands. */
-const withoutFlags: Texts = {
+const withoutFlags: Rewording = {
   otherClass: { advice: 'recreate the Service without spec.loadBalancerClass' },
   notAlive: { advice: 'check that its speaker is running, and that it is one of the members in status()' },
   heldDown: { advice: 'it becomes eligible again within a minute, or after holdDownMs' },
@@ -21,19 +25,25 @@ const withoutFlags: Texts = {
 }
 
 const nodeSelectorAdvice = 'check the nodeSelector, and the labels in setNodes'
+const noCommonNode = 'no node can announce all addresses of the entry'
+const standby = 'the node is a standby: another node won the election'
 
 /** Reasons in the terms of an address list, which has no Services, pools or advertisements. */
-const ofList: Texts = {
+const ofList: Rewording = {
+  ...withoutFlags,
   noMatchingAdvertisement: {
     sentence: 'the node does not match the nodeSelector of the address',
+    everywhere: 'the nodeSelector does not match any node',
     advice: nodeSelectorAdvice,
   },
   noLocalEndpoints: {
     sentence: 'the node is not one of the nodes of the entry',
+    everywhere: 'none of the nodes of its entry is an eligible member of the cluster',
     advice: 'check the nodes of the entry',
   },
   otherManifests: {
     sentence: 'the node has a different list of addresses or nodes than this node',
+    everywhere: 'all candidate nodes have a different list of addresses or nodes',
     advice: `pass the same lists to every node; ${seeMembers}`,
   },
   addressOfNode: { advice: 'give the entry another address' },
@@ -42,17 +52,11 @@ const ofList: Texts = {
       'check that bgp.peers of the entry names a BGP peer; a session carries only the family of its peer address unless dualStack is set',
   },
   syncGroup: {
-    sentence: 'no node can announce all addresses of the entry',
+    sentence: noCommonNode,
+    everywhere: noCommonNode,
     advice: 'check the links of the nodes',
   },
-  notOwner: { sentence: 'the node is a standby: another node won the election' },
-}
-
-/** The same, where a reason applies to all nodes. */
-const ofListEverywhere: Texts = {
-  noMatchingAdvertisement: { sentence: 'the nodeSelector does not match any node' },
-  noLocalEndpoints: { sentence: 'none of the nodes of its entry is an eligible member of the cluster' },
-  otherManifests: { sentence: 'all candidate nodes have a different list of addresses or nodes' },
+  notOwner: { sentence: standby, everywhere: standby },
 }
 
 const options = {
@@ -65,10 +69,6 @@ const options = {
   gossipLabel: 'label',
 } as const
 
-/** In BGP, `notOwner` means that no advertisement selects the node. */
-const codeOf = (because: SilenceReason, protocol: Protocol): SilenceReason =>
-  because === 'notOwner' && protocol === 'bgp' ? 'noMatchingAdvertisement' : because
-
 /**
  * The messages of the library, which name its options and methods.
  *
@@ -76,20 +76,13 @@ const codeOf = (because: SilenceReason, protocol: Protocol): SilenceReason =>
  */
 export function libraryMessages(hasList: boolean, standalone: boolean): Messages {
   const operator = operatorMessages(standalone)
-  const replacing = (because: SilenceReason, protocol: Protocol): Partial<ReasonText> => ({
-    ...withoutFlags[because],
-    ...(hasList && ofList[codeOf(because, protocol)]),
-  })
+  const rewording = hasList ? ofList : withoutFlags
 
   function unannounced(cause: UnannouncedCause): ReasonText {
     const text = causeText(cause)
     switch (cause.code) {
-      case 'noEligibleNode': {
-        const { advice = text.advice } = replacing(cause.because, cause.protocol)
-        const code = codeOf(cause.because, cause.protocol)
-        const own = hasList ? (ofListEverywhere[code] ?? ofList[code]) : undefined
-        return { sentence: own?.sentence ?? text.sentence, advice }
-      }
+      case 'noEligibleNode':
+        return rewordedCause(rewording, cause)
       case 'noSpeaker':
         return {
           ...text,
@@ -112,7 +105,7 @@ export function libraryMessages(hasList: boolean, standalone: boolean): Messages
 
   const common: Messages = {
     ...operator,
-    reason: (because, protocol) => ({ ...reasonText(because, protocol), ...replacing(because, protocol) }),
+    reason: (because, protocol) => rewordedReason(rewording, because, protocol),
     unannounced,
     option: name => options[name],
     unknownPreferredHost: unknown => ({

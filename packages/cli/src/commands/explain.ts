@@ -1,13 +1,13 @@
 import type { EgressStatus, SpeakerStatus } from '@carillon/core'
 import { witnessDetail } from '@carillon/core/unstable'
-import { rangesHave, reasonText } from '@carillon/model'
-import { segmentsOf } from '@carillon/model/unstable'
+import { rangesHave } from '@carillon/model'
+import { rewordedReason, segmentsOf } from '@carillon/model/unstable'
 import { CarillonError, canonicalAddress, familyOf } from '@carillon/runtime'
 import { describeVip } from '@carillon/runtime/unstable'
 import { abbreviate, announcementLines, groupRoutes } from '../announcement-lines.ts'
 import type { QueryOptions } from '../command-line/flags/queries.ts'
 import { faultText } from '../faults.ts'
-import { listedReason } from '../host/reasons.ts'
+import { listedReasons } from '../host/reasons.ts'
 import { byOwner } from '../placements.ts'
 import { groupName, hostVipOf, isGeneratedPool, serviceName } from '../service-name.ts'
 import { sessionLine } from '../sessions.ts'
@@ -157,7 +157,7 @@ function* silentLines({
   const nodes = new Map<string, string[]>()
   for (const { node, protocol, because, detail } of silent) {
     if (detail === witnessDetail) continue
-    const { sentence, advice } = (isGeneratedPool(pool) ? listedReason : reasonText)(because, protocol)
+    const { sentence, advice } = rewordedReason(isGeneratedPool(pool) ? listedReasons : {}, because, protocol)
     const text = `${protocol}: ${because} (${detail ?? `${sentence}; ${advice}`})`
     const others = nodes.get(text)
     if (others) others.push(node)

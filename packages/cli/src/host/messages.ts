@@ -1,6 +1,7 @@
 import { type Messages, operatorMessages } from '@carillon/core/unstable'
+import { rewordedCause, rewordedReason } from '@carillon/model/unstable'
 import { suggestion } from '../config/mistake.ts'
-import { listedEverywhere, listedReason, sameFile } from './reasons.ts'
+import { listedReasons, sameFile } from './reasons.ts'
 import { type HostSettings, hostListsOf, nameOf } from './settings.ts'
 
 const keys = {
@@ -29,14 +30,14 @@ export function hostMessages(settings: () => HostSettings, isListed: () => boole
   return {
     ...operator,
     option: name => nameOf(settings(), keys[name]),
-    reason: (because, protocol) => (isListed() ? listedReason : operator.reason)(because, protocol),
+    reason: (because, protocol) =>
+      isListed() ? rewordedReason(listedReasons, because, protocol) : operator.reason(because, protocol),
     unannounced(cause) {
       const text = operator.unannounced(cause)
       if (!isListed()) return text
       if (cause.code === 'familyNotRouted')
         return { ...text, advice: 'add a router of that family to bgp.peers, or set dualStack' }
-      if (cause.code !== 'noEligibleNode') return text
-      return { ...text, ...listedEverywhere(cause.because, cause.protocol) }
+      return cause.code === 'noEligibleNode' ? rewordedCause(listedReasons, cause) : text
     },
     originOf(service) {
       const origin = operator.originOf(service)
