@@ -8,23 +8,29 @@ export type MetricsLike =
 type Registry = Exclude<MetricsLike, Metrics>
 type MetricType = 'counter' | 'gauge' | 'histogram'
 
-interface Series {
-  readonly labels: Labels
-  /** The value, or the sum of a histogram. */
-  value: number
-  /** Cumulative counts of a histogram, by bucket. */
-  readonly counts: number[]
+/** One line of a scrape, in the form that a prom-client registry collects. */
+interface Sample {
+  /** Only for the parts of a histogram. */
+  readonly metricName?: string
+  readonly labels: Readonly<Record<string, string | number>>
+  readonly value: number
 }
 
-/** A counter, gauge or histogram in the form that a prom-client registry collects. */
-class RegistryMetric {
+/**
+ * A counter, gauge or histogram in the form that a prom-client registry collects. There is a series for each
+ * VIP, so a series is only a key and a number. prom-client's own classes need three times as much memory.
+ */
+export class RegistryMetric {
   /** An OpenMetrics registry removes `_total` from this field. */
   name: string
   readonly help: string
   readonly type: MetricType
-  readonly #labelNames: readonly string[]
+  readonly labelNames: readonly string[]
   readonly #bounds: readonly number[]
-  readonly #series = new Map<string, Series>()
+  /** The value of each series, or the sum of a histogram, by its label values as JSON. */
+  readonly #values = new Map<string, number>()
+  /** The cumulative counts of a histogram, by bucket, with the same keys. */
+  readonly #counts = new Map<string, readonly number[]>()
 
   constructor(
     type: MetricType,
@@ -36,69 +42,74 @@ class RegistryMetric {
     this.type = type
     this.name = name
     this.help = help
-    this.#labelNames = labelNames
+    this.labelNames = labelNames
     this.#bounds = type === 'histogram' ? [...buckets, Number.POSITIVE_INFINITY] : []
     this.reset()
   }
 
   inc(labels: Labels = {}, by = 1): void {
-    this.#seriesOf(labels).value += by
+    const key = this.#keyOf(labels)
+    this.#values.set(key, (this.#values.get(key) ?? 0) + by)
   }
 
   set(value: number, labels: Labels = {}): void {
-    this.#seriesOf(labels).value = value
+    this.#values.set(this.#keyOf(labels), value)
   }
 
   observe(value: number, labels: Labels = {}): void {
-    const series = this.#seriesOf(labels)
-    series.value += value
-    this.#bounds.forEach((bound, i) => {
-      if (value <= bound) series.counts[i] = (series.counts[i] ?? 0) + 1
-    })
+    this.inc(labels, value)
+    const key = this.#keyOf(labels)
+    const before = this.#counts.get(key)
+    const counts = this.#bounds.map((bound, i) => (before?.[i] ?? 0) + Number(value <= bound))
+    this.#counts.set(key, counts)
   }
 
   remove(labels: Labels): void {
-    this.#series.delete(this.#keyOf(labels))
+    const key = this.#keyOf(labels)
+    this.#values.delete(key)
+    this.#counts.delete(key)
   }
 
   /** Called by `registry.resetMetrics()`. As in prom-client, a metric without labels starts at zero. */
   reset(): void {
-    this.#series.clear()
-    if (this.#labelNames.length === 0) this.#seriesOf({})
+    this.#values.clear()
+    this.#counts.clear()
+    if (this.labelNames.length === 0) this.set(0)
   }
 
   /** Called by the registry for each scrape. */
   async get(): Promise<object> {
     const { name, help, type } = this
-    const values = [...this.#series.values()].flatMap(series => this.#samplesOf(series))
-    return { name, help, type, values, aggregator: 'sum' }
+    return { name, help, type, values: [...this.samples()], aggregator: 'sum' }
   }
 
-  #samplesOf({ labels, value, counts }: Series): object[] {
-    if (this.type !== 'histogram') return [{ labels, value }]
-    return [
-      ...this.#bounds.map((bound, i) => ({
-        metricName: `${this.name}_bucket`,
-        labels: { le: Number.isFinite(bound) ? bound : '+Inf', ...labels },
-        value: counts[i],
-      })),
-      { metricName: `${this.name}_sum`, labels, value },
-      { metricName: `${this.name}_count`, labels, value: counts.at(-1) },
-    ]
+  *samples(): Generator<Sample> {
+    for (const [key, value] of this.#values) {
+      const labels = this.#labelsOf(key)
+      if (this.type === 'histogram') yield* this.#histogramSamples(labels, value, this.#counts.get(key))
+      else yield { labels, value }
+    }
+  }
+
+  *#histogramSamples(labels: Labels, sum: number, counts: readonly number[] = []): Generator<Sample> {
+    for (const [i, bound] of this.#bounds.entries()) {
+      const le = Number.isFinite(bound) ? bound : '+Inf'
+      yield { metricName: `${this.name}_bucket`, labels: { le, ...labels }, value: counts[i] ?? 0 }
+    }
+    yield { metricName: `${this.name}_sum`, labels, value: sum }
+    yield { metricName: `${this.name}_count`, labels, value: counts.at(-1) ?? 0 }
   }
 
   #keyOf(labels: Labels): string {
-    return JSON.stringify(this.#labelNames.map(name => labels[name]))
+    return JSON.stringify(this.labelNames.map(name => labels[name]))
   }
 
-  #seriesOf(labels: Labels): Series {
-    const key = this.#keyOf(labels)
-    let series = this.#series.get(key)
-    if (!series) {
-      series = { labels: { ...labels }, value: 0, counts: this.#bounds.map(() => 0) }
-      this.#series.set(key, series)
-    }
-    return series
+  #labelsOf(key: string): Labels {
+    const values: readonly (string | null)[] = JSON.parse(key)
+    const labels: Record<string, string> = {}
+    for (const [i, value] of values.entries())
+      if (value !== null) labels[this.labelNames[i] as string] = value
+    return labels
   }
 }
 

@@ -30,7 +30,7 @@ export { globalAddress, hostOnlyInterfaces, isHostOnly, mainAddress } from './ma
 export { moduleFile } from './module-file.ts'
 export { isOverLoopback, isOwnHost } from './own-host.ts'
 export { platformOf, uptimeMsOf } from './platform.ts'
-export { toMetrics } from './registry-metrics.ts'
+export { RegistryMetric, toMetrics } from './registry-metrics.ts'
 export { type RouteRetention, routeConvergenceMs } from './route-retention.ts'
 export { type Sleep, sleep, within } from './sleep.ts'
 export {
