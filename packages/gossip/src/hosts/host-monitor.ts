@@ -1,12 +1,5 @@
-import {
-  type CarillonError,
-  type Clock,
-  consoleLogger,
-  type Endpoint,
-  type Logger,
-  silentLogger,
-} from '@carillon/runtime'
-import { checkMisspelledOptions, toLogger } from '@carillon/runtime/unstable'
+import { type Clock, consoleLogger, type Endpoint, type Logger, silentLogger } from '@carillon/runtime'
+import { checkMisspelledOptions, signalOfHost, toLogger } from '@carillon/runtime/unstable'
 import { EventEmitter } from 'eventemitter3'
 import { checkKeyring } from '../keys/keyring.ts'
 import { checkProfile, type ProfileName, profiles } from '../profile.ts'
@@ -88,9 +81,6 @@ const relays = 3
 const pingExpiryMs = 2000
 /** The kernel's retransmit interval for ARP and NDP requests, in milliseconds. */
 const neighbourRetransmitMs = 1000
-
-/** Connection errors that prove that the host's kernel is running. */
-const refusals: ReadonlySet<string> = new Set(['ECONNREFUSED', 'ECONNRESET'])
 
 /** Whether the silence began less than `recentSilenceMs` ago, or has yet to reach its timeout. */
 const isRecent = ({ since, timeoutMs }: HostProbe, now: number): boolean =>
@@ -365,17 +355,13 @@ export class HostMonitor implements AsyncDisposable {
     }
   }
 
-  /** Probes a host over TCP. A refused connection proves that the host is up, just like an accepted connection. */
+  /** Probes a host over TCP. */
   async #connect(host: MonitoredHost, port: number): Promise<void> {
     const sentAt = this.#now
-    try {
-      const stream = await this.#options.network.connect({ ...host.at, port }, { timeoutMs: slowPingMs })
-      stream.on('error', () => {})
-      stream.destroy()
-    } catch (error) {
-      const { code = '' } = error as CarillonError | NodeJS.ErrnoException
-      if (!refusals.has(code)) return
-    }
+    const signal = await signalOfHost(this.#options.network, { ...host.at, port }, slowPingMs)
+    // A host is declared dead only with a quorum, which shows that the network of this monitor works.
+    if (signal === 'silent' || signal === 'unreachable') return
+
     // The host is up, but its speaker may stay down for a long time.
     if (host.probe) host.isPingedSlowly = true
     host.onResponse(sentAt)

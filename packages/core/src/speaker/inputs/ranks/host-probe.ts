@@ -1,11 +1,8 @@
-import type { CarillonError, Clock, Endpoint, Network } from '@carillon/runtime'
-import { sleep } from '@carillon/runtime/unstable'
+import type { Clock, Endpoint, Network } from '@carillon/runtime'
+import { signalOfHost, sleep } from '@carillon/runtime/unstable'
 
 /** Besides the gossip port, in case a firewall drops that: the kubelet's port, and BGP's. A closed port answers too. */
 const otherPorts = [10_250, 179]
-
-/** Errors that are silence. A refusal shows that the host is up, and any other error says nothing about it. */
-const silences: ReadonlySet<string> = new Set(['ETIMEDOUT', 'EHOSTUNREACH'])
 
 const rounds = 3
 
@@ -18,8 +15,8 @@ const rounds = 3
 export type HostState = 'dead' | 'stopped' | 'listening' | 'filtered'
 
 /**
- * Probes a host by TCP. The kernel answers even if the speaker is slow, stopped or gone. The wait has several
- * steps, so a pause of this process does not hide an answer that has arrived.
+ * Probes a host by TCP. The wait has several steps, so a pause of this process does not hide an answer that has
+ * arrived.
  *
  * @param via the host's address towards its router, which outlasts a failed management link
  */
@@ -31,17 +28,13 @@ export async function probeHost(
 ): Promise<HostState> {
   const seen = new Set<HostState>()
   async function connect(target: Endpoint): Promise<void> {
-    try {
-      const stream = await network.connect(target, { timeoutMs: 2 * waitMs })
-      stream.on('error', () => {})
-      stream.destroy()
-      seen.add(target === gossip ? 'listening' : 'filtered')
-    } catch (error) {
-      const { code = '' } = error as CarillonError
-      if (code === 'ECONNREFUSED') seen.add(target === gossip ? 'stopped' : 'filtered')
-      // This host need not have a route to `via`.
-      else if (!silences.has(code) && target.address !== via) seen.add('filtered')
-    }
+    const signal = await signalOfHost(network, target, 2 * waitMs)
+    // This host need not have a route to `via`.
+    const isSilence = signal === 'silent' || (signal === 'unreachable' && target.address === via)
+    if (isSilence) return
+
+    if (target !== gossip || signal === 'unreachable') seen.add('filtered')
+    else seen.add(signal === 'accepted' ? 'listening' : 'stopped')
   }
 
   const targets = [gossip, ...otherPorts.map(port => ({ ...gossip, port }))]
