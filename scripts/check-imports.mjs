@@ -78,6 +78,8 @@ const testsOfSources = [
 ]
 /** The folders of core/src/speaker, in the order in which data flows. A stage imports only earlier ones. */
 const speakerStages = ['inputs', 'election', 'announcers', 'reports']
+/** The files beside the stages that connect them. Every stage may import the other files, so those import no stage. */
+const speakerAssembly = ['speaker.ts', 'index.ts']
 /** A wire/ folder imports only these files of `runtime`. */
 const wireFiles = ['address.ts', 'bytes.ts', 'errors.ts']
 
@@ -213,16 +215,17 @@ function checkImport(name, folder, file, { from, typeOnly, names }, declared) {
 }
 
 /**
- * Whether both files belong to stages of the speaker, and the stage of `file` comes after that of `other`.
+ * Whether `file` belongs to a stage of the speaker, and `other` to an earlier stage or to the files that all stages share.
  *
  * @param {string} file
  * @param {string} other
  */
 function isLaterStage(file, other) {
+  const folder = at('packages/core/src/speaker')
   /** @param {string} path */
-  const stageOf = path =>
-    speakerStages.findIndex(stage => within(at('packages/core/src/speaker', stage), path))
-  return stageOf(other) >= 0 && stageOf(file) > stageOf(other)
+  const stageOf = path => speakerStages.findIndex(stage => within(join(folder, stage), path))
+  const isShared = dirname(other) === folder && !speakerAssembly.includes(relative(folder, other))
+  return (isShared || stageOf(other) >= 0) && stageOf(file) > stageOf(other)
 }
 
 /**

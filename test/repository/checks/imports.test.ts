@@ -110,3 +110,10 @@ test('a stage of the speaker imports only earlier stages and shared files', () =
   )
   expect(violations()).toEqual([expect.stringMatching(/link\.ts: .*plan\.ts belongs to a later stage/)])
 })
+
+test('a file that the stages of the speaker share imports no stage', () => {
+  write('packages/core/package.json', '{}')
+  write('packages/core/tsconfig.json', '{}')
+  write('packages/core/src/speaker/options.ts', "import type { Peers } from './inputs/peers.ts'")
+  expect(violations()).toEqual([expect.stringMatching(/options\.ts: .*peers\.ts belongs to a later stage/)])
+})

@@ -30,7 +30,7 @@ export type {
   TypedClaimContext,
 } from './announcers/announcer-definition.ts'
 export { defineAnnouncer } from './announcers/define-announcer.ts'
-export type { Delivery } from './announcers/delivery.ts'
+export type { Delivery } from './delivery.ts'
 export type { AddressFault } from './fault-message.ts'
 export type { SpeakerEvents, SpeakerOptions } from './options.ts'
 export type { IneligibleReason } from './reports/eligibility/ineligible-reason.ts'

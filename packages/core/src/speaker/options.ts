@@ -3,13 +3,22 @@ import type { Clock, Logger, Membership, Metrics, Network } from '@carillon/runt
 import type { ClusterChannel } from '../cluster-channel.ts'
 import type { Blackboard } from '../deprecated.ts'
 import type { Source } from '../source/source.ts'
-import type { Delivery } from './announcers/delivery.ts'
-import type { ExternalClaimSettings } from './announcers/external-claim-order.ts'
-import type { RankStore } from './inputs/ranks/rank-store.ts'
+import type { Delivery } from './delivery.ts'
 import type { LeasedVips } from './leased-vips.ts'
 import type { Messages } from './messages.ts'
-import type { ImpliedLayer2 } from './reports/outcomes/routed-only.ts'
+import type { RankStore } from './rank-store.ts'
 import type { SpeakerEvent } from './speaker-event.ts'
+
+/** What counts as an external claim: the moment at which this node tells an external system that it owns a VIP. */
+export interface ExternalClaimSettings {
+  /** Only `ExternalClaimOrder.begin` is a claim. @default acquiring a VIP is one too */
+  readonly areExplicit?: boolean
+  /** The last claim of each VIP by earlier processes on this host. Absent if that is unknown. */
+  readonly earlier?: ReadonlyMap<string, Date> | undefined
+}
+
+/** The VIPs that a program names in the deprecated option `impliedLayer2`. Compared by identity. */
+export type ImpliedLayer2 = Pick<ReadonlySet<string>, 'has'>
 
 /** Options of a `Speaker`. */
 export interface SpeakerOptions {

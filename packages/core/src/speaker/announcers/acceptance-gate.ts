@@ -1,6 +1,6 @@
 import type { Advertisement } from '@carillon/model'
 import { diffLists } from '@carillon/runtime/unstable'
-import type { Delivery } from './delivery.ts'
+import type { Delivery } from '../delivery.ts'
 
 const none: readonly Advertisement[] = []
 

@@ -4,17 +4,10 @@ import { changedKeys, diffLists } from '@carillon/runtime/unstable'
 import { type Outgoing, PeerDelivery } from '../../peer-delivery.ts'
 import { encodeMessage, SpeakerMessages } from '../../speaker-messages.ts'
 import type { Peers } from '../inputs/peers.ts'
+import type { ExternalClaimSettings } from '../options.ts'
 import { handoverMs } from '../timeouts.ts'
 import { type Connectivity, MissingPeers } from './missing-peers.ts'
 import { PeerRestarts } from './peer-restarts.ts'
-
-/** What counts as an external claim: the moment at which this node tells an external system that it owns a VIP. */
-export interface ExternalClaimSettings {
-  /** Only `ExternalClaimOrder.begin` is a claim. @default acquiring a VIP is one too */
-  readonly areExplicit?: boolean
-  /** The last claim of each VIP by earlier processes on this host. Absent if that is unknown. */
-  readonly earlier?: ReadonlyMap<string, Date> | undefined
-}
 
 interface ExternalClaimOrderContext extends ExternalClaimSettings {
   readonly node: string

@@ -1,8 +1,8 @@
 import type { Advertisement, Announcer, StandbyAddress } from '@carillon/model'
 import type { AcceptsInThread } from '@carillon/model/unstable'
+import type { Delivery } from '../delivery.ts'
 import { AcceptanceGate } from './acceptance-gate.ts'
 import type { AnnouncerRunner } from './announcer-runner.ts'
-import type { Delivery } from './delivery.ts'
 
 /** Whether an announcer runs in the network thread. */
 export const runsInThread = (announcer: Announcer): announcer is Announcer & AcceptsInThread =>

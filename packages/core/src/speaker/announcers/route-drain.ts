@@ -1,7 +1,7 @@
 import type { Advertisement, PeerRoute, SessionStatus, Shutdown } from '@carillon/model'
 import type { Clock, Logger } from '@carillon/runtime'
 import { routeConvergenceMs, speakerSettings } from '@carillon/runtime/unstable'
-import type { Delivery } from './delivery.ts'
+import type { Delivery } from '../delivery.ts'
 import { hasStaleRoutes } from './retention-tracker.ts'
 
 interface RouteDrainContext {

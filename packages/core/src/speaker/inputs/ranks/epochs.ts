@@ -3,10 +3,10 @@ import { epochAbove, type RouteRank, type Routing } from '@carillon/model/unstab
 import type { Member } from '@carillon/runtime'
 import { Debounce } from '@carillon/runtime/unstable'
 import type { SpeakerOptions } from '../../options.ts'
+import type { StoredRanks } from '../../rank-store.ts'
 import { maxSmallCluster } from '../eligibility/alive-nodes.ts'
 import type { Peers } from '../peers.ts'
 import { AbsentHosts, type AbsentHostsContext, type Host, staleRoutesMs } from './absent-hosts.ts'
-import type { StoredRanks } from './rank-store.ts'
 
 interface EpochsContext extends Omit<AbsentHostsContext, 'failed'> {
   readonly peers: Pick<Peers, 'others' | 'electors' | 'metadataOf'>

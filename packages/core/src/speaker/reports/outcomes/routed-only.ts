@@ -1,9 +1,7 @@
 import type { Plan } from '@carillon/model'
 import { factsOf, SegmentIndex } from '@carillon/model/unstable'
 import { sameSet } from '@carillon/runtime/unstable'
-
-/** The VIPs that a program names in the deprecated option `impliedLayer2`. Compared by identity. */
-export type ImpliedLayer2 = Pick<ReadonlySet<string>, 'has'>
+import type { ImpliedLayer2 } from '../../options.ts'
 
 export const noAddresses: ImpliedLayer2 = new Set()
 
