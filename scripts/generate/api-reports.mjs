@@ -1,4 +1,4 @@
-// One API report per entry point, written by API Extractor from the compiled declarations into the folder `api`.
+// One API report per stable entry point, written by API Extractor from the compiled declarations into the folder `api`.
 import { createHash } from 'node:crypto'
 import { existsSync, mkdirSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
@@ -39,7 +39,9 @@ export async function apiReports() {
 /** @returns {EntryPoint[]} */
 function entryPoints() {
   return published().flatMap(({ name, folder, exports }) =>
-    Object.entries(exports).map(([path, { types }]) => {
+    Object.entries(exports).flatMap(([path, { types }]) => {
+      // That entry point has no compatibility guarantee, so a change of it needs no review.
+      if (path === './unstable') return []
       const specifier = `${name}${path.slice(1)}`
       const report = `${specifier.split('/').slice(1).join('.')}.api.md`
       return { specifier, folder, declarations: join(folder, types), report }
