@@ -1,8 +1,9 @@
 import { createHash } from 'node:crypto'
-import { mkdirSync, readdirSync, readFileSync, writeFileSync } from 'node:fs'
+import { appendFileSync, existsSync, readdirSync, readFileSync } from 'node:fs'
+import { basename } from 'node:path'
 import { fileURLToPath } from 'node:url'
 
-const folder = (parser: string): URL => new URL(`./corpus/${parser}/`, import.meta.url)
+const fileOf = (parser: string): URL => new URL(`./corpus/${parser}.jsonl`, import.meta.url)
 
 /** An input of the corpus. */
 export interface Input {
@@ -10,20 +11,37 @@ export interface Input {
   readonly bytes: Uint8Array
 }
 
-/** Returns a parser's corpus, sorted by file name. */
+/** One line of a corpus file. Printable ASCII is stored as text, so that a reviewer can read it. */
+type Line = { readonly name: string } & ({ readonly text: string } | { readonly hex: string })
+
+function inputOf(line: Line): Input {
+  const bytes = 'text' in line ? Buffer.from(line.text) : Buffer.from(line.hex, 'hex')
+  return { name: line.name, bytes: new Uint8Array(bytes) }
+}
+
+function lineOf({ name, bytes }: Input): Line {
+  const buffer = Buffer.from(bytes)
+  const text = buffer.toString('latin1')
+  return /^[\t\n\r -~]*$/.test(text) ? { name, text } : { name, hex: buffer.toString('hex') }
+}
+
+/** Returns a parser's corpus, in the order of its file. */
 export function corpusOf(parser: string): readonly Input[] {
-  const names = readdirSync(folder(parser)).sort()
-  return names.map(name => ({ name, bytes: new Uint8Array(readFileSync(new URL(name, folder(parser)))) }))
+  const lines = readFileSync(fileOf(parser), 'utf8').split('\n').filter(Boolean)
+  return lines.map(line => inputOf(JSON.parse(line)))
 }
 
 /** Returns the names of the parsers that have a corpus. */
-export const corpora = (): readonly string[] => readdirSync(new URL('./corpus/', import.meta.url)).sort()
+export const corpora = (): readonly string[] =>
+  readdirSync(new URL('./corpus/', import.meta.url))
+    .map(file => basename(file, '.jsonl'))
+    .sort()
 
-/** Saves an input to the corpus under its content hash, and returns the file's path. */
+/** Adds an input to the corpus under its content hash, and returns the file's path with the input's name. */
 export function keep(parser: string, kind: 'failing' | 'found', bytes: Uint8Array): string {
-  const digest = createHash('sha256').update(bytes).digest('hex').slice(0, 12)
-  mkdirSync(folder(parser), { recursive: true })
-  const file = new URL(`${kind}-${digest}`, folder(parser))
-  writeFileSync(file, bytes)
-  return fileURLToPath(file)
+  const file = fileOf(parser)
+  const name = `${kind}-${createHash('sha256').update(bytes).digest('hex').slice(0, 12)}`
+  const isKnown = existsSync(file) && corpusOf(parser).some(input => input.name === name)
+  if (!isKnown) appendFileSync(file, `${JSON.stringify(lineOf({ name, bytes }))}\n`)
+  return `${fileURLToPath(file)}: ${name}`
 }

@@ -3,7 +3,7 @@ import { CarillonError } from '@carillon/core'
 
 /** A fuzz target: a parser of untrusted input. */
 export interface Parser {
-  /** The target's name, which is also its corpus directory. */
+  /** The target's name, which is also the name of its corpus file. */
   readonly name: string
   /**
    * Parses an input and returns a short description of the outcome. Inputs with a new outcome become seeds
