@@ -79,7 +79,7 @@ const testsOfSources = [
 /** The folders of core/src/speaker, in the order in which data flows. A stage imports only earlier ones. */
 const speakerStages = ['inputs', 'election', 'announcers', 'reports']
 /** The files beside the stages that connect them. Every stage may import the other files, so those import no stage. */
-const speakerAssembly = ['speaker.ts', 'index.ts']
+const speakerAssembly = ['speaker.ts']
 /** A wire/ folder imports only these files of `runtime`. */
 const wireFiles = ['address.ts', 'bytes.ts', 'errors.ts']
 

@@ -309,53 +309,46 @@ export {
   type SuccessionEntry,
   succession,
 } from './deprecated.ts'
+export { type DiskOptions, manifestsOnDisk } from './source/disk.ts'
+export type { ManifestFile, ManifestFiles } from './source/files.ts'
 export {
-  type DiskOptions,
-  type ForeignKind,
   followInformer,
   type InformerLike,
   type InformerOptions,
   type InformerSubscription,
-  informerSource,
-  type KindInformer,
-  type ManifestFile,
-  type ManifestFiles,
-  ManifestSource,
-  type ManifestsOptions,
-  type ManifestTranslation,
-  MemorySource,
-  manifestsOnDisk,
-  type SnapshotTranslation,
-  type Source,
-  type SourceEvents,
-} from './source/index.ts'
-export {
-  type AddressFault,
-  type Announcement,
-  type AnnouncerDefinition,
-  type AnnouncerStatus,
-  announcerContext,
-  type ClaimContext,
-  type DefinedFactory,
-  type Delivery,
-  type DirectReturnStatus,
-  defineAnnouncer,
-  type EgressStatus,
-  Faults,
-  type FaultsOptions,
-  type IneligibleReason,
-  type InterfaceStatus,
-  type LeaseStatus,
-  type MemberStatus,
-  type ReadsData,
-  type ServiceStatus,
-  type SilentStatus,
-  Speaker,
-  type SpeakerEvent,
-  type SpeakerEvents,
-  type SpeakerOptions,
-  type SpeakerOverview,
-  type SpeakerStatus,
-  type TypedClaimContext,
-} from './speaker/index.ts'
+} from './source/informer.ts'
+export { informerSource, type KindInformer } from './source/informer-source.ts'
+export { ManifestSource, type ManifestsOptions } from './source/manifests.ts'
+export { MemorySource } from './source/memory.ts'
+export type { Source, SourceEvents } from './source/source.ts'
+export type { ForeignKind, ManifestTranslation, SnapshotTranslation } from './source/translation.ts'
+export type { Announcement } from './speaker/announcers/announcement.ts'
+export { announcerContext } from './speaker/announcers/announcer-context.ts'
+export type {
+  AnnouncerDefinition,
+  ClaimContext,
+  DefinedFactory,
+  ReadsData,
+  TypedClaimContext,
+} from './speaker/announcers/announcer-definition.ts'
+export { defineAnnouncer } from './speaker/announcers/define-announcer.ts'
+export type { Delivery } from './speaker/delivery.ts'
+export type { AddressFault } from './speaker/fault-message.ts'
+export type { SpeakerEvents, SpeakerOptions } from './speaker/options.ts'
+export type { IneligibleReason } from './speaker/reports/eligibility/ineligible-reason.ts'
+export { Faults, type FaultsOptions } from './speaker/reports/faults/faults.ts'
+export type {
+  AnnouncerStatus,
+  DirectReturnStatus,
+  EgressStatus,
+  InterfaceStatus,
+  LeaseStatus,
+  MemberStatus,
+  ServiceStatus,
+  SilentStatus,
+  SpeakerOverview,
+  SpeakerStatus,
+} from './speaker/reports/status.ts'
 export type { VipVerdict } from './speaker/reports/verdicts/vip-verdict.ts'
+export { Speaker } from './speaker/speaker.ts'
+export type { SpeakerEvent } from './speaker/speaker-event.ts'

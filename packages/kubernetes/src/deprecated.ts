@@ -7,15 +7,17 @@ export {
   TokenAuthorizer as Gatekeeper,
   /** @deprecated Use `TokenAuthorizerOptions`. */
   type TokenAuthorizerOptions as GatekeeperOptions,
-} from './access/index.ts'
-export {
+} from './access/token-authorizer.ts'
+export type {
   /** @deprecated Use `CaBundleTargets`. */
-  type CaBundleTargets as TrustTargets,
+  CaBundleTargets as TrustTargets,
+} from './certificates/ca-bundle-injector.ts'
+export {
   /** @deprecated Use `EphemeralCertificates`. */
   EphemeralCertificates as PassingCertificates,
   /** @deprecated Use `EphemeralCertificatesOptions`. */
   type EphemeralCertificatesOptions as PassingCertificatesOptions,
-} from './certificates/index.ts'
+} from './certificates/ephemeral-certificates.ts'
 export {
   /** @deprecated Internal to Carillon; has no public replacement. */
   isKubeObject,
@@ -34,16 +36,18 @@ export {
   /** @deprecated Internal to Carillon; has no public replacement. */
   allocationNotes,
 } from './events/allocation-notes.ts'
+export type {
+  /** @deprecated Use `EventCorrelatorConfig`. */
+  EventCorrelatorConfig as EventBookConfig,
+} from './events/event-correlator.ts'
+export type {
+  /** @deprecated Use `EventDraft`. */
+  EventDraft as EventNote,
+} from './events/event-draft.ts'
 export {
   /** @deprecated Internal to Carillon; has no public replacement. */
   aboutService,
 } from './events/event-draft.ts'
-export type {
-  /** @deprecated Use `EventCorrelatorConfig`. */
-  EventCorrelatorConfig as EventBookConfig,
-  /** @deprecated Use `EventDraft`. */
-  EventDraft as EventNote,
-} from './events/index.ts'
 export {
   /** @deprecated Internal to Carillon; has no public replacement. */
   currentLeases,
@@ -59,4 +63,4 @@ export {
 export {
   /** @deprecated Use `validateChange`. */
   validateChange as judge,
-} from './webhook/index.ts'
+} from './webhook/validate-change.ts'

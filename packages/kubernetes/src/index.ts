@@ -3,68 +3,57 @@
  *
  * @packageDocumentation
  */
-export { type Decision, TokenAuthorizer, type TokenAuthorizerOptions } from './access/index.ts'
+
 export {
-  type CaBundleTargets,
-  type Certificates,
-  type CertificatesEvents,
-  type CertificatesStatus,
   type Certified,
-  EphemeralCertificates,
-  type EphemeralCertificatesOptions,
   issueLeaf,
   type LeafRequest,
-  type Mint,
-  MountedCertificates,
-  type MountedCertificatesOptions,
   makeAuthority,
-  type RotationOptions,
-  SecretCertificates,
-  type SecretCertificatesOptions,
-  type ServingCertificate,
   type Signer,
-  type TlsOptions,
-  type TlsSettings,
-  tlsSettings,
   type Validity,
-} from './certificates/index.ts'
+} from '@carillon/runtime/x509'
+export { type Decision, TokenAuthorizer, type TokenAuthorizerOptions } from './access/token-authorizer.ts'
+export type { CaBundleTargets } from './certificates/ca-bundle-injector.ts'
+export type {
+  Certificates,
+  CertificatesEvents,
+  CertificatesStatus,
+  ServingCertificate,
+} from './certificates/certificates.ts'
+export {
+  EphemeralCertificates,
+  type EphemeralCertificatesOptions,
+} from './certificates/ephemeral-certificates.ts'
+export { MountedCertificates, type MountedCertificatesOptions } from './certificates/mounted-certificates.ts'
+export type { Mint, RotationOptions } from './certificates/rotation.ts'
+export { SecretCertificates, type SecretCertificatesOptions } from './certificates/secret-certificates.ts'
+export { type TlsOptions, type TlsSettings, tlsSettings } from './certificates/tls-settings.ts'
 export {
   type CallOptions,
   Client,
   type ClientOptions,
-  type Connection,
-  type ConnectOptions,
-  connect,
   type DeleteOptions,
-  type HttpAnswer,
-  type HttpRequest,
-  type KubeConfigLike,
-  type KubeMeta,
-  type KubeObject,
   type ListOptions,
   type ObjectName,
-  type OwnerReference,
-  type Page,
   type PatchOptions,
   type PatchType,
-  type ResourceType,
-  type ResourceTypeName,
-  resourceTypes,
   type Selection,
-  type Transport,
-  type WatchEvent,
   type WatchOptions,
-} from './client/index.ts'
+} from './client/client.ts'
+export { type Connection, type ConnectOptions, connect } from './client/connect.ts'
+export type { KubeConfigLike } from './client/from-kube-config.ts'
+export type { KubeMeta, KubeObject, OwnerReference, Page, WatchEvent } from './client/object.ts'
+export { type ResourceType, type ResourceTypeName, resourceTypes } from './client/resource-type.ts'
+export type { HttpAnswer, HttpRequest, Transport } from './client/transport.ts'
 export { codes } from './codes.ts'
 export {
   Controller,
   type ControllerIpam,
   type ControllerOptions,
   type ControllerStatus,
-  ensureMemberlistSecret,
-  type MemberlistSecretOptions,
-  type PublishedStatus,
-} from './controller/index.ts'
+} from './controller/controller.ts'
+export { ensureMemberlistSecret, type MemberlistSecretOptions } from './controller/memberlist-secret.ts'
+export type { PublishedStatus } from './controller/status-publisher.ts'
 export {
   type Admittance,
   aboutService,
@@ -87,81 +76,48 @@ export {
   resourceName,
   type TrustTargets,
 } from './deprecated.ts'
-export {
-  type EventCorrelatorConfig,
-  type EventDraft,
-  EventRecorder,
-  type EventRecorderOptions,
-  type EventSubject,
-  eventReasons,
-} from './events/index.ts'
-export {
-  type FailoverScope,
-  type HostLiveness,
-  PodFailover,
-  type PodFailoverOptions,
-} from './failover/index.ts'
-export {
-  connectIpam,
-  type Ipam,
-  type IpamAccess,
-  type IpamKind,
-  type IpamRecord,
-  type IpamRequestOptions,
-} from './ipam/index.ts'
+export type { EventCorrelatorConfig } from './events/event-correlator.ts'
+export type { EventDraft, EventSubject } from './events/event-draft.ts'
+export { EventRecorder, type EventRecorderOptions } from './events/event-recorder.ts'
+export { eventReasons } from './events/reasons.ts'
+export type { HostLiveness } from './failover/host-liveness.ts'
+export { type FailoverScope, PodFailover, type PodFailoverOptions } from './failover/pod-failover.ts'
+export { connectIpam, type IpamAccess, type IpamKind } from './ipam/connect-ipam.ts'
+export type { Ipam, IpamRecord, IpamRequestOptions } from './ipam/ipam.ts'
 export {
   LeaderElection,
   type LeaderElectionEvents,
   type LeaderElectionOptions,
   type LeaderElectionStatus,
-} from './lease/index.ts'
+} from './lease/leader-election.ts'
+export type { KindStatus, ObjectSelection } from './source/informer.ts'
+export { KubernetesSource, type SourceStatus } from './source/kubernetes-source.ts'
+export type { KubernetesSourceOptions } from './source/kubernetes-source-options.ts'
+export type { ObjectTransform } from './source/object-list.ts'
+export { ObjectSource, type ObjectSourceEvents, type ObjectSourceOptions } from './source/object-source.ts'
+export type { SnapshotTranslation } from './source/translation.ts'
+export type { KindName } from './source/watched-kind.ts'
+export { PodPeers, type PodPeersOptions, type SpeakerPod } from './speaker/pod-peers.ts'
+export { SpeakerReporter, type SpeakerReporterOptions } from './speaker/speaker-reporter.ts'
+export type { ConfigKind } from './webhook/kinds.ts'
+export { managedAnnotation } from './webhook/managed-webhooks.ts'
+export { type Change, type Verdict, validateChange } from './webhook/validate-change.ts'
+export { type WebhookConfigurationOptions, webhookConfiguration } from './webhook/webhook-configuration.ts'
+export { WebhookServer, type WebhookServerOptions } from './webhook/webhook-server.ts'
+export { type BgpSession, BgpSessionStateWriter } from './writers/bgp-session-state-writer.ts'
 export {
-  type KindName,
-  type KindStatus,
-  KubernetesSource,
-  type KubernetesSourceOptions,
-  type ObjectSelection,
-  ObjectSource,
-  type ObjectSourceEvents,
-  type ObjectSourceOptions,
-  type ObjectTransform,
-  type SnapshotTranslation,
-  type SourceStatus,
-} from './source/index.ts'
-export {
-  PodPeers,
-  type PodPeersOptions,
-  type SpeakerPod,
-  SpeakerReporter,
-  type SpeakerReporterOptions,
-} from './speaker/index.ts'
-export {
-  type Change,
-  type ConfigKind,
-  managedAnnotation,
-  type Verdict,
-  validateChange,
-  type WebhookConfigurationOptions,
-  WebhookServer,
-  type WebhookServerOptions,
-  webhookConfiguration,
-} from './webhook/index.ts'
-export {
-  type BgpSession,
-  BgpSessionStateWriter,
   type Component,
   type ConfigurationStateOptions,
   ConfigurationStateWriter,
-  type PoolStatusOptions,
-  PoolStatusWriter,
-  ServiceBgpStatusWriter,
+} from './writers/configuration-state-writer.ts'
+export { type PoolStatusOptions, PoolStatusWriter } from './writers/pool-status-writer.ts'
+export { ServiceBgpStatusWriter } from './writers/service-bgp-status-writer.ts'
+export {
   type ServiceL2Announcement,
   ServiceL2StatusWriter,
   type ServiceStatusObjectsOptions,
-  type ServiceStatusOptions,
-  ServiceStatusWriter,
-  type StatusObjectsOptions,
-  type WantedStatus,
-  type WriterOptions,
-  type WriterStatus,
-} from './writers/index.ts'
+} from './writers/service-l2-status-writer.ts'
+export { type ServiceStatusOptions, ServiceStatusWriter } from './writers/service-status-writer.ts'
+export type { StatusObjectsOptions } from './writers/status-objects.ts'
+export type { WantedStatus } from './writers/status-writer.ts'
+export type { WriterOptions, WriterStatus } from './writers/write-queue.ts'

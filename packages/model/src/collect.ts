@@ -1,7 +1,8 @@
 import { sameList } from '@carillon/runtime/unstable'
 import type { Problem } from './problem.ts'
-import type { Resource, Secret } from './resources/index.ts'
 import { namespacedKinds } from './resources/parse.ts'
+import type { Resource } from './resources/resource.ts'
+import type { Secret } from './resources/secret.ts'
 import { emptySnapshot, type Snapshot, type SnapshotList } from './snapshot.ts'
 
 const lists: { readonly [Kind in Resource['kind']]?: SnapshotList } = {

@@ -1,7 +1,7 @@
 import type { Member } from '@carillon/runtime'
 import { expect, it } from 'vitest'
 import { nodeAddresses } from './node-addresses.ts'
-import type { Node, NodeAddress } from './resources/index.ts'
+import type { Node, NodeAddress } from './resources/node.ts'
 
 const node = (name: string, ...addresses: readonly NodeAddress[]): Node => ({
   apiVersion: 'v1',

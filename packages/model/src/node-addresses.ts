@@ -1,5 +1,5 @@
 import { canonicalAddress, isAliveMember, type Member } from '@carillon/runtime'
-import type { Node } from './resources/index.ts'
+import type { Node } from './resources/node.ts'
 
 /**
  * The addresses of the nodes themselves, in canonical text, each with its node. Announcing one elsewhere

@@ -1,5 +1,5 @@
 import type { EventEmitter } from 'eventemitter3'
-import type { Service } from './resources/index.ts'
+import type { Service } from './resources/service.ts'
 
 /** Events of a `ServiceHealth`. */
 export interface ServiceHealthEvents {

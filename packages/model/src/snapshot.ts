@@ -2,19 +2,19 @@ import type { UsedAddresses } from './node-addresses.ts'
 import type { Prefixes } from './prefixes.ts'
 import type { Problem } from './problem.ts'
 import type { ReportedLease } from './reported-lease.ts'
+import type { EndpointSlice } from './resources/endpoint-slice.ts'
+import type { Namespace } from './resources/namespace.ts'
+import type { Node } from './resources/node.ts'
+import type { Secret } from './resources/secret.ts'
+import type { Service } from './resources/service.ts'
 import type {
   BFDProfile,
   BGPAdvertisement,
   BGPPeer,
   Community,
-  EndpointSlice,
   IPAddressPool,
   L2Advertisement,
-  Namespace,
-  Node,
-  Secret,
-  Service,
-} from './resources/index.ts'
+} from './resources/types.generated.ts'
 
 /**
  * All resources that Carillon reads, at one moment. Immutable: unchanged arrays and objects keep their

@@ -1,6 +1,7 @@
 import type { Advertisement, AnnouncementStatus, PeerRoute } from '@carillon/model'
 import { CarillonError } from '@carillon/runtime'
-import { type PathAttributesPool, readPrefix } from '../rib/index.ts'
+import type { PathAttributesPool } from '../rib/path-attributes.ts'
+import { readPrefix } from '../rib/prefix-text.ts'
 
 /** A parsed advertisement. */
 export interface Entry {

@@ -14,7 +14,7 @@ import { bfdMetricNames } from './metrics.ts'
 import type { BfdSessionOptions, BfdSettings } from './options.ts'
 import type { BfdSession } from './session.ts'
 import { describeNotUp } from './status.ts'
-import { type ControlPacket, decodeControl, encodeControl } from './wire/index.ts'
+import { type ControlPacket, decodeControl, encodeControl } from './wire/control.ts'
 
 let clock: FakeClock
 let network: MemoryNetwork

@@ -7,7 +7,7 @@ import { type BfdEvent, type BfdOutput, bfdProtocol, initialState, resumedState 
 import type { BfdCounters, PlainError, Report, Snapshot } from './report.ts'
 import { SessionSockets, type SocketsContext } from './session-sockets.ts'
 import { parametersOf, type SessionState } from './session-state.ts'
-import { type ControlPacket, encodeControl } from './wire/index.ts'
+import { type ControlPacket, encodeControl } from './wire/control.ts'
 
 /** Debounce delays for reporting changes of negotiated values and of counters. */
 const UPDATE_MS = 50

@@ -7,7 +7,7 @@ import { keyText } from './options.ts'
 import { controlPorts, FULL_TTL } from './ports.ts'
 import { type ReceiveAddress, Receivers } from './receivers.ts'
 import type { Command, DropReason, Report, Runner } from './report.ts'
-import { type ControlPacket, decodeControl } from './wire/index.ts'
+import { type ControlPacket, decodeControl } from './wire/control.ts'
 
 /** Options of an engine. */
 export interface EngineOptions {

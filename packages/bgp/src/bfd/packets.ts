@@ -1,5 +1,5 @@
 import type { Remote, SessionState } from './session-state.ts'
-import type { ControlPacket } from './wire/index.ts'
+import type { ControlPacket } from './wire/control.ts'
 
 const microseconds = (ms: number): number => Math.round(ms * 1000)
 

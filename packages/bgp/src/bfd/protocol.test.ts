@@ -6,7 +6,8 @@ import { defaultBfdSettings } from './options.ts'
 import { type BfdEvent, type BfdOutput, bfdProtocol, initialState } from './protocol.ts'
 import { noEcho, type Parameters, parametersOf, type SessionState } from './session-state.ts'
 import { nextState } from './transitions.ts'
-import { type BfdState, bfdStates, type ControlPacket } from './wire/index.ts'
+import type { ControlPacket } from './wire/control.ts'
+import { type BfdState, bfdStates } from './wire/state.ts'
 
 let clock: FakeClock
 

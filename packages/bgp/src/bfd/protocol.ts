@@ -4,7 +4,9 @@ import { packetOf, remoteOf } from './packets.ts'
 import type { Parameters, SessionState } from './session-state.ts'
 import { desiredTimers, packetSent, pollAnswered, updateTimers } from './timers.ts'
 import { nextState } from './transitions.ts'
-import { type BfdState, type ControlPacket, diagnostics } from './wire/index.ts'
+import type { ControlPacket } from './wire/control.ts'
+import { diagnostics } from './wire/diagnostic.ts'
+import type { BfdState } from './wire/state.ts'
 
 /** Events of a session. */
 export type BfdEvent =

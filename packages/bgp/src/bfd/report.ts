@@ -2,7 +2,7 @@ import type { ErrorDetails } from '@carillon/runtime'
 import type { BfdSettings, SessionKey } from './options.ts'
 import type { BfdCause } from './protocol.ts'
 import type { SessionState } from './session-state.ts'
-import type { BfdState } from './wire/index.ts'
+import type { BfdState } from './wire/state.ts'
 
 /** Why packets are dropped; label `reason` of `carillon_bfd_packets_dropped`. */
 export const dropReasons = [

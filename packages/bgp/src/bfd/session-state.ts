@@ -1,6 +1,6 @@
 import type { Intervals } from './intervals.ts'
 import type { BfdSettings } from './options.ts'
-import type { BfdState } from './wire/index.ts'
+import type { BfdState } from './wire/state.ts'
 
 /** Parameters of the protocol; intervals in milliseconds. */
 export interface Parameters {

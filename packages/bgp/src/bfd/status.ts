@@ -5,7 +5,8 @@ import { controlPorts } from './ports.ts'
 import type { BfdCause } from './protocol.ts'
 import type { BfdCounters, PlainError, Snapshot } from './report.ts'
 import type { SessionState } from './session-state.ts'
-import { type BfdState, describeDiagnostic } from './wire/index.ts'
+import { describeDiagnostic } from './wire/diagnostic.ts'
+import type { BfdState } from './wire/state.ts'
 
 /** The remote state from the peer's last packet. Intervals are in milliseconds. */
 export interface BfdRemoteStatus {

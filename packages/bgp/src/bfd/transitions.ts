@@ -1,4 +1,4 @@
-import type { BfdState } from './wire/index.ts'
+import type { BfdState } from './wire/state.ts'
 
 /** The next state, indexed by the local state and then by the state in the peer's packet (RFC 5880 section 6.8.6). */
 export const nextState: Readonly<Record<BfdState, Readonly<Record<BfdState, BfdState>>>> = {

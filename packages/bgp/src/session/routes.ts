@@ -1,13 +1,10 @@
 import { CarillonError } from '@carillon/runtime'
 import { type PeerTerms, resourceTerms } from '../fsm/terms.ts'
 import type { NextHop } from '../local/next-hop.ts'
-import {
-  AdjRibOut,
-  type PathAttributesPool,
-  type RibCounts,
-  readPrefix,
-  type SessionParameters,
-} from '../rib/index.ts'
+import { AdjRibOut, type RibCounts } from '../rib/adj-rib-out.ts'
+import type { PathAttributesPool } from '../rib/path-attributes.ts'
+import { readPrefix } from '../rib/prefix-text.ts'
+import type { SessionParameters } from '../rib/session-parameters.ts'
 import type { RouteFamily } from '../wire/message.ts'
 
 /** A prefix to announce to a peer. */

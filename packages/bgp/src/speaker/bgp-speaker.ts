@@ -15,7 +15,7 @@ import {
 import { systemNetwork } from '@carillon/sockets'
 import { EventEmitter } from 'eventemitter3'
 import { ImportedRoutes } from '../import/imported-routes.ts'
-import { PathAttributesPool } from '../rib/index.ts'
+import { PathAttributesPool } from '../rib/path-attributes.ts'
 import type { CloseReason } from '../session/close-reason.ts'
 import { OwnConnections } from '../session/own-connections.ts'
 import { type RouteStatus, Routes } from '../session/routes.ts'

@@ -8,7 +8,7 @@ import {
 } from '@carillon/runtime'
 import { Debounce } from '@carillon/runtime/unstable'
 import { withFrrK8sNames } from '../frr-k8s-metrics.ts'
-import type { RibCounts } from '../rib/index.ts'
+import type { RibCounts } from '../rib/adj-rib-out.ts'
 import type { SessionCounters } from '../session/status.ts'
 import type { PeerSettings } from './peer.ts'
 

@@ -20,7 +20,7 @@ import {
 } from '@carillon/runtime/testing'
 import { EventEmitter } from 'eventemitter3'
 import { describe, expect, it } from 'vitest'
-import { MemorySource } from '../source/index.ts'
+import { MemorySource } from '../source/memory.ts'
 import { MemoryGossip } from '../test-support/memory-gossip.ts'
 import type { SpeakerOptions } from './options.ts'
 import { Speaker } from './speaker.ts'

@@ -1,5 +1,7 @@
 import { CarillonError } from '@carillon/runtime'
-import { type Client, type KubeObject, resourceTypes } from '../client/index.ts'
+import type { Client } from '../client/client.ts'
+import type { KubeObject } from '../client/object.ts'
+import { resourceTypes } from '../client/resource-type.ts'
 import { fieldsOf, textOf } from '../fields.ts'
 
 /**

@@ -1,6 +1,6 @@
 import { FakeClock, RecordingLogger } from '@carillon/runtime/testing'
 import { beforeEach, describe, expect, it } from 'vitest'
-import { Client } from '../client/index.ts'
+import { Client } from '../client/client.ts'
 import { ScriptedPeer } from '../test-support/scripted-peer.ts'
 import { type Decision, TokenAuthorizer, type TokenAuthorizerOptions } from './token-authorizer.ts'
 

@@ -1,6 +1,6 @@
 import { createHash } from 'node:crypto'
 import { CarillonError, type Clock, type Logger, silentLogger } from '@carillon/runtime'
-import type { Client } from '../client/index.ts'
+import type { Client } from '../client/client.ts'
 import { review } from './review.ts'
 
 /** Whether a request is allowed. `unavailable`: no decision could be obtained from the API server. */

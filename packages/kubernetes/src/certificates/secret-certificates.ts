@@ -9,7 +9,9 @@ import {
 } from '@carillon/runtime'
 import { Debounce, backOffMs as exponentialBackOff } from '@carillon/runtime/unstable'
 import { EventEmitter } from 'eventemitter3'
-import { type Client, type KubeObject, resourceTypes } from '../client/index.ts'
+import type { Client } from '../client/client.ts'
+import type { KubeObject } from '../client/object.ts'
+import { resourceTypes } from '../client/resource-type.ts'
 import { CaBundleInjector, type CaBundleTargets } from './ca-bundle-injector.ts'
 import type {
   Certificates,

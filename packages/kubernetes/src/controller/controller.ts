@@ -25,22 +25,22 @@ import {
 } from '@carillon/runtime'
 import { cooldownFactor, Debounce, sameList } from '@carillon/runtime/unstable'
 import { causeOf } from '../causes.ts'
-import type { Client, OwnerReference } from '../client/index.ts'
+import type { Client } from '../client/client.ts'
+import type { OwnerReference } from '../client/object.ts'
 import { AssignmentEvents } from '../events/assignment-events.ts'
+import { aboutService } from '../events/event-draft.ts'
+import { EventRecorder } from '../events/event-recorder.ts'
 import { ExternalIpEvents } from '../events/external-ip-events.ts'
-import { aboutService, EventRecorder, eventReasons } from '../events/index.ts'
-import type { Ipam } from '../ipam/index.ts'
+import { eventReasons } from '../events/reasons.ts'
+import type { Ipam } from '../ipam/ipam.ts'
 import { IpamAddresses } from '../ipam/ipam-addresses.ts'
-import type { LeaderElection, LeaderElectionStatus } from '../lease/index.ts'
+import type { LeaderElection, LeaderElectionStatus } from '../lease/leader-election.ts'
 import { waitForFirstReports } from '../source/first-reports.ts'
-import type { KubernetesSource, SourceStatus } from '../source/index.ts'
-import {
-  ConfigurationStateWriter,
-  PoolStatusWriter,
-  ServiceStatusWriter,
-  type WriterOptions,
-  type WriterStatus,
-} from '../writers/index.ts'
+import type { KubernetesSource, SourceStatus } from '../source/kubernetes-source.ts'
+import { ConfigurationStateWriter } from '../writers/configuration-state-writer.ts'
+import { PoolStatusWriter } from '../writers/pool-status-writer.ts'
+import { ServiceStatusWriter } from '../writers/service-status-writer.ts'
+import type { WriterOptions, WriterStatus } from '../writers/write-queue.ts'
 import { DhcpAddresses } from './dhcp-addresses.ts'
 import { Leadership } from './leadership.ts'
 import { releasedAddresses } from './released-addresses.ts'

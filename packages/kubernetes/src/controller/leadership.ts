@@ -1,6 +1,7 @@
 import type { Clock, Logger } from '@carillon/runtime'
-import type { LeaderElection } from '../lease/index.ts'
-import type { KindName, KubernetesSource } from '../source/index.ts'
+import type { LeaderElection } from '../lease/leader-election.ts'
+import type { KubernetesSource } from '../source/kubernetes-source.ts'
+import type { KindName } from '../source/watched-kind.ts'
 
 interface LeadershipOptions {
   readonly source: KubernetesSource

@@ -1,6 +1,8 @@
 import { randomBytes } from 'node:crypto'
 import { CarillonError } from '@carillon/runtime'
-import { type Client, type OwnerReference, resourceTypes } from '../client/index.ts'
+import type { Client } from '../client/client.ts'
+import type { OwnerReference } from '../client/object.ts'
+import { resourceTypes } from '../client/resource-type.ts'
 
 /** Where the gossip secret is stored. */
 export interface MemberlistSecretOptions {

@@ -1,9 +1,10 @@
 import type { Allocation, Assignment } from '@carillon/model'
 import type { Clock } from '@carillon/runtime'
 import { Debounce } from '@carillon/runtime/unstable'
-import type { Client, ResourceType } from '../client/index.ts'
-import type { WriterOptions } from '../writers/index.ts'
+import type { Client } from '../client/client.ts'
+import type { ResourceType } from '../client/resource-type.ts'
 import { StatusWriter, type WantedStatus } from '../writers/status-writer.ts'
+import type { WriterOptions } from '../writers/write-queue.ts'
 import { Writer } from '../writers/writer.ts'
 
 /** Another project's objects whose status lists the IPs assigned to Services. */

@@ -1,6 +1,6 @@
 import { FakeClock, RecordingMetrics, settle } from '@carillon/runtime/testing'
 import { expect, it } from 'vitest'
-import { Client } from '../client/index.ts'
+import { Client } from '../client/client.ts'
 import { ScriptedPeer } from '../test-support/scripted-peer.ts'
 import { defaultEventCorrelator } from './event-correlator.ts'
 import { EventRecorder } from './event-recorder.ts'

@@ -1,5 +1,7 @@
 import { type Counter, noMetrics } from '@carillon/runtime'
-import { type Client, type KubeObject, resourceTypes } from '../client/index.ts'
+import type { Client } from '../client/client.ts'
+import type { KubeObject } from '../client/object.ts'
+import { resourceTypes } from '../client/resource-type.ts'
 import { timestamp } from '../timestamp.ts'
 import { type Task, WriteQueue, type WriterOptions } from '../writers/write-queue.ts'
 import { Writer } from '../writers/writer.ts'

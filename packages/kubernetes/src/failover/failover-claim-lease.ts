@@ -1,5 +1,7 @@
 import type { CarillonError, Clock } from '@carillon/runtime'
-import { type Client, type KubeObject, resourceTypes } from '../client/index.ts'
+import type { Client } from '../client/client.ts'
+import type { KubeObject } from '../client/object.ts'
+import { resourceTypes } from '../client/resource-type.ts'
 import { Informer } from '../source/informer.ts'
 import { ObjectList } from '../source/object-list.ts'
 import { reflectorDefaults } from '../source/reflector-state.ts'

@@ -1,4 +1,4 @@
-import type { KubeObject } from '../client/index.ts'
+import type { KubeObject } from '../client/object.ts'
 import { isFields } from '../fields.ts'
 
 /** The nodes on which one controller may have marked Pods. */

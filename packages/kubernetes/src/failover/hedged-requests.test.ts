@@ -1,7 +1,7 @@
 import { CarillonError } from '@carillon/runtime'
 import { FakeClock } from '@carillon/runtime/testing'
 import { expect, it, vi } from 'vitest'
-import type { Client } from '../client/index.ts'
+import type { Client } from '../client/client.ts'
 import { HedgedRequests } from './hedged-requests.ts'
 
 interface SentRequest {

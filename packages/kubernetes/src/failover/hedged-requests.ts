@@ -1,6 +1,6 @@
 import type { CarillonError, Clock } from '@carillon/runtime'
 import { causeOf } from '../causes.ts'
-import type { Client } from '../client/index.ts'
+import type { Client } from '../client/client.ts'
 
 /** Minimum wait before a second request, in milliseconds. Short, because the API server may be on the dead host. */
 const minDelayMs = 500

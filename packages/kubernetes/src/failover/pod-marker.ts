@@ -1,6 +1,7 @@
 import type { Clock, Logger, Metrics } from '@carillon/runtime'
 import { Debounce } from '@carillon/runtime/unstable'
-import type { Client, KubeObject } from '../client/index.ts'
+import type { Client } from '../client/client.ts'
+import type { KubeObject } from '../client/object.ts'
 import { WriteQueue, type WriterStatus } from '../writers/write-queue.ts'
 import type { HedgedRequests } from './hedged-requests.ts'
 import type { HostLiveness } from './host-liveness.ts'

@@ -1,5 +1,5 @@
 import { Interner } from '@carillon/runtime/unstable'
-import type { KubeObject, WatchEvent } from '../client/index.ts'
+import type { KubeObject, WatchEvent } from '../client/object.ts'
 import { isKubeObject } from '../client/object.ts'
 import type { Store } from '../source/informer.ts'
 

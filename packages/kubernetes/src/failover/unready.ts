@@ -1,5 +1,7 @@
 import type { CarillonError, Clock } from '@carillon/runtime'
-import { type CallOptions, type Client, type KubeObject, resourceTypes } from '../client/index.ts'
+import type { CallOptions, Client } from '../client/client.ts'
+import type { KubeObject } from '../client/object.ts'
+import { resourceTypes } from '../client/resource-type.ts'
 import { timestamp } from '../timestamp.ts'
 import type { EndpointLocation } from './ready-endpoints.ts'
 import type { StrandedPod } from './stranded-pods.ts'

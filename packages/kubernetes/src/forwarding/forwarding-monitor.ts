@@ -2,7 +2,7 @@ import { forwardingSigns } from '@carillon/core/unstable'
 import type { Node } from '@carillon/model'
 import type { Clock, Membership } from '@carillon/runtime'
 import { Debounce, msUntilAligned } from '@carillon/runtime/unstable'
-import type { KubernetesSource } from '../source/index.ts'
+import type { KubernetesSource } from '../source/kubernetes-source.ts'
 import { KubeProxyHistory } from './kube-proxy-history.ts'
 import { PeerProbes, type Probes } from './peer-probes.ts'
 

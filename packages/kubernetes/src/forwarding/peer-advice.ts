@@ -3,7 +3,7 @@ import { hasSign } from '@carillon/core/unstable'
 import type { Plan } from '@carillon/model'
 import type { Clock, Membership } from '@carillon/runtime'
 import { sameList, type UnknownRecord } from '@carillon/runtime/unstable'
-import type { KubernetesSource } from '../source/index.ts'
+import type { KubernetesSource } from '../source/kubernetes-source.ts'
 import { type Advice, adviserFor } from './advice.ts'
 
 export interface PeerAdviceOptions {

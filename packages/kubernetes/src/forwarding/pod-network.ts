@@ -7,7 +7,8 @@ import {
 } from '@carillon/model'
 import { serviceOf } from '@carillon/model/unstable'
 import { isRecord, type UnknownRecord } from '@carillon/runtime/unstable'
-import { type Client, type ResourceType, resourceTypes } from '../client/index.ts'
+import type { Client } from '../client/client.ts'
+import { type ResourceType, resourceTypes } from '../client/resource-type.ts'
 
 export interface PodNetworkOptions {
   readonly node: string

@@ -1,5 +1,5 @@
 import type { CarillonError, Effect, Step, TimerEvent } from '@carillon/runtime'
-import type { KubeObject } from '../client/index.ts'
+import type { KubeObject } from '../client/object.ts'
 import { asNewAs } from '../writers/resource-version.ts'
 
 /** A Lease as it was last read or written. */

@@ -8,7 +8,9 @@ import {
   systemClock,
 } from '@carillon/runtime'
 import { EventEmitter } from 'eventemitter3'
-import { type Client, type KubeObject, resourceTypes } from '../client/index.ts'
+import type { Client } from '../client/client.ts'
+import type { KubeObject } from '../client/object.ts'
+import { resourceTypes } from '../client/resource-type.ts'
 import { isFields } from '../fields.ts'
 import {
   Elector,

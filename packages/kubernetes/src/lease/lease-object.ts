@@ -1,4 +1,4 @@
-import type { KubeObject } from '../client/index.ts'
+import type { KubeObject } from '../client/object.ts'
 import { isFields } from '../fields.ts'
 import type { LeaseRecord } from './elector.ts'
 

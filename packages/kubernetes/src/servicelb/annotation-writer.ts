@@ -1,5 +1,7 @@
 import { type Node, type Service, serviceKey } from '@carillon/model'
-import { type Client, type KubeObject, resourceTypes } from '../client/index.ts'
+import type { Client } from '../client/client.ts'
+import type { KubeObject } from '../client/object.ts'
+import { resourceTypes } from '../client/resource-type.ts'
 import { StatusPatcher } from '../writers/status-patcher.ts'
 import { type Task, WriteQueue, type WriterOptions } from '../writers/write-queue.ts'
 import { Writer } from '../writers/writer.ts'

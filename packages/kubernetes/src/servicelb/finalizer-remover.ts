@@ -1,6 +1,7 @@
 import { type ClassOptions, type Node, type Snapshot, serviceKey } from '@carillon/model'
 import type { Clock } from '@carillon/runtime'
-import { type KubeObject, resourceTypes } from '../client/index.ts'
+import type { KubeObject } from '../client/object.ts'
+import { resourceTypes } from '../client/resource-type.ts'
 import { StatusPatcher } from '../writers/status-patcher.ts'
 import { type Task, WriteQueue, type WriterOptions, type WriterStatus } from '../writers/write-queue.ts'
 import { type RelatedContext, RelatedObjects } from './related-objects.ts'

@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest'
-import type { KubeObject } from '../client/index.ts'
+import type { KubeObject } from '../client/object.ts'
 import { node, service } from '../test-support/node-balance.ts'
 import { HostPorts, hostPortPods } from './host-ports.ts'
 import { NodeBalancer } from './node-balancer.ts'

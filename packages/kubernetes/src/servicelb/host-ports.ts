@@ -1,6 +1,7 @@
 import type { Node, Service } from '@carillon/model'
 import { canonicalAddress } from '@carillon/runtime'
-import { type KubeObject, resourceTypes } from '../client/index.ts'
+import type { KubeObject } from '../client/object.ts'
+import { resourceTypes } from '../client/resource-type.ts'
 import { isFields } from '../fields.ts'
 import { k3sPrefixes } from './node-selection.ts'
 import { portsOf, type TakenPort } from './port-reservations.ts'

@@ -1,6 +1,7 @@
 import { listed } from '@carillon/runtime/unstable'
 import { load } from 'js-yaml'
-import { type KubeObject, resourceTypes } from '../client/index.ts'
+import type { KubeObject } from '../client/object.ts'
+import { resourceTypes } from '../client/resource-type.ts'
 import { fieldsOf, textOf } from '../fields.ts'
 import { type RelatedContext, type RelatedKind, RelatedObjects } from './related-objects.ts'
 

@@ -1,10 +1,6 @@
-import {
-  type CallOptions,
-  type Client,
-  isKubeObject,
-  type KubeObject,
-  resourceTypes,
-} from '../client/index.ts'
+import type { CallOptions, Client } from '../client/client.ts'
+import { isKubeObject, type KubeObject } from '../client/object.ts'
+import { resourceTypes } from '../client/resource-type.ts'
 import { k3sPrefixes } from './node-selection.ts'
 import { type RelatedContext, RelatedObjects } from './related-objects.ts'
 

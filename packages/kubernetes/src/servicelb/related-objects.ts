@@ -1,6 +1,9 @@
 import { CarillonError, type Clock, type Logger } from '@carillon/runtime'
-import type { Client, KubeObject, ResourceType } from '../client/index.ts'
-import { type ObjectSelection, ObjectSource } from '../source/index.ts'
+import type { Client } from '../client/client.ts'
+import type { KubeObject } from '../client/object.ts'
+import type { ResourceType } from '../client/resource-type.ts'
+import type { ObjectSelection } from '../source/informer.ts'
+import { ObjectSource } from '../source/object-source.ts'
 
 /** Dependencies of `RelatedObjects`. */
 export interface RelatedContext {

@@ -1,5 +1,6 @@
 import { CarillonError, type Clock, drive, type Machine } from '@carillon/runtime'
-import type { Client, Selection, WatchEvent } from '../client/index.ts'
+import type { Client, Selection } from '../client/client.ts'
+import type { WatchEvent } from '../client/object.ts'
 import { Reflector } from './reflector.ts'
 import {
   initialReflector,

@@ -1,5 +1,5 @@
 import type { Clock, Logger, Metrics } from '@carillon/runtime'
-import type { Client, Selection } from '../client/index.ts'
+import type { Client, Selection } from '../client/client.ts'
 import type { SnapshotTranslation } from './translation.ts'
 import type { KindName } from './watched-kind.ts'
 

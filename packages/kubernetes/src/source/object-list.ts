@@ -1,6 +1,6 @@
 import { sameJson } from '@carillon/model/unstable'
 import { compareText } from '@carillon/runtime/unstable'
-import { isKubeObject, type KubeObject, type WatchEvent } from '../client/index.ts'
+import { isKubeObject, type KubeObject, type WatchEvent } from '../client/object.ts'
 import type { Store } from './informer.ts'
 
 /** Reduces an object to the fields that are needed; undefined drops the object (client-go: TransformFunc). */

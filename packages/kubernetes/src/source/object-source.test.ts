@@ -1,7 +1,9 @@
 import type { CarillonError } from '@carillon/runtime'
 import { FakeClock, settle } from '@carillon/runtime/testing'
 import { describe, expect, it } from 'vitest'
-import { Client, type KubeObject, type ResourceType } from '../client/index.ts'
+import { Client } from '../client/client.ts'
+import type { KubeObject } from '../client/object.ts'
+import type { ResourceType } from '../client/resource-type.ts'
 import { ScriptedPeer } from '../test-support/scripted-peer.ts'
 import { ObjectSource, type ObjectSourceOptions } from './object-source.ts'
 

@@ -1,7 +1,7 @@
 import type { EndpointSlice, Service } from '@carillon/model'
 import fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
-import type { WatchEvent } from '../client/index.ts'
+import type { WatchEvent } from '../client/object.ts'
 import { ObjectStore } from './object-store.ts'
 import { watchedKinds } from './watched-kind.ts'
 

@@ -1,6 +1,6 @@
 import type { Node, ReportedLease, UsedAddresses } from '@carillon/model'
 import { familyOf, formatAddress, maskAddress, tryParseAddress } from '@carillon/runtime'
-import type { KubeObject } from '../client/index.ts'
+import type { KubeObject } from '../client/object.ts'
 import { dhcpLeasesCondition, readLeases } from './dhcp-lease-reports.ts'
 import { ObjectList } from './object-list.ts'
 import { prefixesCondition, type ReportedPrefixes, reportedPrefixes } from './reported-prefixes.ts'

@@ -1,5 +1,5 @@
 import type { SnapshotList } from '@carillon/model/unstable'
-import { type ResourceType, resourceTypes } from '../client/index.ts'
+import { type ResourceType, resourceTypes } from '../client/resource-type.ts'
 
 /** The lists of a snapshot that come from the API server. */
 export type KindName = SnapshotList

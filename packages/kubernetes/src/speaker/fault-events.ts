@@ -2,7 +2,7 @@ import type { AddressFault } from '@carillon/core'
 import { faultKey } from '@carillon/core/internal'
 import type { Clock } from '@carillon/runtime'
 import { Debounce } from '@carillon/runtime/unstable'
-import { eventReasons } from '../events/index.ts'
+import { eventReasons } from '../events/reasons.ts'
 
 /** A warning for every Service that has this IP. */
 export interface AddressWarning {

@@ -1,6 +1,8 @@
 import { findServiceMistakes, type ServiceMistake } from '@carillon/core/unstable'
 import { type Plan, type Snapshot, serviceKey } from '@carillon/model'
-import { aboutService, type EventRecorder, eventReasons } from '../events/index.ts'
+import { aboutService } from '../events/event-draft.ts'
+import type { EventRecorder } from '../events/event-recorder.ts'
+import { eventReasons } from '../events/reasons.ts'
 
 /** A wrong pool can affect thousands of Services, and the recorder drops events that arrive faster. */
 const maxEventsPerUpdate = 20

@@ -1,7 +1,7 @@
 import { silentLogger } from '@carillon/runtime'
 import { FakeClock } from '@carillon/runtime/testing'
 import { describe, expect, it } from 'vitest'
-import { Client } from '../client/index.ts'
+import { Client } from '../client/client.ts'
 import { ScriptedPeer } from '../test-support/scripted-peer.ts'
 import { PodPeers, type PodPeersOptions } from './pod-peers.ts'
 

@@ -1,6 +1,7 @@
 import type { Clock, Logger } from '@carillon/runtime'
 import { backOffMs } from '@carillon/runtime/unstable'
-import { type Client, resourceTypes } from '../client/index.ts'
+import type { Client } from '../client/client.ts'
+import { resourceTypes } from '../client/resource-type.ts'
 
 /** Options of `PodPeers`. */
 export interface PodPeersOptions {

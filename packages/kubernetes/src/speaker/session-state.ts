@@ -1,5 +1,5 @@
 import type { SessionStatus } from '@carillon/model'
-import type { BgpSession } from '../writers/index.ts'
+import type { BgpSession } from '../writers/bgp-session-state-writer.ts'
 
 const bgpStates: ReadonlySet<string> = new Set([
   'Idle',

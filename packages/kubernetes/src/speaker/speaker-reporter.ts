@@ -3,19 +3,18 @@ import type { Interfaces, Plan, Service } from '@carillon/model'
 import { prefixAnnotation } from '@carillon/model/unstable'
 import type { Clock, Logger, Metrics } from '@carillon/runtime'
 import { msUntilAligned, sameList } from '@carillon/runtime/unstable'
-import type { Client, OwnerReference } from '../client/index.ts'
-import { aboutService, EventRecorder, eventReasons } from '../events/index.ts'
+import type { Client } from '../client/client.ts'
+import type { OwnerReference } from '../client/object.ts'
+import { aboutService } from '../events/event-draft.ts'
+import { EventRecorder } from '../events/event-recorder.ts'
+import { eventReasons } from '../events/reasons.ts'
 import { waitForFirstReports } from '../source/first-reports.ts'
-import type { KubernetesSource } from '../source/index.ts'
-import {
-  type BgpSession,
-  BgpSessionStateWriter,
-  ConfigurationStateWriter,
-  ServiceBgpStatusWriter,
-  type ServiceL2Announcement,
-  ServiceL2StatusWriter,
-  type WriterStatus,
-} from '../writers/index.ts'
+import type { KubernetesSource } from '../source/kubernetes-source.ts'
+import { type BgpSession, BgpSessionStateWriter } from '../writers/bgp-session-state-writer.ts'
+import { ConfigurationStateWriter } from '../writers/configuration-state-writer.ts'
+import { ServiceBgpStatusWriter } from '../writers/service-bgp-status-writer.ts'
+import { type ServiceL2Announcement, ServiceL2StatusWriter } from '../writers/service-l2-status-writer.ts'
+import type { WriterStatus } from '../writers/write-queue.ts'
 
 import { AddressesInUse } from './addresses-in-use.ts'
 import { AnnouncedLists } from './announced-lists.ts'

@@ -2,7 +2,8 @@ import { emptySnapshot, type IPAddressPool, parseResource } from '@carillon/mode
 import { CarillonError, silentLogger } from '@carillon/runtime'
 import { FakeClock } from '@carillon/runtime/testing'
 import { expect, it } from 'vitest'
-import type { Client, ListOptions, ResourceType } from '../client/index.ts'
+import type { Client, ListOptions } from '../client/client.ts'
+import type { ResourceType } from '../client/resource-type.ts'
 import { LatestSnapshot } from './latest-snapshot.ts'
 
 it('retries a forbidden list of Secrets once a minute, and treats no Secret as missing', async () => {

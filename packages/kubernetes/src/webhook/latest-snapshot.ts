@@ -1,6 +1,6 @@
 import type { Resource, Snapshot } from '@carillon/model'
 import { CarillonError, type Clock, type Logger } from '@carillon/runtime'
-import type { Client } from '../client/index.ts'
+import type { Client } from '../client/client.ts'
 import { ObjectStore } from '../source/object-store.ts'
 import { type KindName, watchedKinds } from '../source/watched-kind.ts'
 import { configLists } from './kinds.ts'

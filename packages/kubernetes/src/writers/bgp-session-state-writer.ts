@@ -1,5 +1,5 @@
 import type { BGPSessionStateStatus } from '@carillon/model'
-import { resourceTypes } from '../client/index.ts'
+import { resourceTypes } from '../client/resource-type.ts'
 import { timestamp } from '../timestamp.ts'
 import { digest, labelValue, namePart } from './labels.ts'
 import type { ServiceStatusObjectsOptions } from './service-l2-status-writer.ts'

@@ -1,7 +1,7 @@
 import type { ConfigurationStateStatus, Problem } from '@carillon/model'
 import type { Prefixes, PrefixStates } from '@carillon/model/unstable'
 import type { Clock } from '@carillon/runtime'
-import { resourceTypes } from '../client/index.ts'
+import { resourceTypes } from '../client/resource-type.ts'
 import { dhcpLeasesCondition } from '../source/dhcp-lease-reports.ts'
 import { prefixesCondition, writePrefixes } from '../source/reported-prefixes.ts'
 import { usedAddressesCondition } from '../source/used-addresses.ts'

@@ -1,5 +1,6 @@
 import type { IPAddressPool, PoolUsage } from '@carillon/model'
-import { type Client, resourceTypes } from '../client/index.ts'
+import type { Client } from '../client/client.ts'
+import { resourceTypes } from '../client/resource-type.ts'
 import { StatusWriter } from './status-writer.ts'
 import type { WriterOptions } from './write-queue.ts'
 import { Writer } from './writer.ts'

@@ -1,5 +1,5 @@
 import { sameJson } from '@carillon/model/unstable'
-import { isKubeObject, type KubeObject, type WatchEvent } from '../client/index.ts'
+import { isKubeObject, type KubeObject, type WatchEvent } from '../client/object.ts'
 import type { Store } from '../source/informer.ts'
 import { asNewAs } from './resource-version.ts'
 

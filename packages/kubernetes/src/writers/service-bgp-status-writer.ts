@@ -1,5 +1,5 @@
 import { sameList } from '@carillon/runtime/unstable'
-import { resourceTypes } from '../client/index.ts'
+import { resourceTypes } from '../client/resource-type.ts'
 import { labelValue } from './labels.ts'
 import type { ServiceStatusObjectsOptions } from './service-l2-status-writer.ts'
 import { ServiceStatusObject, serviceKeyOf, statusObjectName } from './service-status-object.ts'

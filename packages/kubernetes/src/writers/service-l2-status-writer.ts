@@ -1,5 +1,7 @@
 import { sameList } from '@carillon/runtime/unstable'
-import { type Client, isKubeObject, resourceTypes } from '../client/index.ts'
+import type { Client } from '../client/client.ts'
+import { isKubeObject } from '../client/object.ts'
+import { resourceTypes } from '../client/resource-type.ts'
 import { labelValue } from './labels.ts'
 import { ServiceStatusObject, serviceKeyOf, statusObjectName } from './service-status-object.ts'
 import { type StatusObject, StatusObjects, type StatusObjectsOptions } from './status-objects.ts'

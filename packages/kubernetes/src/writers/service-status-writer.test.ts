@@ -2,7 +2,7 @@ import { type Assignment, parseResource, type Service } from '@carillon/model'
 import { FakeClock } from '@carillon/runtime/testing'
 import fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
-import { Client } from '../client/index.ts'
+import { Client } from '../client/client.ts'
 import { ScriptedPeer } from '../test-support/scripted-peer.ts'
 import { ServiceStatusWriter } from './service-status-writer.ts'
 

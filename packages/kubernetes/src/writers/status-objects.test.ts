@@ -1,7 +1,8 @@
 import { getEventListeners } from 'node:events'
 import { FakeClock, RecordingLogger } from '@carillon/runtime/testing'
 import { describe, expect, it, vi } from 'vitest'
-import { Client, resourceTypes } from '../client/index.ts'
+import { Client } from '../client/client.ts'
+import { resourceTypes } from '../client/resource-type.ts'
 import { ScriptedPeer } from '../test-support/scripted-peer.ts'
 import { type StatusObject, StatusObjects } from './status-objects.ts'
 

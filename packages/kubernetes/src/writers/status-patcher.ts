@@ -1,5 +1,7 @@
+import type { CallOptions, Client, ObjectName } from '../client/client.ts'
 import { isMissingPermission, isRefusedObject } from '../client/failure.ts'
-import type { CallOptions, Client, KubeObject, ObjectName, ResourceType } from '../client/index.ts'
+import type { KubeObject } from '../client/object.ts'
+import type { ResourceType } from '../client/resource-type.ts'
 import { mergePatch } from './merge-patch.ts'
 
 /**

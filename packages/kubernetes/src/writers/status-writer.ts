@@ -1,4 +1,6 @@
-import { type Client, isKubeObject, type ResourceType } from '../client/index.ts'
+import type { Client } from '../client/client.ts'
+import { isKubeObject } from '../client/object.ts'
+import type { ResourceType } from '../client/resource-type.ts'
 import { patchBetween } from './merge-patch.ts'
 import { defaultResyncMs } from './status-objects.ts'
 import { StatusPatcher } from './status-patcher.ts'

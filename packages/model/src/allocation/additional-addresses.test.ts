@@ -1,7 +1,7 @@
 import { describe, expect, it } from 'vitest'
 import type { Pool } from '../config/config.ts'
 import { dualStack, namespace, pool, type ServiceSketch, service } from '../test-support/service-fixtures.ts'
-import { Allocator } from './index.ts'
+import { Allocator } from './allocator.ts'
 
 type Sketches = Readonly<Record<string, ServiceSketch>>
 

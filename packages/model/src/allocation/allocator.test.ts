@@ -1,7 +1,8 @@
 import { describe, expect, it } from 'vitest'
 import type { Pool } from '../config/config.ts'
 import type { NodeAddresses, UsedAddresses } from '../node-addresses.ts'
-import type { Namespace, Service } from '../resources/index.ts'
+import type { Namespace } from '../resources/namespace.ts'
+import type { Service } from '../resources/service.ts'
 import {
   dualStack,
   namespace,
@@ -10,7 +11,8 @@ import {
   selector,
   service,
 } from '../test-support/service-fixtures.ts'
-import { Allocator, type AllocatorOptions, type Assignment } from './index.ts'
+import { Allocator, type AllocatorOptions } from './allocator.ts'
+import type { Assignment } from './assignment.ts'
 
 /** A cluster whose Services, pools and namespaces a test can change one by one. */
 class Cluster {

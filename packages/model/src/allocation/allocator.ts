@@ -1,5 +1,5 @@
 import { byName } from '@carillon/runtime/unstable'
-import type { Service } from '../resources/index.ts'
+import type { Service } from '../resources/service.ts'
 import { allocateAdditional } from './additional-addresses.ts'
 import { allocateInCluster } from './allocate-in-cluster.ts'
 import { allocateStandalone } from './allocate-standalone.ts'

@@ -1,7 +1,8 @@
 import { expect, it } from 'vitest'
 import { collect } from '../collect.ts'
 import { parseConfig } from '../config/parse-config.ts'
-import { parseResource, type Resource } from '../resources/index.ts'
+import { parseResource } from '../resources/parse.ts'
+import type { Resource } from '../resources/resource.ts'
 import { Allocator } from './allocator.ts'
 
 const key = 'metallb.io/allow-shared-ip'

@@ -1,7 +1,9 @@
 import { expect, it } from 'vitest'
 import type { Pool } from '../config/config.ts'
 import { dualStack, pool, type ServiceSketch, service } from '../test-support/service-fixtures.ts'
-import { type Allocation, Allocator, type FetchedAddresses } from './index.ts'
+import { Allocator } from './allocator.ts'
+import type { Allocation } from './assignment.ts'
+import type { FetchedAddresses } from './fetched-addresses.ts'
 
 const open = pool('open', ['10.1.0.0/24', 'fd01::/120'])
 const elsewhere: Pool = { ...pool('a', ['10.0.0.0/24', 'fd00::/120']), addressesFrom: 'ipam' }

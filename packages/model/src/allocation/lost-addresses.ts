@@ -1,5 +1,5 @@
 import { canonicalAddress } from '@carillon/runtime'
-import type { Service } from '../resources/index.ts'
+import type { Service } from '../resources/service.ts'
 
 /** A Service, and the addresses in its status that it would lose. */
 export interface LostAddresses {

@@ -1,7 +1,7 @@
 import type { Pool } from '../config/config.ts'
 import { poolsHave } from '../config/pools/pool-addresses.ts'
 import { type Prefixes, prefixOf } from '../prefixes.ts'
-import type { Service } from '../resources/index.ts'
+import type { Service } from '../resources/service.ts'
 
 /**
  * Infers the dynamic IPv6 prefixes from the status of Services, for plans computed without access to the

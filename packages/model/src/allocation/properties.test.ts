@@ -3,8 +3,9 @@ import fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
 import type { Pool } from '../config/config.ts'
 import type { NodeAddresses } from '../node-addresses.ts'
-import type { Namespace, Service } from '../resources/index.ts'
+import type { Namespace } from '../resources/namespace.ts'
 import { addressToNumber } from '../resources/ranges.ts'
+import type { Service } from '../resources/service.ts'
 import { addressCountOf, addressesAnnotation } from '../resources/service.ts'
 import {
   dualStack,
@@ -14,7 +15,9 @@ import {
   selector,
   service,
 } from '../test-support/service-fixtures.ts'
-import { type Allocation, Allocator, type Assignment, RecentAddresses } from './index.ts'
+import { Allocator } from './allocator.ts'
+import type { Allocation, Assignment } from './assignment.ts'
+import { RecentAddresses } from './recent-addresses.ts'
 import { mayShare, sharingOf } from './service-request.ts'
 
 interface World {

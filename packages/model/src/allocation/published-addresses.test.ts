@@ -2,7 +2,8 @@ import fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
 import type { Pool } from '../config/config.ts'
 import { dualStack, pool, type ServiceSketch, service } from '../test-support/service-fixtures.ts'
-import { Allocator, StatusAssignments } from './index.ts'
+import { Allocator } from './allocator.ts'
+import { StatusAssignments } from './status-assignments.ts'
 
 const home: Pool = { ...pool('home', ['192.0.2.8/30', '::1:0/112']), prefixOf: 'eth0' }
 const [before, after] = ['2001:db8:1::', '2001:db8:2::'] as const

@@ -1,6 +1,6 @@
 import { canonicalAddress, type Family, familyOf, tryParseAddress } from '@carillon/runtime'
 import { annotationOf, annotationPrefix, formerAnnotation } from '../resources/annotation.ts'
-import type { Service } from '../resources/index.ts'
+import type { Service } from '../resources/service.ts'
 import {
   type AddressCount,
   addressCountOf,

@@ -1,6 +1,7 @@
 import { byName, diffLists, objectKey } from '@carillon/runtime/unstable'
 import type { LabelMap } from '../config/config.ts'
-import type { Namespace, Service } from '../resources/index.ts'
+import type { Namespace } from '../resources/namespace.ts'
+import type { Service } from '../resources/service.ts'
 import { type ClassOptions, parseServiceRequest } from './service-request.ts'
 import { byAllocationOrder, labelsOf, ServiceState } from './service-state.ts'
 

@@ -1,8 +1,10 @@
 import { describe, expect, it } from 'vitest'
 import type { Pool } from '../config/config.ts'
-import type { Service } from '../resources/index.ts'
+import type { Service } from '../resources/service.ts'
 import { dualStack, namespace, pool, type ServiceSketch, service } from '../test-support/service-fixtures.ts'
-import { Allocator, type Assignment, RecentAddresses } from './index.ts'
+import { Allocator } from './allocator.ts'
+import type { Assignment } from './assignment.ts'
+import { RecentAddresses } from './recent-addresses.ts'
 
 const minute = 60_000
 

@@ -1,9 +1,11 @@
 import { describe, expect, it } from 'vitest'
 import type { Pool } from '../config/config.ts'
 import type { NodeAddresses } from '../node-addresses.ts'
-import type { Service } from '../resources/index.ts'
+import type { Service } from '../resources/service.ts'
 import { pool, type ServiceSketch, service } from '../test-support/service-fixtures.ts'
-import { type Assignment, type ClassOptions, StatusAssignments } from './index.ts'
+import type { Assignment } from './assignment.ts'
+import type { ClassOptions } from './service-request.ts'
+import { StatusAssignments } from './status-assignments.ts'
 
 const pools = [pool('a', ['10.0.0.0/24', 'fd00::/64'], { avoidBuggyIPs: true }), pool('b', ['10.0.1.0/24'])]
 

@@ -1,6 +1,6 @@
 import { CompactMultiMap, diffLists, objectKey } from '@carillon/runtime/unstable'
 import { latestProtocolVersion, protocolVersions } from '../ownership/protocol-version.ts'
-import type { Endpoint, EndpointSlice } from '../resources/index.ts'
+import type { Endpoint, EndpointSlice } from '../resources/endpoint-slice.ts'
 
 /** An endpoint, with what a speaker knows about its age. */
 export interface ObservedEndpoint extends Endpoint {

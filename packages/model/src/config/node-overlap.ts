@@ -1,4 +1,4 @@
-import type { Node } from '../resources/index.ts'
+import type { Node } from '../resources/node.ts'
 import type { LabelMap } from './config.ts'
 import { type CompiledSelector, excludeEachOther, matchesAny } from './selector.ts'
 

@@ -1,6 +1,8 @@
 import fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
 import { compareProblems, type Problem } from '../problem.ts'
+import type { Node } from '../resources/node.ts'
+import type { Secret } from '../resources/secret.ts'
 import type {
   BFDProfile,
   BGPAdvertisement,
@@ -9,9 +11,7 @@ import type {
   IPAddressPool,
   L2Advertisement,
   LabelSelector,
-  Node,
-  Secret,
-} from '../resources/index.ts'
+} from '../resources/types.generated.ts'
 import { emptySnapshot, type Snapshot } from '../snapshot.ts'
 import { ConfigParser, parseConfig } from './parse-config.ts'
 

@@ -1,6 +1,6 @@
 import type { Problem } from '../problem.ts'
 import { FieldPath } from '../resources/field-path.ts'
-import type { BGPAdvertisement, BGPPeer, Community } from '../resources/index.ts'
+import type { BGPAdvertisement, BGPPeer, Community } from '../resources/types.generated.ts'
 import type { LabelMap, Selector } from './config.ts'
 import type { ConfigObjects } from './config-objects.ts'
 import type { NodeScope } from './exclude.ts'

@@ -1,7 +1,7 @@
 import { describe, expect, it } from 'vitest'
 import { collect } from '../collect.ts'
 import type { Problem } from '../problem.ts'
-import { parseResource } from '../resources/index.ts'
+import { parseResource } from '../resources/parse.ts'
 import type { Snapshot } from '../snapshot.ts'
 import { parseConfig } from './parse-config.ts'
 import { missingNodes, strayObjects, unannouncedPools } from './references.ts'

@@ -1,6 +1,6 @@
 import type { Problem } from '../problem.ts'
 import { FieldPath } from '../resources/field-path.ts'
-import type { ObjectMeta } from '../resources/index.ts'
+import type { ObjectMeta } from '../resources/metadata.ts'
 import type { Snapshot } from '../snapshot.ts'
 import type { Config } from './config.ts'
 import { missing } from './missing.ts'

@@ -2,7 +2,7 @@ import fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
 import type { Problem } from '../problem.ts'
 import { FieldPath } from '../resources/field-path.ts'
-import type { LabelSelector } from '../resources/index.ts'
+import type { LabelSelector } from '../resources/types.generated.ts'
 import {
   type CompiledSelector,
   compileSelector,

@@ -1,6 +1,6 @@
 import { nearest } from '@carillon/runtime/unstable'
 import type { ErrorScope, FieldPath } from '../resources/field-path.ts'
-import type { LabelSelector } from '../resources/index.ts'
+import type { LabelSelector } from '../resources/types.generated.ts'
 import { invalidValue } from '../resources/value-kinds.ts'
 import type { LabelMap, Selector } from './config.ts'
 

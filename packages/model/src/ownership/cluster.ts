@@ -1,6 +1,6 @@
 import { changedKeys } from '@carillon/runtime/unstable'
 import type { LabelMap } from '../config/config.ts'
-import type { Node } from '../resources/index.ts'
+import type { Node } from '../resources/node.ts'
 import { conditionsForVersion, type NodeConditions, sameInability } from './node-conditions.ts'
 import { latestProtocolVersion, protocolVersions } from './protocol-version.ts'
 

@@ -1,5 +1,5 @@
 import { byName, compareText } from '@carillon/runtime/unstable'
-import type { Assignment, PoolUsage } from '../allocation/index.ts'
+import type { Assignment, PoolUsage } from '../allocation/assignment.ts'
 import type { Problem } from '../problem.ts'
 import type { SilenceReason } from './node-verdict.ts'
 import type { Plan, PlannedAnnouncement, ServicePlan } from './plan.ts'

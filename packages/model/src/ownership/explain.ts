@@ -1,5 +1,5 @@
 import type { RankedCandidate } from '@carillon/runtime'
-import type { Assignment } from '../allocation/index.ts'
+import type { Assignment } from '../allocation/assignment.ts'
 import type { AddressPlan } from './layer2/address-plan.ts'
 import type { CheckResult } from './node-verdict.ts'
 import { type ReasonText, reasonText, type Verdict } from './node-verdict.ts'

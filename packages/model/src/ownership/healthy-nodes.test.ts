@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest'
-import type { Node } from '../resources/index.ts'
+import type { Node } from '../resources/node.ts'
 import { healthyNodes } from './healthy-nodes.ts'
 
 const node = (name: string, ready?: string, taint?: string): Node => ({

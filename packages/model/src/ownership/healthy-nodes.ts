@@ -1,4 +1,4 @@
-import type { Node } from '../resources/index.ts'
+import type { Node } from '../resources/node.ts'
 
 const outOfService = 'node.kubernetes.io/out-of-service'
 

@@ -1,4 +1,4 @@
-import type { Allocation } from '../allocation/index.ts'
+import type { Allocation } from '../allocation/assignment.ts'
 import type { Config } from '../config/config.ts'
 import type { Snapshot } from '../snapshot.ts'
 import type { ClusterInputs } from './cluster.ts'

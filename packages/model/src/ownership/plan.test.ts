@@ -1,10 +1,11 @@
 import type { Family } from '@carillon/runtime'
 import fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
-import type { Assignment } from '../allocation/index.ts'
+import type { Assignment } from '../allocation/assignment.ts'
 import type { AnnouncerRole, PeerRoute } from '../announcer.ts'
 import { ResourceCompiler } from '../compile/resource-compiler.ts'
-import type { EndpointSlice, Node } from '../resources/index.ts'
+import type { EndpointSlice } from '../resources/endpoint-slice.ts'
+import type { Node } from '../resources/node.ts'
 import {
   type AdSpec,
   ad,

@@ -1,6 +1,6 @@
 import { elect, type RankedCandidate, type Winner } from '@carillon/runtime'
 import { type ChangeTracking, changedKeys } from '@carillon/runtime/unstable'
-import type { Allocation, Assignment } from '../allocation/index.ts'
+import type { Allocation, Assignment } from '../allocation/assignment.ts'
 import { type Advertisement, type AnnouncerRole, roleOf } from '../announcer.ts'
 import { noFacts, type VipFacts } from '../vip-facts.ts'
 import { advertisementOf } from './advertisement.ts'

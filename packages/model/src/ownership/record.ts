@@ -1,6 +1,6 @@
 import { sameList } from '@carillon/runtime/unstable'
-import type { Assignment } from '../allocation/index.ts'
-import type { Service } from '../resources/index.ts'
+import type { Assignment } from '../allocation/assignment.ts'
+import type { Service } from '../resources/service.ts'
 import { sameFacts, type VipFacts } from '../vip-facts.ts'
 import type { BgpIntent } from './bgp/intent.ts'
 import type { Election } from './layer2/elect-owner.ts'

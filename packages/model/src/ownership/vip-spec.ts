@@ -1,5 +1,5 @@
-import type { Assignment } from '../allocation/index.ts'
-import type { Service } from '../resources/index.ts'
+import type { Assignment } from '../allocation/assignment.ts'
+import type { Service } from '../resources/service.ts'
 import type { VipFacts } from '../vip-facts.ts'
 import type { BgpPolicy } from './bgp/policy.ts'
 import type { Layer2Ad } from './layer2/node-matcher.ts'

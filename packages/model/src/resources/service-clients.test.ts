@@ -1,6 +1,6 @@
 import { expect, it } from 'vitest'
-import type { Service } from './index.ts'
 import { parseResource } from './parse.ts'
+import type { Service } from './service.ts'
 
 const read = (spec: object) => {
   const object = {

@@ -1,8 +1,10 @@
 import type { Family } from '@carillon/runtime'
-import type { Allocation, Assignment } from '../allocation/index.ts'
+import type { Allocation, Assignment } from '../allocation/assignment.ts'
 import type { BgpAd, Config, L2Ad, Peer, Selector } from '../config/config.ts'
 import type { PlanInputs } from '../ownership/plan-inputs.ts'
-import type { EndpointSlice, Node, Service } from '../resources/index.ts'
+import type { EndpointSlice } from '../resources/endpoint-slice.ts'
+import type { Node } from '../resources/node.ts'
+import type { Service } from '../resources/service.ts'
 import { emptySnapshot } from '../snapshot.ts'
 
 type Labels = Readonly<Record<string, string>>

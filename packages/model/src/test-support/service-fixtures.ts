@@ -1,6 +1,7 @@
 import type { AddressRange, Pool, Selector, ServiceAllocation } from '../config/config.ts'
-import type { Namespace, Service } from '../resources/index.ts'
+import type { Namespace } from '../resources/namespace.ts'
 import { joinRanges, parseAddressEntry, rangeOf } from '../resources/ranges.ts'
+import type { Service } from '../resources/service.ts'
 
 /** The relevant fields of a Service in a test; the rest is as for a plain IPv4 Service in Kubernetes. */
 export interface ServiceSketch {

@@ -1,6 +1,8 @@
 import fc from 'fast-check'
 import { expect, it } from 'vitest'
-import { backOffMs, diffLists, lowerBound, sameList } from './index.ts'
+import { backOffMs } from './back-off.ts'
+import { diffLists, sameList } from './lists.ts'
+import { lowerBound } from './lower-bound.ts'
 
 it('finds removed and added items regardless of order', () => {
   const lists = fc.uniqueArray(fc.nat(60))

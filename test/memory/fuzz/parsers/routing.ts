@@ -1,5 +1,7 @@
 import { type Dialect, decodeMessage, Framer, WireFault } from '@carillon/bgp/wire'
-import { decodeControl, decodeEcho, decodeUdpFrame } from '../../../../packages/bgp/src/bfd/wire/index.ts'
+import { decodeControl } from '../../../../packages/bgp/src/bfd/wire/control.ts'
+import { decodeEcho } from '../../../../packages/bgp/src/bfd/wire/echo.ts'
+import { decodeUdpFrame } from '../../../../packages/bgp/src/bfd/wire/udp.ts'
 import { routerMessage } from '../../../../packages/bgp/src/unnumbered/router-advertisement.ts'
 import { readAdvertisedPrefixes } from '../../../../packages/core/src/speaker/inputs/prefixes/router-messages.ts'
 import { kindsOf, type Parser } from '../parser.ts'

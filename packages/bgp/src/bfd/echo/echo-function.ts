@@ -1,7 +1,7 @@
 import { type Clock, type Family, type Frames, familyOf, type Network } from '@carillon/runtime'
 import type { Devices } from '../devices.ts'
 import { controlPorts } from '../ports.ts'
-import { decodeUdpFrame, etherTypes } from '../wire/index.ts'
+import { decodeUdpFrame, etherTypes } from '../wire/udp.ts'
 import { EchoReflector } from './echo-reflector.ts'
 import { type EchoListener, EchoSession } from './echo-session.ts'
 import { bfdFilter } from './filter.ts'

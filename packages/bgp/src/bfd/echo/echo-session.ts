@@ -1,7 +1,8 @@
 import { type AddressBytes, type Clock, parseAddress } from '@carillon/runtime'
 import type { SessionKey } from '../options.ts'
 import { ECHO_PORT, FULL_TTL } from '../ports.ts'
-import { decodeEcho, encodeEcho, encodeUdpFrame, type UdpFrame } from '../wire/index.ts'
+import { decodeEcho, encodeEcho } from '../wire/echo.ts'
+import { encodeUdpFrame, type UdpFrame } from '../wire/udp.ts'
 import { type PeerLink, sameBytes } from './peer-link.ts'
 
 /** Number of echo packets whose sending time is kept. */

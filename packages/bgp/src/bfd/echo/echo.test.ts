@@ -3,7 +3,8 @@ import { FakeClock, type MemoryHost, MemoryNetwork, runBpf, seededRandom } from 
 import { afterEach, beforeEach, describe, expect, it } from 'vitest'
 import { Bfd } from '../bfd.ts'
 import type { BfdSession } from '../session.ts'
-import { encodeEcho, encodeUdpFrame, type UdpFrame } from '../wire/index.ts'
+import { encodeEcho } from '../wire/echo.ts'
+import { encodeUdpFrame, type UdpFrame } from '../wire/udp.ts'
 import { bfdFilter } from './filter.ts'
 import { findPeerLink } from './peer-link.ts'
 

@@ -1,11 +1,11 @@
 import { describe, expect, it } from 'vitest'
+import type { Node } from '../../resources/node.ts'
 import type {
   BGPAdvertisement,
   Community,
   IPAddressPool,
   L2Advertisement,
-  Node,
-} from '../../resources/index.ts'
+} from '../../resources/types.generated.ts'
 import { emptySnapshot, type Snapshot } from '../../snapshot.ts'
 import { parseConfig } from '../parse-config.ts'
 

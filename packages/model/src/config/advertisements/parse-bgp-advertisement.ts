@@ -1,7 +1,7 @@
 import type { Family } from '@carillon/runtime'
 import type { AnnotationName } from '../../resources/annotations.ts'
 import { type FieldPath, reportDuplicates } from '../../resources/field-path.ts'
-import type { BGPAdvertisement } from '../../resources/index.ts'
+import type { BGPAdvertisement } from '../../resources/types.generated.ts'
 import { invalidValue } from '../../resources/value-kinds.ts'
 import type { BgpAd, Cidr } from '../config.ts'
 import { missing } from '../missing.ts'

@@ -1,5 +1,5 @@
 import type { FieldPath } from '../../resources/field-path.ts'
-import type { Community } from '../../resources/index.ts'
+import type { Community } from '../../resources/types.generated.ts'
 import { invalidValue } from '../../resources/value-kinds.ts'
 import { appliedAfter, byAge } from '../age.ts'
 import { canonicalCommunity } from './community.ts'

@@ -1,6 +1,6 @@
 import { assertNoFieldsLeft } from '@carillon/runtime/unstable'
 import type { FieldPath } from '../../resources/field-path.ts'
-import type { L2Advertisement } from '../../resources/index.ts'
+import type { L2Advertisement } from '../../resources/types.generated.ts'
 import { invalidValue } from '../../resources/value-kinds.ts'
 import type { L2Ad } from '../config.ts'
 import { isInterfaceName } from '../interface-name.ts'

@@ -1,6 +1,6 @@
 import { sortedIndexOf } from '@carillon/runtime/unstable'
 import { type FieldPath, reportDuplicates } from '../../resources/field-path.ts'
-import type { LabelSelector } from '../../resources/index.ts'
+import type { LabelSelector } from '../../resources/types.generated.ts'
 import { missing } from '../missing.ts'
 import type { PlainPool } from '../pools/parse-pools.ts'
 import { compileSelectors } from '../selector.ts'

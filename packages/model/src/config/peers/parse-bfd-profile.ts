@@ -1,5 +1,5 @@
 import type { FieldPath } from '../../resources/field-path.ts'
-import type { BFDProfile } from '../../resources/index.ts'
+import type { BFDProfile } from '../../resources/types.generated.ts'
 import type { BfdProfile } from '../config.ts'
 
 /** Parses a BFD profile, with the defaults of FRR, which MetalLB uses. */

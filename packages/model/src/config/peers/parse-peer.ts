@@ -1,6 +1,6 @@
 import { familyOf, formatAddress, tryParseAddress, tryParseDuration } from '@carillon/runtime'
 import type { FieldPath } from '../../resources/field-path.ts'
-import type { BGPPeer } from '../../resources/index.ts'
+import type { BGPPeer } from '../../resources/types.generated.ts'
 import { invalidValue } from '../../resources/value-kinds.ts'
 import type { BfdProfile, Peer } from '../config.ts'
 import { missing } from '../missing.ts'

@@ -1,8 +1,9 @@
 import { Buffer } from 'node:buffer'
 import { sameList } from '@carillon/runtime/unstable'
 import type { FieldPath } from '../../resources/field-path.ts'
-import type { BGPPeer, Secret } from '../../resources/index.ts'
+import type { Secret } from '../../resources/secret.ts'
 import { isEncrypted } from '../../resources/secret.ts'
+import type { BGPPeer } from '../../resources/types.generated.ts'
 import type { Peer } from '../config.ts'
 import { cleanPassword, readPassword } from './password-text.ts'
 

@@ -1,7 +1,7 @@
 import { familyOf, tryParseAddress } from '@carillon/runtime'
 import { annotationOf } from '../../resources/annotation.ts'
-import type { Service } from '../../resources/index.ts'
 import { addressToNumber } from '../../resources/ranges.ts'
+import type { Service } from '../../resources/service.ts'
 import type { AddressRange } from '../config.ts'
 
 /** An address in the status of a Service. */

@@ -1,6 +1,7 @@
 import { expect, it } from 'vitest'
 import { collect } from '../../collect.ts'
-import { parseResource, type Resource } from '../../resources/index.ts'
+import { parseResource } from '../../resources/parse.ts'
+import type { Resource } from '../../resources/resource.ts'
 import { parseConfig } from '../parse-config.ts'
 
 type Value = string | number | boolean | readonly Value[] | { readonly [key: string]: Value }

@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest'
-import type { IPAddressPool } from '../../resources/index.ts'
+import type { IPAddressPool } from '../../resources/types.generated.ts'
 import { emptySnapshot } from '../../snapshot.ts'
 import type { Pool } from '../config.ts'
 import { parseConfig } from '../parse-config.ts'

@@ -1,6 +1,8 @@
 import { describe, expect, it } from 'vitest'
 import type { PeerRoute } from '../../announcer.ts'
-import type { EndpointSlice, Node, Service } from '../../resources/index.ts'
+import type { EndpointSlice } from '../../resources/endpoint-slice.ts'
+import type { Node } from '../../resources/node.ts'
+import type { Service } from '../../resources/service.ts'
 import {
   ad,
   assigned,

@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest'
-import type { Assignment } from '../../allocation/index.ts'
+import type { Assignment } from '../../allocation/assignment.ts'
 import { inputs, node, service, slice } from '../../test-support/plan-fixtures.ts'
 import type { PlanInputs } from '../plan-inputs.ts'
 import { Planner } from '../planner.ts'

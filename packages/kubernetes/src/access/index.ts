@@ -1,1 +1,0 @@
-export { type Decision, TokenAuthorizer, type TokenAuthorizerOptions } from './token-authorizer.ts'

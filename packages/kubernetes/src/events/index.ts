@@ -1,5 +1,0 @@
-export { allocationNotes } from './allocation-notes.ts'
-export type { EventCorrelatorConfig } from './event-correlator.ts'
-export { aboutService, type EventDraft, type EventSubject } from './event-draft.ts'
-export { EventRecorder, type EventRecorderOptions } from './event-recorder.ts'
-export { eventReasons } from './reasons.ts'

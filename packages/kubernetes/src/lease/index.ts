@@ -1,6 +1,0 @@
-export {
-  LeaderElection,
-  type LeaderElectionEvents,
-  type LeaderElectionOptions,
-  type LeaderElectionStatus,
-} from './leader-election.ts'

@@ -1,8 +1,0 @@
-export { currentLeases, type Leases, leaseNames, leaseText, readLeases } from './dhcp-lease-reports.ts'
-export type { KindStatus, ObjectSelection } from './informer.ts'
-export { KubernetesSource, type SourceStatus } from './kubernetes-source.ts'
-export type { KubernetesSourceOptions } from './kubernetes-source-options.ts'
-export type { ObjectTransform } from './object-list.ts'
-export { ObjectSource, type ObjectSourceEvents, type ObjectSourceOptions } from './object-source.ts'
-export type { SnapshotTranslation } from './translation.ts'
-export type { KindName } from './watched-kind.ts'

@@ -1,5 +1,0 @@
-export type { ConfigKind } from './kinds.ts'
-export { managedAnnotation } from './managed-webhooks.ts'
-export { type Change, type Verdict, validateChange } from './validate-change.ts'
-export { type WebhookConfigurationOptions, webhookConfiguration } from './webhook-configuration.ts'
-export { WebhookServer, type WebhookServerOptions } from './webhook-server.ts'
