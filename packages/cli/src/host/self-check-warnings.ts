@@ -3,7 +3,7 @@ import { fieldOfFlag } from '../config/flag-fields.ts'
 import { attempt, type Mistake } from '../config/mistake.ts'
 import { settingError } from '../setting-error.ts'
 import type { HostSettings, HostVip } from './settings.ts'
-import { selectorOf, servicesOf } from './source.ts'
+import { selectorOf, servicesOf, syncGroupsOf } from './source.ts'
 
 type WrittenCheck = readonly [field: string, selector: VipSelector, target: string]
 
@@ -37,8 +37,8 @@ export function* selfCheckWarnings(settings: HostSettings): Iterable<Mistake> {
   const { vips = [] } = settings
   const layer2Vips = new Map(vips.filter(({ bgp }) => !bgp).map(vip => [vip.address, vip]))
   const services = servicesOf(vips)
-  const groupOf = (vip: HostVip): readonly HostVip[] =>
-    vip.syncGroup === undefined ? [vip] : vips.filter(({ syncGroup }) => syncGroup === vip.syncGroup)
+  const groups = syncGroupsOf(vips)
+  const groupOf = ({ syncGroup = '' }: HostVip): readonly HostVip[] => groups.get(syncGroup) ?? []
 
   for (const check of writtenChecks(settings)) {
     const [field, selector] = check
@@ -46,7 +46,7 @@ export function* selfCheckWarnings(settings: HostSettings): Iterable<Mistake> {
       selects(selector, { address, services: [services.get(address) ?? ''] })
     const vip = targetsOf(check)
       .flatMap(address => layer2Vips.get(address) ?? [])
-      .find(target => groupOf(target).some(isGuarded))
+      .find(target => isGuarded(target) || groupOf(target).some(isGuarded))
     if (!vip) continue
     const message = `a check of the VIP ${vip.address} tests its owner, not this host, so a failed host can take the VIP back: check localhost or the server's process instead`
     yield { field, message }

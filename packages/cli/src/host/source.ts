@@ -20,6 +20,18 @@ function namesOf(vips: readonly HostVip[]): ReadonlyMap<string, string> {
 export const servicesOf = (vips: readonly HostVip[]): ReadonlyMap<string, string> =>
   new Map(Array.from(namesOf(vips), ([address, name]) => [address, `default/address-${name}`]))
 
+/** The members of each sync group. */
+export function syncGroupsOf(vips: readonly HostVip[]): ReadonlyMap<string, readonly HostVip[]> {
+  const groups = new Map<string, HostVip[]>()
+  for (const vip of vips) {
+    if (vip.syncGroup === undefined) continue
+    const members = groups.get(vip.syncGroup) ?? []
+    members.push(vip)
+    groups.set(vip.syncGroup, members)
+  }
+  return groups
+}
+
 /** Selects a VIP for its checks and hooks. The IP of a DHCP lease is not known yet, so that is selected by its Service. */
 export const selectorOf = (vip: HostVip): VipSelector =>
   isFromDhcp(vip.address) ? { service: servicesOf([vip]).get(vip.address) } : { address: vip.address }

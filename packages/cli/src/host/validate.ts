@@ -10,7 +10,7 @@ import { looksLikeList } from '../config/shape.ts'
 import { vipChecksOf, vipHooksOf } from './checks-and-hooks.ts'
 import { runSettings } from './run-settings.ts'
 import type { HostSettings, HostVip, Values } from './settings.ts'
-import { objectsOf, servicesOf } from './source.ts'
+import { objectsOf, servicesOf, syncGroupsOf } from './source.ts'
 import { isFromDhcp } from './vip-text.ts'
 
 type Refuse = (field: string, message: string) => void
@@ -60,15 +60,18 @@ function whyNotOnInterface(vip: HostVip, { values }: HostSettings): string | und
   return values.accept === 'forward' ? 'needs accept: local' : undefined
 }
 
+/** A search for a similar name visits all VIPs, so only the first mistakes of a kind get one. */
+const maxSearches = 50
+
 function checkSyncGroups(vips: readonly HostVip[], mistakes: Mistake[]): void {
-  const groups = new Map<string, HostVip[]>()
-  for (const vip of vips) {
-    if (vip.syncGroup === undefined) continue
-    if (!groups.has(vip.syncGroup)) groups.set(vip.syncGroup, [])
-    groups.get(vip.syncGroup)?.push(vip)
-  }
+  const groups = syncGroupsOf(vips)
+  let searches = 0
   for (const [name, members] of groups) {
-    checkGroupName(name, members, groups.keys(), mistakes)
+    const [only] = members
+    if (only && members.length === 1 && searches < maxSearches) {
+      searches++
+      checkGroupName(name, only, groups.keys(), mistakes)
+    }
     checkGroupPreference(members, mistakes)
   }
 }
@@ -77,13 +80,7 @@ function checkSyncGroups(vips: readonly HostVip[], mistakes: Mistake[]): void {
  * A group with one VIP is a typo if another group has a similar name. Otherwise it is only a warning, because the last VIP of a group
  * keeps its owner by keeping the name.
  */
-function checkGroupName(
-  name: string,
-  [only, second]: readonly HostVip[],
-  names: Iterable<string>,
-  mistakes: Mistake[],
-): void {
-  if (only === undefined || second !== undefined) return
+function checkGroupName(name: string, only: HostVip, names: Iterable<string>, mistakes: Mistake[]): void {
   const others = [...names].filter(other => other !== name)
   const similar = nearest(name, others)
   if (similar === undefined) return
@@ -160,14 +157,20 @@ function checkVips(vips: readonly HostVip[], settings: HostSettings, mistakes: M
 /** Checks and hooks at the top level must guard something. */
 function checkSelectors(settings: HostSettings, refuse: Refuse): void {
   const services = servicesOf(settings.vips ?? [])
+  const serviceKeys = new Set(services.values())
+  let searches = 0
+  const similarTo = (address: string): string | undefined => {
+    searches++
+    return searches <= maxSearches ? nearest(address, services.keys()) : undefined
+  }
   for (const key of ['check', 'onMove', 'onRelease'] as const)
     for (const [i, text] of (written(settings, key) ?? []).entries()) {
       const [{ address, service }] = splitSelector(text)
       const field = `${fieldOfFlag[key]}[${i}]`
       const message = 'matches no VIP of addresses'
       if (address !== undefined && !services.has(address))
-        refuse(field, `${address} ${message}${suggestion(nearest(address, services.keys()))}`)
-      else if (service !== undefined && ![...services.values()].includes(service))
+        refuse(field, `${address} ${message}${suggestion(similarTo(address))}`)
+      else if (service !== undefined && !serviceKeys.has(service))
         refuse(field, `${service.replace(/^default\//, '')} ${message}`)
       else if (services.size === 0) refuse(field, `it ${message}`)
     }

@@ -8,6 +8,7 @@ import { defaultOf, fieldOfFlag } from '../config/flag-fields.ts'
 import type { Mistake } from '../config/mistake.ts'
 import { selfCheckWarnings } from './self-check-warnings.ts'
 import { type HostSettings, hostListsOf } from './settings.ts'
+import { syncGroupsOf } from './source.ts'
 import { isFromDhcp } from './vip-text.ts'
 
 /** The settings of an entry, and those of the whole file, that concern an elected owner. */
@@ -52,11 +53,9 @@ function* addressesAsNames(settings: HostSettings): Iterable<Mistake> {
 }
 
 function* groupsOfOne({ vips = [] }: HostSettings): Iterable<Mistake> {
-  const sizes = new Map<string | undefined, number>()
-  for (const { syncGroup } of vips) sizes.set(syncGroup, (sizes.get(syncGroup) ?? 0) + 1)
-
+  const groups = syncGroupsOf(vips)
   for (const { field, syncGroup } of vips)
-    if (syncGroup !== undefined && sizes.get(syncGroup) === 1)
+    if (syncGroup !== undefined && groups.get(syncGroup)?.length === 1)
       yield { field: `${field}.syncGroup`, message: 'no other VIP is in this group' }
 }
 
