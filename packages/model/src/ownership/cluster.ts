@@ -188,3 +188,17 @@ export interface NodeChange {
 
 export const nodeChanges = (before: Cluster, after: Cluster): readonly NodeChange[] =>
   Array.from(changedKeys(before, after), name => ({ name, before: before.get(name), after: after.get(name) }))
+
+const noFailures = { lost: new Set<string>(), unserved: new Map<string, string>(), strict: new Set<string>() }
+
+const withoutFailures = (facts: NodeFacts): NodeFacts => ({
+  ...facts,
+  inability: facts.inability && { ...facts.inability, ...noFailures },
+})
+
+/** Whether two clusters differ only in the addresses that fail on their nodes. */
+export function differOnlyInFailures(a: Cluster, b: Cluster): boolean {
+  return nodeChanges(a, b).every(
+    ({ before, after }) => before && after && sameFacts(withoutFailures(before), withoutFailures(after)),
+  )
+}

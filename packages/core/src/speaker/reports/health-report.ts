@@ -43,6 +43,8 @@ function addressesIn(ranges: ReturnType<typeof segmentsOf>, { addresses }: Plan)
   return [...addresses.keys()].filter(address => index.has(address))
 }
 
+const keyOf = ({ service, ip, strict }: Labels): string => `${service} ${ip} ${strict}`
+
 const signIn = (failures: Failures): ReturnType<typeof signOf> =>
   [...failures.values()].map(signOf).find(Boolean)
 
@@ -58,7 +60,8 @@ export class HealthReport {
   readonly #failureCounter: Counter
   /** By node; only nodes with failures. */
   readonly #failures = new Map<string, Failures>()
-  #series: readonly Labels[] = []
+  /** By `keyOf`. */
+  #series: ReadonlyMap<string, Labels> = new Map()
   /** The inputs of `#series`. */
   #published: readonly unknown[] = []
 
@@ -115,10 +118,9 @@ export class HealthReport {
     const inputs = own ? [own, strict, plan.addresses, plan.services] : []
     if (sameList(inputs, this.#published)) return
     this.#published = inputs
-    for (const labels of this.#series) this.#failingGauge.remove(labels)
     const ranges = segmentsOf(own?.keys() ?? [])
     const strictRanges = new SegmentIndex(strict)
-    this.#series = addressesIn(ranges, plan).flatMap(ip =>
+    const series = addressesIn(ranges, plan).flatMap(ip =>
       (plan.addresses.get(ip)?.services ?? []).map(key => ({
         service: plan.services.get(key)?.entryKey ?? key,
         ip,
@@ -126,6 +128,9 @@ export class HealthReport {
         ...(strictRanges.has(ip) && { strict: 'true' }),
       })),
     )
-    for (const labels of this.#series) this.#failingGauge.set(1, labels)
+    const before = this.#series
+    this.#series = new Map(series.map(labels => [keyOf(labels), labels]))
+    for (const [key, labels] of before) if (!this.#series.has(key)) this.#failingGauge.remove(labels)
+    for (const [key, labels] of this.#series) if (!before.has(key)) this.#failingGauge.set(1, labels)
   }
 }

@@ -71,6 +71,16 @@ export class HealthCheckFailures {
     return addresses.some(address => this.of(address).length > 0)
   }
 
+  /** Whether the check of an address fails on the same nodes in both, and as strictly. */
+  agreesWith(other: HealthCheckFailures, address: string): boolean {
+    const own = this.of(address)
+    const others = other.of(address)
+    return (
+      own.length === others.length &&
+      own.every(({ node, isStrict }, i) => node === others[i]?.node && isStrict === others[i].isStrict)
+    )
+  }
+
   /**
    * Excludes unhealthy nodes from the intent, per prefix. A node is excluded from an aggregate only if it is
    * excluded for every address of the Service in that aggregate.

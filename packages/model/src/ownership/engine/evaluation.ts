@@ -3,7 +3,7 @@ import { heldOf } from '../../allocation/assignment.ts'
 import type { NodeAddresses } from '../../node-addresses.ts'
 import { HealthCheckFailures } from '../bgp/health-check-failures.ts'
 import { type BgpIntent, bgpIntent, sameBgpIntent } from '../bgp/intent.ts'
-import type { Cluster } from '../cluster.ts'
+import { type Cluster, differOnlyInFailures } from '../cluster.ts'
 import type { Elections } from '../layer2/elections.ts'
 import { type Layer2Intent, layer2Intent, nodesServingAll, sameLayer2Intent } from '../layer2/intent.ts'
 import { SubnetIndex } from '../layer2/subnet-index.ts'
@@ -58,11 +58,17 @@ export class Evaluation {
     const hasHealthFailures = !before.#healthFailures.isEmpty || !this.#healthFailures.isEmpty
     // With terminating endpoints or a failing check, a node withdraws its routes only if another node can announce them.
     if (hasOtherNodes) for (const id of relations.terminating) ids.push(id)
-    const affectsAllRoutes = hasOtherNodes && hasHealthFailures
-    if (!affectsAllRoutes && !hasOtherIsolation) return ids
-    for (const { id, bgp, syncGroup } of specs.values()) {
-      if (affectsAllRoutes && bgp) ids.push(id)
-      if (hasOtherIsolation && syncGroup !== undefined) ids.push(id)
+    const mayAffectRoutes = hasOtherNodes && hasHealthFailures
+    if (!mayAffectRoutes && !hasOtherIsolation) return ids
+
+    // Thousands of checks can fail in a few batches, and a batch changes only the routes of its own addresses.
+    const hasOnlyOtherFailures = differOnlyInFailures(before.#cluster, this.#cluster)
+    const hasSameRoutes = (spec: VipSpec): boolean =>
+      hasOnlyOtherFailures &&
+      heldBy(spec).every(address => this.#healthFailures.agreesWith(before.#healthFailures, address))
+    for (const spec of specs.values()) {
+      if (mayAffectRoutes && spec.bgp && !hasSameRoutes(spec)) ids.push(spec.id)
+      if (hasOtherIsolation && spec.syncGroup !== undefined) ids.push(spec.id)
     }
     return ids
   }

@@ -1,7 +1,35 @@
-import { type Plan, rangesHave } from '@carillon/model'
-import { segmentsOf } from '@carillon/model/unstable'
+import { type AddressRange, addressToNumber, type Plan } from '@carillon/model'
+import { compareRanges, segmentsOf } from '@carillon/model/unstable'
+import { familyOf, parseAddress } from '@carillon/runtime'
+import { lowerBound } from '@carillon/runtime/unstable'
 
 const maxListed = 3
+
+type Vip = AddressRange & { readonly address: string }
+
+/** A node can publish hundreds of ranges, so none of them may cost a visit of all VIPs. */
+const sorted = new WeakMap<Plan['addresses'], readonly Vip[]>()
+
+function sortedVips(addresses: Plan['addresses']): readonly Vip[] {
+  const vipOf = (address: string): Vip => {
+    const value = addressToNumber(parseAddress(address))
+    return { address, family: familyOf(address), first: value, last: value }
+  }
+  const vips = sorted.get(addresses) ?? Array.from(addresses.keys(), vipOf).sort(compareRanges)
+  sorted.set(addresses, vips)
+  return vips
+}
+
+/** The lowest VIPs in a range, up to `limit`. */
+function vipsIn(range: AddressRange, addresses: Plan['addresses'], limit: number): string[] {
+  const vips = sortedVips(addresses)
+  const start = { ...range, last: range.first }
+  const from = lowerBound(vips.length, i => compareRanges(vips[i] as Vip, start) < 0)
+  return vips
+    .slice(from, from + limit)
+    .filter(({ family, first }) => family === range.family && first <= range.last)
+    .map(({ address }) => address)
+}
 
 /** Formats a subnet, or a range (`a-b`) of gossip. Such a range spans unassigned addresses, so its VIPs are listed instead. */
 export function formatRange(range: string, plan?: Partial<Pick<Plan, 'addresses'>>): string {
@@ -9,9 +37,10 @@ export function formatRange(range: string, plan?: Partial<Pick<Plan, 'addresses'
   if (first === last) return first
   if (range === '0.0.0.0-255.255.255.255') return 'all IPv4 VIPs'
   if (first === '::' && /^(ffff:?){8}$/.test(last)) return 'all IPv6 VIPs'
-  const ranges = segmentsOf([range])
-  const vips: string[] = []
-  for (const vip of plan?.addresses?.keys() ?? [])
-    if (rangesHave(ranges, vip) && vips.push(vip) > maxListed) return `the VIPs from ${first} to ${last}`
+  const [segment] = segmentsOf([range])
+  if (!segment || !plan?.addresses) return range
+
+  const vips = vipsIn(segment, plan.addresses, maxListed + 1)
+  if (vips.length > maxListed) return `the VIPs from ${first} to ${last}`
   return vips.sort().join(', ') || range
 }
