@@ -45,6 +45,8 @@ const plan = {
 const SLOW_RUNS = 1
 /** Number of single-route changes per run. */
 const CHANGES = 10
+/** The last of these further rounds counts as warm. Only Carillon and BIRD run them. */
+const WARM_ROUNDS = 4
 const SESSION_SECONDS = 30
 /** Timeout for all routes to arrive. A slower sender gets no result. */
 const ROUTES_SECONDS = 60
@@ -57,7 +59,14 @@ interface Change {
   readonly held: number
 }
 
+/** The times until the receiver has every route, and until it has none again. */
+interface Round {
+  readonly announceMs: number
+  readonly withdrawalMs: number
+}
+
 interface RunResult extends Cost {
+  readonly warm: Round | undefined
   /** Time from the announce command until the receiver has every route. */
   readonly seconds: number
   /** The same for their withdrawal. */
@@ -134,20 +143,38 @@ async function measure(sender: SenderKind, receiver: ReceiverKind, size: number)
   const pids = from.processes()
   const before = costOf(pids)
   const began = await from.announce(size)
-  const holds = (number: number) => async () => ((await to.held()) === number ? performance.now() : undefined)
-  const ended = await until(`${size} routes`, ROUTES_SECONDS, holds(size))
+  const ended = await untilHeld(to, size)
   const { megabytes, cpuSeconds } = costOf(pids)
   const changes = size === Math.max(...plan.sizes()) ? await change(from, to, segment, size) : []
   const withdrawnAt = await from.withdraw(size)
-  const withdrawalMs = (await until('no routes', ROUTES_SECONDS, holds(0))) - withdrawnAt
+  const withdrawalMs = (await untilHeld(to, 0)) - withdrawnAt
+  const rounds = sender === ours || sender === birdSender ? WARM_ROUNDS : 0
+  let warm: Round | undefined
+  for (let i = 0; i < rounds; i++) warm = await round(from, to, size)
   await from.close()
   return {
+    warm,
     withdrawalMs,
     seconds: (ended - began) / 1000,
     megabytes,
     cpuSeconds: cpuSeconds - before.cpuSeconds,
     changes,
   }
+}
+
+/** Resolves to the time at which the receiver has this many routes. */
+function untilHeld(to: Receiver, routes: number): Promise<number> {
+  const holds = async () => ((await to.held()) === routes ? performance.now() : undefined)
+  return until(`${routes} routes`, ROUTES_SECONDS, holds, 1)
+}
+
+async function round(from: Sender, to: Receiver, size: number): Promise<Round> {
+  await pause(300)
+  const announcedAt = await from.announce(size)
+  const announceMs = (await untilHeld(to, size)) - announcedAt
+  await pause(300)
+  const withdrawnAt = await from.withdraw(size)
+  return { announceMs, withdrawalMs: (await untilHeld(to, 0)) - withdrawnAt }
 }
 
 /** Alternately announces and withdraws one route in a full table. */
@@ -195,6 +222,8 @@ function rows(
     const series: readonly (readonly [what: string, unit: string, values: readonly number[]])[] = [
       ['until received', 'ms', runs.map(({ seconds }) => 1000 * seconds)],
       ['until withdrawn', 'ms', runs.map(({ withdrawalMs }) => withdrawalMs)],
+      ['warm, until received', 'ms', runs.flatMap(({ warm }) => warm?.announceMs ?? [])],
+      ['warm, until withdrawn', 'ms', runs.flatMap(({ warm }) => warm?.withdrawalMs ?? [])],
       ['sender memory', 'MB', runs.map(({ megabytes }) => megabytes)],
       ['sender CPU time', 's', runs.map(({ cpuSeconds }) => cpuSeconds)],
       ['one change, until on the wire', 'ms', changes.map(({ wire }) => wire)],

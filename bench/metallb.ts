@@ -11,6 +11,7 @@ export const versions: readonly string[] = [versionOf('Kubernetes'), versionOf('
  *
  * - Downtime: the longest time without a response after the owner's link is cut. A client sends a request every 25 ms.
  * - False failovers: announcements of a healthy node's IP by another node, with busy cores and 10 % gossip loss.
+ * - Memory: after those runs, and after twice as long with 100 Services, of which one is replaced about every second.
  *
  * Settings: `CARILLON_BENCH_RUNS` (5), and `CARILLON_BENCH_SECONDS` for the false failovers (60).
  */

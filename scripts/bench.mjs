@@ -1,25 +1,27 @@
 // npm run bench [-- [--write] [--baseline] topic...]: runs each bench/<topic>.ts in a separate process, against the
-// compiled packages, in the given order. --write stores the results in bench/results and regenerates the
-// published tables. --baseline first runs each topic in a checkout of the previous release.
+// compiled packages and under the Node.js that we ship, in the given order. --write stores the results in
+// bench/results and regenerates the published tables.
+// --baseline first runs each topic in a checkout of the previous release.
 import './lib/node-version.mjs'
 import { fork } from 'node:child_process'
 import { existsSync, mkdirSync, mkdtempSync, readdirSync, rmSync, writeFileSync } from 'node:fs'
 import { arch, availableParallelism, cpus, release, tmpdir, totalmem, type } from 'node:os'
-import { dirname, join } from 'node:path'
+import { delimiter, dirname, join } from 'node:path'
 import { pathToFileURL } from 'node:url'
 import { benchmarkFiles } from './lib/benchmarks/pages.mjs'
 import { figuresOf, formatNumber, resultFile } from './lib/benchmarks/results.mjs'
 import { build } from './lib/build.mjs'
 import { debianVersion } from './lib/debian-version.mjs'
 import { installKubernetes } from './lib/kubernetes.mjs'
+import { nodeBinary, shippedRelease } from './lib/node-binaries.mjs'
 import { at, cache, readJson } from './lib/project.mjs'
-import { main, Stop } from './lib/run.mjs'
+import { main, run, Stop } from './lib/run.mjs'
 import { setUp } from './lib/setup.mjs'
 import { table } from './lib/table.mjs'
 
 /** @import { Measurement } from './lib/benchmarks/results.mjs' */
 /** @typedef {{ results: Measurement['results'], peers: string[], versions: string[] }} TopicResults */
-/** @typedef {{ root: string, images: string }} Checkout a built tree, and the cache of its container images */
+/** @typedef {{ root: string, images: string, node: string }} Checkout a built tree, the cache of its container images, and its Node.js */
 
 /** Topics that need a real Kubernetes cluster. */
 const inCluster = ['clients', 'connections', 'ingress', 'metallb', 'speed']
@@ -42,11 +44,10 @@ await main(async () => {
   // `leaders` compares with etcd.
   if (needsCluster || topics.includes('leaders'))
     process.env.KUBEBUILDER_ASSETS = await installKubernetes('current-etcd')
-  const current = checkoutAt(at())
+  const current = await checkoutAt(at())
   const previous = process.argv.includes('--baseline') ? await previousCheckout() : undefined
 
-  const { version } = readJson(at('packages/core/package.json'))
-  const versions = [`carillon ${version}`, `Node ${process.versions.node}`]
+  const versions = [`carillon ${await measuredVersion()}`, `Node ${shippedRelease}`]
   const memory = (totalmem() / 2 ** 30).toFixed(0)
   const machine = `${cpus()[0]?.model ?? 'unknown CPU'}, ${availableParallelism()} cores, ${memory} GiB, ${type()} ${release()} ${arch()}`
   console.log(`${versions.join(', ')}\n${machine}`)
@@ -78,15 +79,34 @@ await main(async () => {
   return failed > 0 ? 1 : 0
 })
 
+/** The version of a release. Any other code also names its commit, and uncommitted changes. */
+async function measuredVersion() {
+  const { version } = readJson(at('packages/core/package.json'))
+  /** @param {...string} args */
+  const git = async (...args) => (await run('git', ['-C', at(), ...args], { capture: true })).output.trim()
+  const isChanged = (await git('status', '--porcelain', '--', 'packages')) !== ''
+  if (!isChanged && (await git('describe', '--exact-match', '--tags')) === `v${version}`) return version
+  return `${version}+${await git('rev-parse', '--short=7', 'HEAD')}${isChanged ? '.changed' : ''}`
+}
+
 /**
+ * Prepares a built tree for the shipped Node.js, with the code cache that the image and the Debian package have.
+ *
  * @param {string} root
- * @returns {Checkout}
+ * @returns {Promise<Checkout>}
  */
-function checkoutAt(root) {
+async function checkoutAt(root) {
+  const { path: node, reason } = await nodeBinary(shippedRelease)
+  if (node === undefined) throw new Stop(reason)
+  const { code, output } = await run(node, [join(root, 'packages/cli/scripts/code-cache.mjs')], {
+    capture: true,
+  })
+  if (code !== 0) throw new Stop(`${output}The program could not be compiled.`)
+
   // All topics share one build of the container images.
   const images = mkdtempSync(join(tmpdir(), 'carillon-images-'))
   process.once('exit', () => rmSync(images, { recursive: true, force: true }))
-  return { root, images }
+  return { root, images, node }
 }
 
 async function previousCheckout() {
@@ -156,7 +176,12 @@ function runTopic(topic, checkout) {
   return new Promise(resolve => {
     const child = fork(at('scripts/lib/bench-child.mjs'), [programOf(topic, checkout)], {
       cwd: checkout.root,
-      env: { ...process.env, CARILLON_E2E_IMAGE_CACHE: checkout.images },
+      execPath: checkout.node,
+      env: {
+        ...process.env,
+        PATH: [dirname(checkout.node), process.env.PATH].join(delimiter),
+        CARILLON_E2E_IMAGE_CACHE: checkout.images,
+      },
       // The simulation of 1,000 members needs more than the default heap.
       execArgv: ['--expose-gc', '--enable-source-maps', '--max-old-space-size=8192'],
     })

@@ -1,4 +1,3 @@
-import { readFileSync } from 'node:fs'
 import { env } from 'node:process'
 import { setTimeout as pause } from 'node:timers/promises'
 import { it } from 'vitest'
@@ -9,6 +8,7 @@ import { metallbSpeaker, rejoinMetallb, switchToMetallb } from '../../test/suppo
 import { webServers, webService } from '../../test/support/cluster/objects.ts'
 import { eventually } from '../../test/support/eventually.ts'
 import { Capture } from '../../test/support/lab/capture.ts'
+import { memoryOf } from '../../test/support/process-memory.ts'
 import {
   addressOwnedBy,
   busyCores,
@@ -23,6 +23,8 @@ import {
 
 // For `npm run bench -- metallb`; bench/metallb.ts describes the method.
 const stressSeconds = Number(env.CARILLON_BENCH_SECONDS || 60)
+const workSeconds = 2 * stressSeconds
+const workServices = 100
 
 /** One product's speakers in the cluster. */
 interface Speakers {
@@ -106,20 +108,35 @@ async function falseFailovers(speakers: Speakers): Promise<void> {
   record({ name: 'false failovers', product, value: (60 * total) / stressSeconds, unit: '/min' })
 }
 
-/** Records the resident memory of each node's speaker. */
-async function memory({ cluster, product }: Speakers): Promise<void> {
-  for (const node of cluster.nodes) {
-    const status = readFileSync(`/proc/${await speakerProcess(cluster, node)}/status`, 'utf8')
-    const value = (Number(/^VmRSS:\s+(\d+)/m.exec(status)?.[1]) * 1024) / 1e6
-    record({ name: 'speaker memory (RSS)', product, value, unit: 'MB' })
+/** Adds Services, and replaces one of them about every second. Then records the memory of each node's speaker. */
+async function memoryAfterWork({ cluster, product }: Speakers): Promise<void> {
+  const service = (i: number): object => webService(`work-${i}`, {}, { ipFamilyPolicy: 'SingleStack' })
+  const remove = (...numbers: readonly number[]): Promise<string> =>
+    cluster.kubectl('delete', 'service', '--wait=false', ...numbers.map(i => `work-${i}`))
+  const all = Array.from({ length: workServices }, (_, i) => i)
+  await cluster.apply(...all.map(service))
+  const endsAt = performance.now() + 1000 * workSeconds
+  let replaced = 0
+  while (performance.now() < endsAt) {
+    const due = pause(1000)
+    await remove(replaced)
+    await cluster.apply(service(workServices + replaced))
+    replaced++
+    await due
   }
+
+  for (const node of cluster.nodes) {
+    const memory = memoryOf(await speakerProcess(cluster, node))
+    record({ name: 'speaker memory (RSS)', product, value: memory.rss, unit: 'MB' })
+    record({ name: 'speaker memory (private)', product, value: memory.private, unit: 'MB' })
+  }
+  await remove(...all.map(i => replaced + i))
 }
 
 async function measure(speakers: Speakers): Promise<void> {
   // n1 is never cut: it runs the API server and the only backend.
   for (let i = 0; i < runs; i++) await linkCut(speakers, i % 2 === 0 ? 'n2' : 'n3')
   await falseFailovers(speakers)
-  await memory(speakers)
 }
 
 it('measures layer 2 failover and false failovers of Carillon and MetalLB', {
@@ -148,8 +165,10 @@ it('measures layer 2 failover and false failovers of Carillon and MetalLB', {
   await podsReady(cluster, 1)
 
   await measure({ cluster, product: 'Carillon' })
+  await memoryAfterWork({ cluster, product: 'Carillon' })
   await switchToMetallb(cluster, 'default')
   await measure({ cluster, product: 'MetalLB', rejoin: rejoinMetallb })
+  await memoryAfterWork({ cluster, product: 'MetalLB' })
   await switchToMetallb(cluster, 'tuned')
   await measure({ cluster, product: 'MetalLB tuned', rejoin: rejoinMetallb })
 })

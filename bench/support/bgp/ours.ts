@@ -10,6 +10,7 @@ const program = fileURLToPath(new URL('./speaker.js', import.meta.url))
 class CarillonSender implements Sender {
   readonly #end: Endpoint
   #process: ChildProcess | undefined
+  #lines: AsyncIterator<string> | undefined
 
   constructor(end: Endpoint) {
     this.#end = end
@@ -22,10 +23,13 @@ class CarillonSender implements Sender {
       stdio: ['pipe', 'pipe', 'inherit'],
     })
     this.#process = child
-    await new Promise<void>((resolve, reject) => {
-      if (child.stdout) createInterface(child.stdout).once('line', () => resolve())
-      child.once('exit', code => reject(new Error(`the speaker exited with ${code} before it was ready`)))
-    })
+    if (child.stdout) this.#lines = createInterface(child.stdout)[Symbol.asyncIterator]()
+    await this.#nextLine()
+  }
+
+  async #nextLine(): Promise<void> {
+    const line = await this.#lines?.next()
+    if (!line || line.done) throw new Error('the speaker has exited')
   }
 
   #send(line: string): Promise<number> {
@@ -34,12 +38,15 @@ class CarillonSender implements Sender {
     return Promise.resolve(from)
   }
 
-  announce(count: number): Promise<number> {
-    return this.#send(`announce ${count}`)
+  /** The list is built before the clock starts, as BIRD's file is written before. */
+  async announce(count: number): Promise<number> {
+    await this.#send(`prepare ${count}`)
+    await this.#nextLine()
+    return this.#send('announce')
   }
 
   withdraw(): Promise<number> {
-    return this.announce(0)
+    return this.#send('withdraw')
   }
 
   change(announce: boolean): Promise<number> {

@@ -1,5 +1,5 @@
-// The BGP speaker under test. Its argument is the peer as JSON. It reads the commands `announce COUNT`, `add`
-// and `remove` from stdin.
+// The BGP speaker under test. Its argument is the peer as JSON. It reads the commands `prepare COUNT`,
+// `announce`, `withdraw`, `add` and `remove` from stdin, and confirms `prepare` with a line.
 import { argv, stdin, stdout } from 'node:process'
 import { createInterface } from 'node:readline'
 import { type BgpPeer, BgpSpeaker } from '@carillon/bgp'
@@ -24,9 +24,14 @@ speaker.setPeers([peer])
 await speaker.start()
 
 const route = (address: string) => ({ prefix: `${address}/32` })
+let table: ReturnType<typeof route>[] = []
 createInterface(stdin).on('line', line => {
   const [word, count] = line.split(' ')
-  if (word === 'announce') speaker.setRoutes('peer', addresses(Number(count)).map(route))
+  if (word === 'prepare') {
+    table = addresses(Number(count)).map(route)
+    stdout.write('prepared\n')
+  } else if (word === 'announce') speaker.setRoutes('peer', table)
+  else if (word === 'withdraw') speaker.setRoutes('peer', [])
   else if (word === 'add') speaker.changeRoutes('peer', { announce: [route(extraRoute)] })
   else if (word === 'remove') speaker.changeRoutes('peer', { withdraw: [`${extraRoute}/32`] })
 })

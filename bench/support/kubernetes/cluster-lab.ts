@@ -1,10 +1,11 @@
 import type { ChildProcess } from 'node:child_process'
-import { mkdirSync, readFileSync, writeFileSync } from 'node:fs'
+import { mkdirSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { execPath } from 'node:process'
 import { setTimeout as pause } from 'node:timers/promises'
 import { fileURLToPath } from 'node:url'
 import { setUp } from '../../../test/support/lab/lab.ts'
+import { memoryOf } from '../../../test/support/process-memory.ts'
 import { CommandChannel } from '../command-channel.ts'
 import { exited, Segment, type SegmentNode } from '../segment.ts'
 import { wallClock } from '../wall-clock.ts'
@@ -70,19 +71,20 @@ export class ClusterLab implements AsyncDisposable {
   }
 
   controller(): Running {
-    return this.#start('client', 'controller', '--webhook-mode', 'disabled')
+    return this.#start('client', ['controller', '--webhook-mode', 'disabled'])
   }
 
   /**
    * @param gossips whether to use gossip; without it, the speaker assumes that all Nodes are up
    * @param number index of the speaker's node
+   * @param nodeFlags the flags of Node.js
    */
-  speaker(gossips: boolean, number = 0): Running {
+  speaker(gossips: boolean, number = 0, nodeFlags: readonly string[] = []): Running {
     const node = this.segment.nodes[number] ?? this.node
     const gossip = ['--ml-labels', 'component=speaker', '--ml-bindaddr', node.address]
     const secret = ['--ml-secret-key-path', join(this.segment.folder, 'secret')]
     const own = ['--node-name', nodeName(number), '--pod-name', `speaker-${nodeName(number)}`]
-    return this.#start(node.name, 'speaker', ...own, ...secret, ...(gossips ? gossip : []))
+    return this.#start(node.name, ['speaker', ...own, ...secret, ...(gossips ? gossip : [])], nodeFlags)
   }
 
   /** The sum of a metric of a process over all its labels. */
@@ -112,8 +114,7 @@ export class ClusterLab implements AsyncDisposable {
 
   /** Resident memory in megabytes. */
   memory({ process }: Running): number {
-    const status = readFileSync(`/proc/${process.pid}/status`, 'utf8')
-    return (Number(/VmRSS:\s+(\d+)/.exec(status)?.[1]) * 1024) / 1e6
+    return memoryOf(process.pid as number).rss
   }
 
   async end({ process }: Running): Promise<void> {
@@ -125,10 +126,10 @@ export class ClusterLab implements AsyncDisposable {
     await this.segment[Symbol.asyncDispose]()
   }
 
-  #start(host: string, command: string, ...args: readonly string[]): Running {
+  #start(host: string, args: readonly string[], nodeFlags: readonly string[] = []): Running {
     const startedAt = wallClock()
     const where = ['--kubeconfig', this.#kubeconfig, '--namespace', 'metallb-system']
-    const all = [bin, command, ...where, '--http', `127.0.0.1:${port}`, '--log-level', 'warn', ...args]
+    const all = [...nodeFlags, bin, ...args, ...where, '--http', `127.0.0.1:${port}`, '--log-level', 'warn']
     return { process: this.#spawn(host, all), startedAt, host }
   }
 

@@ -89,13 +89,17 @@ Each outage lasts more than a second. After a shorter one, gossip allows that ho
     title: 'BGP',
     topic: 'bgp',
     method: `Each product sends 10,000 routes to BIRD over one session. Times start with the command: a call of Carillon's \`BgpSpeaker\`, a reload
-of BIRD's static routes, FRR's \`network\` statements, and GoBGP's MRT import and \`del all\`. Memory is the peak RSS. Each run starts
-a new process, so Carillon's times include the warm-up of V8's compiler.`,
+of BIRD's static routes, FRR's \`network\` statements, and GoBGP's MRT import and \`del all\`. The cold round is the first of a new
+process, so Carillon's times include the warm-up of V8's compiler. The warm round is its fifth. Memory is the peak RSS.`,
     products: ['Carillon', 'BIRD', 'FRR', 'GoBGP'],
-    rows: ['until received', 'until withdrawn', 'sender memory'].map(label => ({
-      name: `10,000 routes to BIRD: ${label}`,
-      label,
-    })),
+    rows: [
+      { name: 'until received', label: 'cold: until received' },
+      { name: 'until withdrawn', label: 'cold: until withdrawn' },
+      { name: 'warm, until received', label: 'warm: until received', only: ['Carillon', 'BIRD'] },
+      { name: 'warm, until withdrawn', label: 'warm: until withdrawn', only: ['Carillon', 'BIRD'] },
+      { name: 'one change, until received', label: 'one more or one less route: until received' },
+      { name: 'sender memory', label: 'sender memory' },
+    ].map(row => ({ ...row, name: `10,000 routes to BIRD: ${row.name}` })),
   },
 ]
 

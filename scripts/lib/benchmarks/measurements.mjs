@@ -262,6 +262,30 @@ barely compresses. A rack is a quarter of the Nodes. Speakers also list the spea
     ],
   },
   {
+    title: 'V8 flags',
+    topic: 'v8-flags',
+    method: `What flags of Node.js save, and what they cost. The small young generation is \`--max-semi-space-size=1\`. \`--max-opt=2\` turns off
+V8's optimizing compiler, and each lower level another compiler. No column uses V8's code cache, which is valid for one set of flags.
+
+For the memory, five speakers form one cluster with 100 Services. For two minutes, a Service is added every second, and every ten seconds one
+speaker is cut off and all are scraped. The failover lasts from \`kill -9\` in a pair until the last VIP is announced. The flood keeps 64 ARP
+requests in flight, so higher is better. The start ends when a single speaker has announced all IPs.`,
+    products: [
+      'default',
+      'small young generation',
+      'also --max-opt=2',
+      'also --max-opt=1',
+      'also --max-opt=0',
+    ],
+    rows: [
+      { name: 'RSS after work' },
+      { name: 'private memory after work' },
+      { name: 'failover of 1,000 VIPs' },
+      { name: 'ARP flood: replies' },
+      { name: 'start with 10,000 Services' },
+    ],
+  },
+  {
     title: 'Memory and startup',
     topic: 'kubernetes',
     method:

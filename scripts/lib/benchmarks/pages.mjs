@@ -44,7 +44,7 @@ export const comparisonsPage = {
 
 ${generated}
 
-This page compares Carillon with other products, each pair in one run. Each table names the version that it measured. [More measurements](../bench/README.md) cover Pod
+This page compares Carillon with other products, each pair in one run. Each table names the version that it measured, and the commit of unreleased code. [More measurements](../bench/README.md) cover Pod
 failover, DSR, the library, memory and large clusters.
 
 A cell is the median, with the maximum in parentheses where it was recorded. Hosts are network namespaces of one machine, kube-proxy uses
@@ -157,7 +157,9 @@ function section({ title, topic, method, products, rows }, results, load) {
 function origin({ topic, date, machine, versions }, results) {
   // Omit the build suffixes of the kernel and of Debian packages; the topic's file has the full versions.
   const shortMachine = machine.replace(/(Linux [\d.]+)\S*/, '$1')
-  const shortVersions = versions.map(version => version.replace(/ (?:\d+:)?([\d.]+)\S*$/, ' $1'))
+  const shortVersions = versions.map(version =>
+    version.startsWith('carillon ') ? version : version.replace(/ (?:\d+:)?([\d.]+)\S*$/, ' $1'),
+  )
   return `Topic [${topic}](${results}/${topic}.json), measured on ${date} with ${shortVersions.join(', ')}; ${shortMachine}.`
 }
 

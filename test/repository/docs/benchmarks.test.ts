@@ -19,7 +19,7 @@ const only =
   (topic: string, ...results: readonly object[]): Load =>
   wanted =>
     wanted === topic
-      ? { topic, date: '2026-01-01', machine: 'test', versions: ['carillon 1.2.3'], results }
+      ? { topic, date: '2026-01-01', machine: 'test', versions: ['carillon 1.2.3+1a2b3c4'], results }
       : undefined
 
 const downtime = (product: string, value: number): object => ({
@@ -47,7 +47,7 @@ it('shows runs, median and maximum, and omits the tables of topics without resul
   )
   const page = render(measurementsPage, only('leaders', ...results, ...counts))
   expect(page).toContain('| link cut (ms) | 5 | 160 (190) | 1,500 (1,600) | 600 (700) | 1,200 |')
-  expect(page).toContain('measured on 2026-01-01 with carillon 1.2.3')
+  expect(page).toContain('measured on 2026-01-01 with carillon 1.2.3+1a2b3c4')
   expect(page.match(/^## .*/gm)).toEqual(['## Leader failover'])
 })
 
