@@ -11,12 +11,14 @@ export const comparisons = [
     title: 'Layer 2 failover in Kubernetes',
     topic: 'metallb',
     method: `Three nodes; a request every 25 ms to a Pod on a healthy node. Tuned MetalLB has a twentieth of memberlist's default timers:
-\`ProbeInterval\` 50 ms, \`ProbeTimeout\` 25 ms, \`GossipInterval\` 10 ms. The memory figures are those of the three speakers.`,
+\`ProbeInterval\` 50 ms, \`ProbeTimeout\` 25 ms, \`GossipInterval\` 10 ms. The memory of the three speakers is read after those runs and two
+further minutes with 100 Services, of which one is replaced about every second. Private memory is the part that only the speaker has written.`,
     products: ['Carillon', 'MetalLB', 'MetalLB tuned'],
     rows: [
       { name: 'link cut: downtime' },
       { name: 'false failovers', label: 'false failovers with busy cores and 10 % gossip loss' },
-      { name: 'speaker memory (RSS)', label: 'speaker RSS' },
+      { name: 'speaker memory (RSS)', label: 'speaker RSS', only: ['Carillon', 'MetalLB'] },
+      { name: 'speaker memory (private)', label: 'speaker private memory', only: ['Carillon', 'MetalLB'] },
     ],
   },
   {
