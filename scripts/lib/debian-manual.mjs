@@ -1,6 +1,7 @@
 // The part of the manual that the Debian package installs in /usr/share/doc/carillon.
 import { readdirSync, readFileSync } from 'node:fs'
 import { posix } from 'node:path'
+import { withoutBrokenLinks } from './markdown-links.mjs'
 import { at } from './project.mjs'
 
 /** @param {string} folder */
@@ -25,7 +26,6 @@ export const debianPages = [
  * @param {string} page
  */
 export const debianPage = page =>
-  readFileSync(at('docs', page), 'utf8').replaceAll(
-    /\[([^\]]+)\]\((?!https?:|#)([^)#]+)[^)]*\)/g,
-    (link, text, target) => (debianPages.includes(posix.join(posix.dirname(page), target)) ? link : text),
+  withoutBrokenLinks(readFileSync(at('docs', page), 'utf8'), target =>
+    debianPages.includes(posix.join(posix.dirname(page), target)),
   )

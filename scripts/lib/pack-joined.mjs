@@ -1,12 +1,11 @@
 import { cpSync, mkdirSync, mkdtempSync, readdirSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join, resolve } from 'node:path'
-import { gzip } from './gzip.mjs'
+import { finishTarball } from './finish-tarball.mjs'
 import { joinPackages } from './one-package.mjs'
 import { isLinux } from './platform.mjs'
 import { at, manifest } from './project.mjs'
 import { run, Stop } from './run.mjs'
-import { tar } from './tar.mjs'
 
 /**
  * Packs the all-in-one package `carillon` from the current build into `folder`. Returns the tarball's path.
@@ -21,8 +20,7 @@ export async function packJoined(folder) {
   mkdirSync(folder, { recursive: true })
   await packWithoutScripts(resolve(folder))
   const tarball = join(folder, `${manifest.name}-${manifest.version}.tgz`)
-  // Needs GNU tar.
-  if (isLinux) await normalize(tarball)
+  if (isLinux) await finishTarball(tarball)
   return tarball
 }
 
@@ -47,23 +45,5 @@ async function packWithoutScripts(folder) {
     if (code !== 0) throw new Stop(`npm could not pack the package carillon.\n${output}`)
   } finally {
     rmSync(copy, { recursive: true })
-  }
-}
-
-/**
- * Normalizes file permissions in the tarball. npm copies them from the clone, where they vary.
- *
- * @param {string} tarball
- */
-async function normalize(tarball) {
-  const work = mkdtempSync(join(tmpdir(), 'carillon-pack-'))
-  try {
-    const { code, output } = await run('tar', ['-xzf', tarball, '--directory', work], { capture: true })
-    if (code !== 0) throw new Stop(`${output}${tarball} could not be unpacked.`)
-    const archive = join(work, 'package.tar')
-    await tar({ file: archive, folder: work, names: ['package'], options: ['--mode=u=rwX,go=rX'] })
-    await gzip(archive, tarball)
-  } finally {
-    rmSync(work, { recursive: true })
   }
 }

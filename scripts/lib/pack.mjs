@@ -12,7 +12,7 @@ import {
 } from 'node:fs'
 import { createRequire } from 'node:module'
 import { dirname, join } from 'node:path'
-import { gzip } from './gzip.mjs'
+import { finishTarball } from './finish-tarball.mjs'
 import { isLinux } from './platform.mjs'
 import { at, cache, manifest, readJson } from './project.mjs'
 import { run, Stop } from './run.mjs'
@@ -122,7 +122,7 @@ export async function packPackages(folder) {
   const { code, output } = await run('npx', [...args, '--pack-destination', folder], options)
   if (code !== 0) throw new Stop(`The packages could not be packed.\n${output}`)
   const tarballs = Object.fromEntries(published().map(pkg => [pkg.name, join(folder, tarballOf(pkg))]))
-  if (isLinux) for (const path of Object.values(tarballs)) await gzip(path)
+  if (isLinux) for (const path of Object.values(tarballs)) await finishTarball(path)
   return tarballs
 }
 

@@ -28,6 +28,15 @@ describe.each(packages)('the tarball of $name', published => {
     expect(problems).toEqual([])
   })
 
+  it('has a README that links only to its own files and to URLs', () => {
+    const readme = execFileSync('tar', ['-xzOf', published.tarball, 'package/README.md'], {
+      encoding: 'utf8',
+    })
+    const targets = Array.from(readme.matchAll(/\]\((?!https?:|#)([^)#\s]+)/g), ([, target = '']) => target)
+    expect(readme).toContain(`# ${published.name}`)
+    expect(targets.filter(target => !filesOf(published).includes(target))).toEqual([])
+  })
+
   it('contains only runtime files and the sources that source maps refer to', () => {
     const files = filesOf(published)
     expect(files).toEqual(expect.arrayContaining(['LICENSE', 'README.md', 'package.json', 'dist/index.js']))
