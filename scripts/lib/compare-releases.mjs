@@ -6,8 +6,8 @@ import { filesBelow, sha256 } from './checksums.mjs'
 import { unpackImage } from './image-contents.mjs'
 import { run, Stop } from './run.mjs'
 
-/** Files derived from the other files or from a signing key. */
-const derived = /^(SHA256SUMS|apt\/(Packages|Release|InRelease)$)/
+/** Files derived from the other files or from a signing key, and the site, whose build is not reproducible. */
+const derived = /^(SHA256SUMS|apt\/(Packages|Release|InRelease)$|manual\/)/
 
 /**
  * Compares the release folders `own` and `theirs` file by file and prints the results. The V8 code cache in

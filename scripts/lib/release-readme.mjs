@@ -21,6 +21,7 @@ To check all files: \`sha256sum --check SHA256SUMS\`
 | \`apt\` | Debian and Ubuntu | \`sudo apt install ./apt/carillon_VERSION_ARCH.deb\`, or put the folder on a web server: it is a repository |
 | \`npm\` | an npm registry | \`npm publish\` each |
 | \`carillon-${version}.tgz\` | TypeScript | \`npm install ./carillon-${version}.tgz\`: all packages in one tarball |
+| \`manual\` | everyone | serve this folder, for example with \`python3 -m http.server\`, and open \`/manual/\` |
 | \`carillon-${version}.cdx.json\` | scanners | the SBOM of all artifacts, in CycloneDX format |
 `,
   )

@@ -24,6 +24,7 @@ export async function writeRelease(folder, key) {
   await packPackages(join(folder, 'npm'))
   await packJoined(folder)
   await chartPackage(join(folder, 'chart'))
+  await script('docs.mjs', '--to', join(folder, 'manual'), '--base', '/manual/')
   const apt = join(folder, 'apt')
   mkdirSync(apt)
   const debianVersion = await debianVersionOfBuild()

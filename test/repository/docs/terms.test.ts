@@ -44,8 +44,7 @@ test.each(Object.entries(terms))('%s has a heading for each of its standard term
 test('the index links to every page of the manual', () => {
   const index = prose('README.md')
   const pages = readdirSync(docs, { recursive: true, encoding: 'utf8' }).filter(
-    // docs/api is the output of `npm run docs`.
-    name => name.endsWith('.md') && !name.startsWith('api/') && name !== 'README.md',
+    name => name.endsWith('.md') && name !== 'README.md',
   )
   expect(pages.filter(page => !index.includes(`](${page})`))).toEqual([])
 })

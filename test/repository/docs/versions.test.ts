@@ -32,8 +32,7 @@ const readmesIn = (folder: string): readonly string[] =>
 const exempt = ['docs/operations/upgrading.md', 'docs/operations/older-upgrades.md', 'docs/benchmarks.md']
 
 const manual = readdirSync(new URL('docs', root), { recursive: true, encoding: 'utf8' })
-  // docs/api is the output of `npm run docs`.
-  .filter(name => name.endsWith('.md') && !name.startsWith('api/'))
+  .filter(name => name.endsWith('.md'))
   .map(name => `docs/${name}`)
   .filter(page => !exempt.includes(page))
 

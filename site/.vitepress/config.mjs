@@ -1,0 +1,56 @@
+// The documentation site. scripts/docs.mjs copies the pages into `pages`, and then runs VitePress.
+import { readFileSync } from 'node:fs'
+import { defineConfig } from 'vitepress'
+
+/** The sections and links of the manual's index, in its order. */
+function sidebar() {
+  const index = readFileSync(new URL('../../docs/README.md', import.meta.url), 'utf8')
+  const [, ...sections] = index.split(/^## /m)
+  return sections.map(section => ({
+    text: section.slice(0, section.indexOf('\n')),
+    collapsed: false,
+    items: Array.from(section.matchAll(/^- \[(.+)\]\((.+)\.md\)$/gm), ([, text, page]) => ({
+      text,
+      link: `/docs/${page}`,
+    })),
+  }))
+}
+
+/** The anchor of a heading as GitHub makes it, so that each link works in both places. */
+const slugify = heading =>
+  heading
+    .toLowerCase()
+    .replaceAll(/[^\p{L}\p{N}\s_-]/gu, '')
+    .replaceAll(' ', '-')
+
+function renderers({ renderer: { rules } }) {
+  const { fence, code_inline: inlineCode } = rules
+  rules.fence = (tokens, index, ...rest) => {
+    const { info, content } = tokens[index]
+    if (info !== 'mermaid') return fence(tokens, index, ...rest)
+    return `<MermaidDiagram source="${encodeURIComponent(content)}" />`
+  }
+  // Vue would evaluate the braces of a Helm template.
+  rules.code_inline = (...args) => inlineCode(...args).replace('<code', '<code v-pre')
+}
+
+export default defineConfig({
+  title: 'Carillon',
+  description: 'Virtual IP failover for Node.js programs, Kubernetes and Linux hosts',
+  srcDir: 'pages',
+  ignoreDeadLinks: 'localhostLinks',
+  markdown: { anchor: { slugify }, attrs: { disable: true }, config: renderers },
+  // Mermaid is large, but loads only on pages with a diagram.
+  vite: { build: { chunkSizeWarningLimit: 2500 } },
+  themeConfig: {
+    nav: [
+      { text: 'Manual', link: '/docs/README' },
+      // TypeDoc writes these pages, so the router must not handle the link.
+      { text: 'API reference', link: '/api/index.html', target: '_self' },
+      { text: 'Changelog', link: '/CHANGELOG' },
+    ],
+    sidebar: sidebar(),
+    outline: [2, 3],
+    search: { provider: 'local', options: { detailedView: true } },
+  },
+})
