@@ -1,6 +1,8 @@
 // `singleOwner`, `impliedLayer2` and the origin of a VIP, from each front end to their effect.
 import { ManifestSource } from '@carillon/core'
 import { FakeClock } from '@carillon/core/testing'
+import { HostHealth } from '@carillon/host'
+import { defaultTiming } from '@carillon/host/unstable'
 import { attachedFacts } from '@carillon/model/unstable'
 import { arp, bgp } from '@carillon/speaker'
 import { addressResources, routerResources } from '@carillon/speaker/unstable'
@@ -55,6 +57,44 @@ it('applies a reload that changes only singleOwner', async () => {
   expect(site.nextHops()).toBe(1)
   await site.reload(objectsWith({}))
   expect(site.nextHops()).toBe(3)
+})
+
+it('routes a whole sync group to its single owner while each host fails the check of another member', async () => {
+  const group = [vip, '192.0.2.54']
+  const objects = addressResources(
+    group.map((address, i) => ({
+      address,
+      name: `member-${i}`,
+      policy: { layer2: {}, bgp: { singleOwner: true } },
+      syncGroup: vip,
+    })),
+  )
+  const failing = new Map<string, string | undefined>()
+  const site = new Site(1, environment => {
+    const { name, clock } = environment
+    const checks = group.map(address => ({
+      ...defaultTiming(1),
+      address,
+      ask: async () => (failing.get(name) === address ? 'refused' : undefined),
+    }))
+    const peers = routerResources(asn, [{ address: router.address, asn: routerAs }])
+    const health = new HostHealth({ clock, checks })
+    return daemon(environment, [...objects, ...peers], {
+      announcers: [arp(), bgp()],
+      rankRoutes: true,
+      health,
+    })
+  })
+  const router: Router = new Router(site.addMachine('router'), site.clock, { holdTimeMs: 9000 })
+  await site.form(['a', 'b'], 5000)
+  for (const [i, name] of ['a', 'b'].entries()) {
+    failing.set(name, group[i])
+    await site.run(5000)
+  }
+
+  const owner = site.node(site.on('a').speaker.plan?.addresses.get(vip)?.node ?? '')
+  const nextHops = group.map(address => router.nextHops(address).map(({ peer }) => peer))
+  expect(nextHops).toEqual([[owner.address], [owner.address]])
 })
 
 it('applies a reload that changes only impliedLayer2', async () => {

@@ -5,7 +5,7 @@ import { compareText, digestOf, headOf } from '@carillon/runtime/unstable'
 import { heldOf } from '../allocation/assignment.ts'
 import type { StandbyAddress } from '../announcer.ts'
 import { AdvertisementLists } from '../ownership/advertisement-lists.ts'
-import { HealthCheckFailures } from '../ownership/bgp/health-check-failures.ts'
+import { HealthCheckFailures, isBoundToGroup } from '../ownership/bgp/health-check-failures.ts'
 import { bgpIntent } from '../ownership/bgp/intent.ts'
 import { RoutePlan } from '../ownership/bgp/route-plan.ts'
 import { type Cluster, cluster, type NodeFacts } from '../ownership/cluster.ts'
@@ -86,7 +86,10 @@ export function referencePlan(inputs: EngineInputs): ReferencePlan {
   }
 }
 
-function evaluate({ specs, nodeAddresses }: EngineInputs, nodes: Cluster): Records {
+function evaluate(
+  { specs, nodeAddresses, rules = latestProtocolVersion }: EngineInputs,
+  nodes: Cluster,
+): Records {
   const subnets = SubnetIndex.in(nodes, undefined)
   const failures = new HealthCheckFailures(nodes)
   const records: Records = new Map()
@@ -94,7 +97,8 @@ function evaluate({ specs, nodeAddresses }: EngineInputs, nodes: Cluster): Recor
     const { service, entry, origin, singleOwner, assignment, pooled } = spec
     const addresses = heldBy(spec)
     const layer2 = spec.layer2 && layer2Intent(spec.layer2, addresses, subnets, nodeAddresses)
-    const bgp = spec.bgp && failures.applyTo(bgpIntent(spec.bgp, addresses, nodes, nodeAddresses), addresses)
+    const intent = spec.bgp && bgpIntent(spec.bgp, addresses, nodes, nodeAddresses)
+    const bgp = intent && failures.applyTo(intent, addresses, undefined, isBoundToGroup(spec, rules))
     records.set(key, {
       key,
       service,

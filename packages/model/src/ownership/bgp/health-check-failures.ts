@@ -1,6 +1,8 @@
 import type { Cluster, NodeFacts } from '../cluster.ts'
 import type { NodeConditions } from '../node-conditions.ts'
+import { protocolVersions } from '../protocol-version.ts'
 import { SegmentIndex } from '../segment-index.ts'
+import type { VipSpec } from '../vip-spec.ts'
 import { type BgpIntent, bgpIneligibleReason, prefixesWith } from './intent.ts'
 
 /** A health check that fails on a node. */
@@ -26,6 +28,16 @@ function intersect(
   const others = byPrefix.get(prefix) ?? nodes
   byPrefix.set(prefix, new Set([...nodes].filter(node => others.has(node))))
 }
+
+const strictNodesOf = (failures: readonly CheckFailure[]): Set<string> =>
+  new Set(failures.filter(({ isStrict }) => isStrict).map(({ node }) => node))
+
+/**
+ * Whether only the owner of a sync group announces the routes of a VIP. That owner may be elected although the
+ * check of this member fails, so it must keep the route.
+ */
+export const isBoundToGroup = ({ singleOwner, syncGroup }: VipSpec, rules: number): boolean =>
+  singleOwner === true && syncGroup !== undefined && rules >= protocolVersions.singleOwnerRoutes
 
 const byCluster = new WeakMap<Cluster, HealthCheckFailures>()
 
@@ -86,11 +98,13 @@ export class HealthCheckFailures {
    * excluded for every address of the Service in that aggregate.
    *
    * @param knownOwners see `EngineInputs.knownOwners`
+   * @param isBound no healthy node may announce the addresses in place of their owner; see `isBoundToGroup`
    */
   applyTo(
     intent: BgpIntent,
     addresses: readonly string[],
     knownOwners?: ReadonlyMap<string, string>,
+    isBound = false,
   ): BgpIntent {
     if (!this.affects(addresses)) return intent
     const unserved = new Map<string, ReadonlySet<string>>()
@@ -98,7 +112,7 @@ export class HealthCheckFailures {
     for (const address of addresses) {
       const prefixes = prefixesWith(intent, address)
       const failures = this.of(address)
-      const excluded = this.#nodesToExclude(intent, failures, prefixes)
+      const excluded = isBound ? strictNodesOf(failures) : this.#nodesToExclude(intent, failures, prefixes)
       const owner = failures.find(({ node }) => node === knownOwners?.get(address))
       if (owner && !owner.isStrict) excluded.delete(owner.node)
       for (const prefix of prefixes) {
@@ -120,6 +134,6 @@ export class HealthCheckFailures {
     const hasHealthyNode = this.#nodes.some(
       facts => !failing.has(facts.name) && bgpIneligibleReason(own, facts) === undefined,
     )
-    return hasHealthyNode ? failing : new Set(here.filter(({ isStrict }) => isStrict).map(({ node }) => node))
+    return hasHealthyNode ? failing : strictNodesOf(here)
   }
 }

@@ -1,7 +1,7 @@
 import { changedKeys } from '@carillon/runtime/unstable'
 import { heldOf } from '../../allocation/assignment.ts'
 import type { NodeAddresses } from '../../node-addresses.ts'
-import { HealthCheckFailures } from '../bgp/health-check-failures.ts'
+import { HealthCheckFailures, isBoundToGroup } from '../bgp/health-check-failures.ts'
 import { type BgpIntent, bgpIntent, sameBgpIntent } from '../bgp/intent.ts'
 import { type Cluster, differOnlyInFailures } from '../cluster.ts'
 import type { Elections } from '../layer2/elections.ts'
@@ -141,6 +141,7 @@ export class Evaluation {
       bgpIntent(spec.bgp, addresses, this.#cluster, this.#nodeAddresses),
       addresses,
       this.#knownOwners,
+      isBoundToGroup(spec, this.#rules),
     )
   }
 }
