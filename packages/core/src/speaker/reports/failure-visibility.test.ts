@@ -156,7 +156,7 @@ it('names a failed health check in the events of every node, and in the metrics 
   expect(b.failovers('handover')).toBe(2)
 })
 
-it('logs no recovery of a VIP while its check still fails', async () => {
+it('logs the recovery of each VIP of a failing range when its check passes', async () => {
   const { start } = cluster()
   await start('a')
   const { log, failOnly } = await start('b')
@@ -164,10 +164,11 @@ it('logs no recovery of a VIP while its check still fails', async () => {
     log.lines.map(({ message }) => message).filter(message => message.includes('normal priority'))
   await failOnly('10.1.0.1')
   await failOnly('10.1.0.1', '10.1.0.2')
-  await failOnly('10.1.0.2')
   expect(recoveries()).toEqual([])
+  await failOnly('10.1.0.2')
+  expect(recoveries()).toEqual(['this node has normal priority for 10.1.0.1 again'])
   await failOnly()
-  expect(recoveries()).toEqual(['this node has normal priority for 10.1.0.2 again'])
+  expect(recoveries().slice(1)).toEqual(['this node has normal priority for 10.1.0.2 again'])
 })
 
 it('counts a drain as a handover, and ignores the health checks of the drained node', async () => {

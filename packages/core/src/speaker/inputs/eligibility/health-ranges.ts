@@ -52,6 +52,26 @@ export function exactRanges(byAddress: ReadonlyMap<string, HealthFailure>): read
   )
 }
 
+/**
+ * The parts of a range that other ranges do not cover, as text.
+ *
+ * @param others sorted, and without overlaps
+ */
+export function partsOutside(text: string, others: readonly AddressRange[]): readonly string[] {
+  const [range] = segmentsOf([text])
+  if (!range) return [text]
+  const { family, last } = range
+  const parts: string[] = []
+  let { first } = range
+  for (const other of others) {
+    if (other.family !== family || other.last < first || other.first > last) continue
+    if (first < other.first) parts.push(rangeText({ family, first, last: other.first - 1n }))
+    first = other.last + 1n
+  }
+  if (first <= last) parts.push(rangeText({ family, first, last }))
+  return parts
+}
+
 const lastAddresses = { 4: 2n ** 32n - 1n, 6: 2n ** 128n - 1n } as const
 
 /** Adds all other addresses to these ranges, as failing. */

@@ -1,9 +1,9 @@
 import type { LabelMap, NodeConditions, Plan, SpeakerRole } from '@carillon/model'
-import { SegmentIndex } from '@carillon/model/unstable'
+import { compareRanges, segmentsOf } from '@carillon/model/unstable'
 import type { Clock, Gauge, Link, Logger, Member, Membership, Metrics } from '@carillon/runtime'
 import { Debounce, listed } from '@carillon/runtime/unstable'
 import { isEmptyConfig } from '../../inputs/election-config/election-config.ts'
-import { spanUnassigned } from '../../inputs/eligibility/health-ranges.ts'
+import { partsOutside, spanUnassigned } from '../../inputs/eligibility/health-ranges.ts'
 import type { Peers } from '../../inputs/peers.ts'
 import type { Vips } from '../../inputs/vip-inputs.ts'
 import { isDeclined, type LeasedVips } from '../../leased-vips.ts'
@@ -48,20 +48,8 @@ const unlabelled: LabelMap = {}
 const keyOf = ({ duty, advertisement, addresses }: IneligibleReason): string =>
   `${duty} ${advertisement ?? ''} ${addresses ?? ''}`
 
-const boundsOf = (range: string): readonly string[] => range.split('-')
-
 const failingRangesOf = (reasons: Iterable<IneligibleReason>): readonly string[] =>
   [...reasons].flatMap(({ addresses, healthCheck }) => (healthCheck === undefined ? [] : (addresses ?? [])))
-
-/** The ranges of `before` that overlap a range of `after`. Their bounds have changed, but a check still fails. */
-function stillFailing(before: readonly string[], after: readonly string[]): ReadonlySet<string> {
-  const beforeIndex = new SegmentIndex(before)
-  const afterIndex = new SegmentIndex(after)
-  return new Set([
-    ...before.filter(range => boundsOf(range).some(bound => afterIndex.has(bound))),
-    ...after.flatMap(boundsOf).flatMap(bound => beforeIndex.containing(bound)),
-  ])
-}
 
 const roleTexts: Readonly<Record<SpeakerRole, string>> = {
   ipv4: 'is eligible for IPv4 addresses',
@@ -208,10 +196,15 @@ export class EligibilityReport {
     const isHealthy = reasons.every(({ healthCheck }) => healthCheck === undefined)
     const vanished = [...before].flatMap(([key, reason]) => (own.has(key) ? [] : reason))
     if (vanished.length === 0) return
-    const unrecovered = stillFailing(failingRangesOf(vanished), failingRangesOf(reasons))
-    for (const { duty, advertisement, addresses, healthCheck } of vanished) {
+    const failing = segmentsOf(failingRangesOf(reasons)).toSorted(compareRanges)
+    // A range also vanishes when its bounds change, so only its addresses that no longer fail have recovered.
+    const recovered = vanished.flatMap(reason =>
+      reason.addresses === undefined || reason.healthCheck === undefined
+        ? reason
+        : partsOutside(reason.addresses, failing).map(addresses => ({ ...reason, addresses })),
+    )
+    for (const { duty, advertisement, addresses, healthCheck } of recovered) {
       if (duty && !this.#roles.has(duty)) continue
-      if (addresses !== undefined && unrecovered.has(addresses)) continue
       const part =
         advertisement === undefined || wasGeneratedAd?.(advertisement)
           ? ''
