@@ -248,3 +248,16 @@ it('locates a mistake in each of 10,000 entries', () => {
   const { problems } = parse(`addresses:\n${entries.join('')}`)
   expect(problems.map(({ place }) => place?.line)).toEqual(entries.map((_, i) => 3 + 2 * i))
 })
+
+it('locates an empty block scalar that ends the file', () => {
+  expect(parse(`${vip}checkPeriodMs: |`).problems).toMatchObject([{ place: { line: 3, column: 16 } }])
+})
+
+it('finds a misspelled sync group after 500 groups of one VIP', () => {
+  const nameOf = (i: number): string => `g${i}`.repeat(4)
+  const groups = [...Array.from({ length: 500 }, (_, i) => nameOf(i)), 'gateway', 'gateway', 'gatewy']
+  const entries = groups.map((name, i) => `  - { address: 10.0.${i >> 8}.${i & 255}, syncGroup: ${name} }\n`)
+  expect(linesOf(`addresses:\n${entries.join('')}`)).toContainEqual(
+    expect.stringContaining('addresses[502].syncGroup: no other VIP is in this group; did you mean gateway?'),
+  )
+})

@@ -60,15 +60,15 @@ function whyNotOnInterface(vip: HostVip, { values }: HostSettings): string | und
   return values.accept === 'forward' ? 'needs accept: local' : undefined
 }
 
-/** A search for a similar name visits all VIPs, so only the first mistakes of a kind get one. */
-const maxSearches = 50
+/** A search for a similar name visits all names. This many searches take about a second. */
+const maxSearchesAmong = (names: number): number => 1000 ** 2 / names
 
 function checkSyncGroups(vips: readonly HostVip[], mistakes: Mistake[]): void {
   const groups = syncGroupsOf(vips)
   let searches = 0
   for (const [name, members] of groups) {
     const [only] = members
-    if (only && members.length === 1 && searches < maxSearches) {
+    if (only && members.length === 1 && searches < maxSearchesAmong(groups.size)) {
       searches++
       checkGroupName(name, only, groups.keys(), mistakes)
     }
@@ -161,7 +161,7 @@ function checkSelectors(settings: HostSettings, refuse: Refuse): void {
   let searches = 0
   const similarTo = (address: string): string | undefined => {
     searches++
-    return searches <= maxSearches ? nearest(address, services.keys()) : undefined
+    return searches <= maxSearchesAmong(services.size) ? nearest(address, services.keys()) : undefined
   }
   for (const key of ['check', 'onMove', 'onRelease'] as const)
     for (const [i, text] of (written(settings, key) ?? []).entries()) {

@@ -125,7 +125,7 @@ export function startOf(text: string, event: Yaml.Event | undefined): number | u
   const { DOUBLE_QUOTED, FOLDED_BLOCK, LITERAL_BLOCK, SINGLE_QUOTED } = yaml().SCALAR_STYLE
   if (style === SINGLE_QUOTED || style === DOUBLE_QUOTED) return valueStart - 1
   if (style !== LITERAL_BLOCK && style !== FOLDED_BLOCK) return valueStart
-  // The indicator of a block scalar is on the line before its text.
+  // The indicator of a block scalar is on the line before its text, or ends the file.
   const lineStart = text.lastIndexOf('\n', valueStart - 2) + 1
-  return lineStart + text.slice(lineStart, valueStart).search(/[|>][-+\d]*[ \t]*(?:#.*)?\n$/)
+  return lineStart + text.slice(lineStart, valueStart).search(/[|>][-+\d]*[ \t]*(?:#.*)?\n?$/)
 }
