@@ -1,6 +1,7 @@
 import { existsSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
+import { filesBelow } from './checksums.mjs'
 import { gzip } from './gzip.mjs'
 import { withoutBrokenLinks } from './markdown-links.mjs'
 import { run, Stop } from './run.mjs'
@@ -22,7 +23,9 @@ export async function finishTarball(tarball) {
     const isShipped = target => !target.startsWith('../') && existsSync(join(work, 'package', target))
     writeFileSync(readme, withoutBrokenLinks(readFileSync(readme, 'utf8'), isShipped))
     const archive = join(work, 'package.tar')
-    await tar({ file: archive, folder: work, names: ['package'], options: ['--mode=u=rwX,go=rX'] })
+    // As in npm's own tarballs, folders get no entries.
+    const names = filesBelow(work)
+    await tar({ file: archive, folder: work, names, options: ['--mode=u=rwX,go=rX'] })
     await gzip(archive, tarball)
   } finally {
     rmSync(work, { recursive: true })
