@@ -1,4 +1,4 @@
-import type { SpeakerStatus } from '@carillon/core'
+import type { IneligibleReason, SpeakerStatus } from '@carillon/core'
 import { oftenRemoved } from '@carillon/host/unstable'
 import { SegmentIndex } from '@carillon/model/unstable'
 import { expectedReasons } from '../eligibility-lines.ts'
@@ -11,10 +11,8 @@ const finding = findingsOf('speaker')
 const resultOf = (because: string): Result =>
   because === 'cannotAnnounce' ? 'error' : expectedReasons.has(because) ? 'ok' : 'warning'
 
-type Obstacle = NonNullable<SpeakerStatus['members'][number]['obstacles']>[number]
-
 /** Whether the VIPs of a problem are down because of the failing check of an obstacle, and the same failure on the peers. */
-function isCauseOf({ verdict, addresses }: ProblemGroup, obstacle: Obstacle): boolean {
+function isCauseOf({ verdict, addresses }: ProblemGroup, obstacle: IneligibleReason): boolean {
   if (verdict.state !== 'down' || verdict.cause !== 'healthCheck') return false
   if (obstacle.healthCheck === undefined || obstacle.addresses === undefined) return false
   const range = new SegmentIndex([obstacle.addresses])

@@ -23,7 +23,8 @@ export interface HealthRange extends AddressRange, HealthFailure {}
 export const rangeText = ({ family, first, last }: AddressRange): string =>
   [first, last].map(value => formatAddress(numberToAddress(value, family))).join('-')
 
-function rangeOf(address: string): AddressRange {
+/** The range of one address. */
+export function rangeOf(address: string): AddressRange {
   const value = addressToNumber(parseAddress(address))
   return { family: familyOf(address), first: value, last: value }
 }

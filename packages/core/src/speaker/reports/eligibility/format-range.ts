@@ -1,7 +1,7 @@
-import { type AddressRange, addressToNumber, type Plan } from '@carillon/model'
+import type { AddressRange, Plan } from '@carillon/model'
 import { compareRanges, segmentsOf } from '@carillon/model/unstable'
-import { familyOf, parseAddress } from '@carillon/runtime'
 import { lowerBound } from '@carillon/runtime/unstable'
+import { rangeOf } from '../../inputs/eligibility/health-ranges.ts'
 
 const maxListed = 3
 
@@ -11,10 +11,7 @@ type Vip = AddressRange & { readonly address: string }
 const sorted = new WeakMap<Plan['addresses'], readonly Vip[]>()
 
 function sortedVips(addresses: Plan['addresses']): readonly Vip[] {
-  const vipOf = (address: string): Vip => {
-    const value = addressToNumber(parseAddress(address))
-    return { address, family: familyOf(address), first: value, last: value }
-  }
+  const vipOf = (address: string): Vip => ({ ...rangeOf(address), address })
   const vips = sorted.get(addresses) ?? Array.from(addresses.keys(), vipOf).sort(compareRanges)
   sorted.set(addresses, vips)
   return vips
