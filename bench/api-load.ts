@@ -11,6 +11,8 @@ const quietMs = 3000
  * Measures the load that one speaker puts on the test API server in a large cluster: at its start, and when a quarter of
  * the Nodes become unready. Every speaker reads the same, so a cluster's load is this times its size. `CARILLON_BENCH_NODES` selects
  * among the sizes.
+ *
+ * Nodes have 8 kB and speaker Pods 6 kB, padded with text that barely compresses.
  */
 export async function run(): Promise<BenchResult[]> {
   const results: BenchResult[] = []

@@ -193,7 +193,10 @@ async function measure(pods: number, nodeCount: number): Promise<BenchResult[]> 
   ]
 }
 
-/** Measures what it costs one node to update the DSR rules of 500 Services with two ports each. */
+/**
+ * Measures what it costs one node to update the DSR rules of 500 Services with two ports each. Its peers are simulated. CPU is
+ * that of the DSR code, nft and the kernel; memory is the peak RSS of nft.
+ */
 export async function run(): Promise<BenchResult[]> {
   return [...(await measure(3, 10)), ...(await measure(30, 100))]
 }

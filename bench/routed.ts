@@ -27,7 +27,10 @@ const speakers: Readonly<Record<string, (session: SessionOptions) => HostSpeaker
 
 /**
  * Counts the new connections that fail and the open connections that break, at a client behind a router that balances a VIP over three
- * hosts. Compares `carillon run` with BIRD and a health script.
+ * hosts. Compares `carillon run` with BIRD and a health script of the same period and thresholds.
+ *
+ * A change of the next hops also rehashes connections to healthy hosts. FRR orders the next hops as their routes arrive, so each
+ * host's share varies between runs, and a restart of FRR breaks between none and all of the open connections.
  *
  * Settings: `CARILLON_BENCH_RUNS` (1), `CARILLON_BENCH_EVENTS` and `CARILLON_BENCH_ROUTERS` (all).
  */

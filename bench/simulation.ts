@@ -11,7 +11,8 @@ const eventMs = 8000
 
 /**
  * Simulates gossip members that lose a quarter of their number, which then returns. `CARILLON_BENCH_NODES` selects
- * among the sizes. The model covers gossip only, not the planner or the announcers.
+ * among the sizes. The model covers gossip only, not the planner or the announcers. It gives each member a core of its own,
+ * and each lost member an arbitrary survivor as its standby. Traffic is counted without TCP.
  */
 export async function run(): Promise<BenchResult[]> {
   const results: BenchResult[] = []

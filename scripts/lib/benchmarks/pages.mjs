@@ -11,13 +11,12 @@ import { findFigure, formatNumber, storedMeasurement } from './results.mjs'
  * @typedef {object} Row
  * @property {string} name the name of the result
  * @property {string} [label] the row's heading, if it differs from the name
- * @property {string} [topic] if it differs from the table's
  * @property {string[]} [only] the products that have this result, if not all of the table's do
  * @property {string} [notesLabel] lists the note of each product's result below the table, after this text and the product
  */
 
 /**
- * A row whose topic has no result file is omitted, and so is a table without rows. Any other missing result is an error.
+ * A table whose topic has no result file is omitted. Any other missing result is an error.
  *
  * @typedef {object} Table
  * @property {string} title
@@ -44,8 +43,8 @@ export const comparisonsPage = {
 
 ${generated}
 
-This page compares Carillon with other products, each pair in one run. Each table names the version that it measured, and the commit of unreleased code. [More measurements](../bench/README.md) cover Pod
-failover, DSR, the library, memory and large clusters.
+This page compares Carillon with other products, each pair in one run. Each table names the version and the commit that it measured.
+[More measurements](../bench/README.md) cover random faults, an Ingress controller, large clusters and the library.
 
 A cell is the median, with the maximum in parentheses where it was recorded. Hosts are network namespaces of one machine, kube-proxy uses
 iptables, and settings are the defaults unless stated. \`npm run bench -- <topic>\` repeats a measurement; the topic's file has more results.`,
@@ -59,11 +58,23 @@ export const measurementsPage = {
 
 ${generated}
 
-These tables are not measured again for every release, so each names its version. The [benchmarks](../docs/benchmarks.md) have the current
-comparisons with other products, and explain the cells.
+The [benchmarks](../docs/benchmarks.md) have the main comparisons with other products, and explain the cells.
 
 \`npm run bench -- <topic>\` repeats a measurement, and \`--write\` publishes it. With \`--baseline\`, the previous release is measured in the
-same run, and the topic's file has its results under \`baseline\`.`,
+same run, and the topic's file has its results under \`baseline\`.
+
+The following topics have no published figures. Run one with \`--baseline\` after a change to its subject. Its file, \`bench/<topic>.ts\`, has the
+method and the settings.
+
+| topic | subject |
+|---|---|
+| \`embedded\` | the failover of \`createSpeaker\`, also while the program blocks its main thread |
+| \`clients\` | Pod failover |
+| \`speed\`, \`dsr-rules\` | the throughput of DSR beside kube-proxy, and the cost of updating its rules |
+| \`kubernetes\`, \`api-load\` | 10,000 Services, and the load on the API server with 5,000 Nodes |
+| \`routed\`, \`false-ranks\` | a routed VIP beside BIRD, and \`rankRoutes\` on busy hosts |
+| \`pgbench\` | a leased VIP under full load |
+| \`simulation\` | gossip among 1,000 simulated members |`,
 }
 
 const readmeTable = /(?<=<!-- benchmarks:start -->\n).*?(?=<!-- benchmarks:end -->)/s
@@ -116,34 +127,23 @@ function noteItems({ name, only, notesLabel }, products, measurement) {
 }
 
 /**
- * Returns the section of a table, or undefined if its topics have no results.
+ * Returns the section of a table, or undefined if its topic has no results.
  *
  * @param {Table} table
  * @param {string} results the path to the result files
  * @param {Load} load
  */
 function section({ title, topic, method, products, rows }, results, load) {
-  const shown = rows.flatMap(row => {
-    const measurement = load(row.topic ?? topic)
-    if (!measurement) return []
-    return [
-      {
-        measurement,
-        text: tableRow(row, products, measurement),
-        notes: noteItems(row, products, measurement),
-      },
-    ]
-  })
-  if (shown.length === 0) return undefined
+  const measurement = load(topic)
+  if (measurement === undefined) return undefined
 
-  const byTopic = new Map(shown.map(({ measurement }) => [measurement.topic, measurement]))
   const head = `${line(['', 'runs', ...products])}\n|---|--:|${'--:|'.repeat(products.length)}`
   const paragraphs = [
     `## ${title}`,
     method,
-    [head, ...shown.map(({ text }) => text)].join('\n'),
-    shown.flatMap(({ notes }) => notes).join('\n'),
-    [...byTopic.values()].map(measurement => origin(measurement, results)).join('\n'),
+    [head, ...rows.map(row => tableRow(row, products, measurement))].join('\n'),
+    rows.flatMap(row => noteItems(row, products, measurement)).join('\n'),
+    origin(measurement, results),
   ]
   return paragraphs.filter(text => text !== '').join('\n\n')
 }

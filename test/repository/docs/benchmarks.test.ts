@@ -2,9 +2,12 @@ import { existsSync, readdirSync, readFileSync } from 'node:fs'
 import { expect, it } from 'vitest'
 
 type Load = (topic: string) => object | undefined
+interface Page {
+  readonly tables: readonly { readonly topic: string }[]
+}
 interface Generator {
-  readonly comparisonsPage: object
-  readonly measurementsPage: object
+  readonly comparisonsPage: Page
+  readonly measurementsPage: Page
   render(page: object, load: Load): string
   withHeadlines(readme: string, load: Load): string
 }
@@ -34,6 +37,12 @@ it.each(readdirSync(new URL('bench/results', root)))('a benchmark writes bench/r
   const { topic } = JSON.parse(readFileSync(new URL(`bench/results/${file}`, root), 'utf8'))
   expect(file).toBe(`${topic}.json`)
   expect(existsSync(new URL(`bench/${topic}.ts`, root)), `bench/${topic}.ts exists`).toBe(true)
+})
+
+it('stores the results of exactly the published tables', () => {
+  const tables = [...comparisonsPage.tables, ...measurementsPage.tables]
+  const stored = readdirSync(new URL('bench/results', root))
+  expect(stored.sort()).toEqual(tables.map(({ topic }) => `${topic}.json`).sort())
 })
 
 it('shows runs, median and maximum, and omits the tables of topics without results', () => {
