@@ -4,20 +4,25 @@ import { at, manifest, readJson } from './lib/project.mjs'
 import { main, run } from './lib/run.mjs'
 import { setVersion, setVersionInPages } from './lib/versions.mjs'
 
-/** These pages name versions of the past. */
+/** These pages and folders name versions of the past. */
 const histories = [
   'CHANGELOG.md',
+  'api/',
+  'docs/reference/',
   'docs/operations/upgrading.md',
   'docs/operations/older-upgrades.md',
   'docs/benchmarks.md',
   'bench/README.md',
 ]
 
+/** @param {string} page */
+const isHistory = page => histories.some(path => page.startsWith(path))
+
 await main(async () => {
   const from = manifest.version
   const to = readJson(at('packages/core/package.json')).version
   const { output } = await run('git', ['ls-files', '*.md'], { capture: true })
-  const pages = output.split('\n').filter(page => page !== '' && !histories.includes(page))
+  const pages = output.split('\n').filter(page => page !== '' && !isHistory(page))
 
   const files = [...setVersion(from, to), ...setVersionInPages(pages, from, to)]
   return (await run('git', ['add', ...files])).code
