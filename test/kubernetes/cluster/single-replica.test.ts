@@ -117,8 +117,11 @@ describeLab('a Service with a single replica', programs, () => {
   })
 
   it('stays reachable while its node has no API server', { timeout: 240_000 }, async () => {
+    // Both directions are cut. Otherwise, an idle watch could still deliver the news that the Pod is unready.
     await cluster.net.exec('n2', 'nft', [
       `add table inet cut
+      add chain inet cut in { type filter hook input priority filter; }
+      add rule inet cut in tcp sport 6443 tcp flags & rst == 0 drop
       add chain inet cut out { type filter hook output priority filter; }
       add rule inet cut out tcp dport 6443 reject with tcp reset`,
     ])
