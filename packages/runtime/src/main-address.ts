@@ -1,6 +1,9 @@
 import { type AddressBytes, compareAddresses, type Family, familyOf, parseAddress } from './address.ts'
 import type { Link } from './network.ts'
 
+/** Carillon's egress tunnel, from Pods to the node that holds their Service's address. */
+export const egressDevice = 'carillon0'
+
 /** Name patterns of host-internal interfaces: container runtimes, overlays and loopback. */
 export const hostOnlyInterfaces: readonly string[] = Object.freeze([
   '^docker.*',
@@ -17,8 +20,7 @@ export const hostOnlyInterfaces: readonly string[] = Object.freeze([
   '^cni.*',
   '^nodelocaldns.*',
   '^lxc.*',
-  // Carillon's egress tunnel, from Pods to the node that holds their Service's address.
-  '^carillon0$',
+  `^${egressDevice}$`,
 ])
 
 /** More host-internal interfaces. MetalLB announces on these by default, so Carillon does too. */

@@ -27,7 +27,7 @@ export type {
   LoopbackChange,
   MarkedAddress,
 } from './loopback.ts'
-export { globalAddress, hostOnlyInterfaces, isHostOnly, mainAddress } from './main-address.ts'
+export { egressDevice, globalAddress, hostOnlyInterfaces, isHostOnly, mainAddress } from './main-address.ts'
 export { moduleFile } from './module-file.ts'
 export { isOverLoopback, isOwnHost } from './own-host.ts'
 export { platformOf, uptimeMsOf } from './platform.ts'

@@ -20,6 +20,13 @@ describe('defaultLink', () => {
     expect(defaultLink4('')).toBeUndefined()
   })
 
+  it('ignores the IPv6 default routes of the egress tunnel', () => {
+    const toPeer = route6(`${zero} 00`, '00000400', '00000003', 'carillon0')
+    const toRouter = route6(`${zero} 00`, '00000400', '00450003', 'eth0')
+    expect(defaultLink6([toPeer, toRouter].join('\n'))).toBe('eth0')
+    expect(defaultLink6(toPeer)).toBeUndefined()
+  })
+
   it('ignores IPv6 reject routes', () => {
     const refuses = route6(`${zero} 00`, 'ffffffff', '00200200', 'lo')
     const far = route6(`${zero} 00`, '00000400', '00450003', 'eth1')

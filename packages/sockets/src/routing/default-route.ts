@@ -1,5 +1,6 @@
 import { closeSync, openSync, readSync } from 'node:fs'
 import { type Family, formatAddress } from '@carillon/runtime'
+import { egressDevice } from '@carillon/runtime/unstable'
 import { u32 } from '../netlink/attributes.ts'
 
 /** Read limit for a routing table. The default routes come first, and a full table is very long. */
@@ -39,10 +40,13 @@ const defaultRoutes4 = (table: string): readonly Route[] =>
 /**
  * The same from /proc/net/ipv6_route: destination and its length, source and its length, next hop, metric,
  * references, use, flags, interface. All numbers are hexadecimal.
+ *
+ * This file lists all routing tables, and does not name them. The egress tunnel has a default route to each
+ * peer in a table of its own, and those peers are no gateways of this host.
  */
 const defaultRoutes6 = (table: string): readonly Route[] =>
   rowsOf(table).flatMap(([to = '', length, , , gateway = '', metric = '', , , flags, link = '']) =>
-    /^0{32}$/.test(to) && length === '00' && usable(flags)
+    /^0{32}$/.test(to) && length === '00' && usable(flags) && link !== egressDevice
       ? [{ link, metric: Number.parseInt(metric, 16), gateway: Buffer.from(gateway, 'hex') }]
       : [],
   )
