@@ -56,6 +56,11 @@ export class AddressList {
     return [...Array.from(this.errors, ([key, error]) => ({ key, ...error })), ...this.#repeatedKeys]
   }
 
+  /** How many lists have been set. */
+  get lists(): number {
+    return this.#lists
+  }
+
   keyOf(address: string): string | undefined {
     return this.#users.get(address)
   }

@@ -97,7 +97,8 @@ export class AddressStates {
     before: Inputs | undefined,
     { plan, entries, errors, faults, verdicts }: Inputs,
   ): ReadonlySet<string> {
-    const keys = new Set(entries && this.#context.edits.update(entries))
+    const { plain, edits } = this.#context
+    const keys = new Set(plain && edits.update(plain.list))
     for (const key of errors ? changedKeys(before?.errors, errors) : []) keys.add(key)
     if (!plan) return keys
     for (const id of changedKeys(before?.plan?.services, plan.services))

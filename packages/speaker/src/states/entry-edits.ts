@@ -4,6 +4,7 @@ import { factsOf } from '@carillon/model/unstable'
 import type { Clock } from '@carillon/runtime'
 import { changedKeys, Debounce } from '@carillon/runtime/unstable'
 import type { AddressHealth } from '../address-health.ts'
+import type { AddressList } from '../addresses/address-list.ts'
 import type { Entry } from '../addresses/entry-reader.ts'
 
 /** Longer than the 3.5 s for which the election tolerates a peer with an older list. */
@@ -54,6 +55,7 @@ export class EntryEdits implements Disposable {
   readonly #timer: Debounce
   readonly #versions = new Map<string, Version>()
   #entries: ReadonlyMap<string, Entry> | undefined
+  #lists = 0
   /** The keys with a new check whose result is not in the plan, each with whether the check has answered. */
   readonly #newChecks = new Map<string, boolean>()
   /** By key, when the peers' reports count again. */
@@ -71,21 +73,15 @@ export class EntryEdits implements Disposable {
   }
 
   /** Returns the keys that have been edited or deleted, or whose wait has ended. */
-  update(entries: ReadonlyMap<string, Entry>): readonly string[] {
+  update({ entries, lists }: Pick<AddressList, 'entries' | 'lists'>): readonly string[] {
     for (const key of changedKeys(this.#entries, entries)) this.#record(key, entries.get(key))
     this.#entries = entries
-    for (const { entry, check } of this.#versions.values())
-      if (checkOf(entry) !== check) this.#record(entry.key, entry)
 
-    for (const key of this.#newChecks.keys()) {
-      if (this.#health.isPending(key)) continue
-      this.#newChecks.set(key, true)
-      // `AddressHealth` has already set the timer that passes the result to the plan.
-      this.#timer.within(1)
-    }
-    const now = this.#clock.now()
-    for (const endsAt of this.#rollouts.values()) this.#timer.within(Math.max(0, Math.ceil(endsAt - now)))
+    // Each peer's report causes an update, but only a new list can change a check.
+    if (lists !== this.#lists) this.#recordChangedChecks()
+    this.#lists = lists
 
+    this.#scheduleExpiry()
     const keys = [...this.#stale]
     this.#stale.clear()
     return keys
@@ -116,6 +112,22 @@ export class EntryEdits implements Disposable {
     if (before.check !== after.check || before.entry.isStrict !== entry.isStrict)
       this.#newChecks.set(key, false)
     if (mayExcludePeers(before, after)) this.#rollouts.set(key, this.#clock.now() + rolloutMs)
+  }
+
+  #recordChangedChecks(): void {
+    for (const { entry, check } of this.#versions.values())
+      if (checkOf(entry) !== check) this.#record(entry.key, entry)
+  }
+
+  #scheduleExpiry(): void {
+    for (const key of this.#newChecks.keys()) {
+      if (this.#health.isPending(key)) continue
+      this.#newChecks.set(key, true)
+      // `AddressHealth` has already set the timer that passes the result to the plan.
+      this.#timer.within(1)
+    }
+    const now = this.#clock.now()
+    for (const endsAt of this.#rollouts.values()) this.#timer.within(Math.max(0, Math.ceil(endsAt - now)))
   }
 
   #expire(): void {
