@@ -24,7 +24,6 @@ export function VerdictLabel({ verdict }: Pick<AddressRow, 'verdict'>): JSX.Elem
   return (
     <span class={`verdict-label ${verdict.state}`} title={verdict.message}>
       <svg viewBox="0 0 14 14" aria-hidden="true">
-        <circle cx="7" cy="7" r="7" />
         <path d={marks[verdict.state]} />
       </svg>
       {names[verdict.state]}
