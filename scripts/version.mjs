@@ -8,7 +8,6 @@ import { setVersion, setVersionInPages } from './lib/versions.mjs'
 const histories = [
   'CHANGELOG.md',
   'api/',
-  'docs/reference/',
   'docs/operations/upgrading.md',
   'docs/operations/older-upgrades.md',
   'docs/benchmarks.md',

@@ -45,7 +45,7 @@ export const annotations = {
     },
     'carillon.io/sync-group-name': {
       about:
-        'Replaces the name in `carillon.io/sync-group` on hosts, once no speaker is older than 0.4.0. `--print-manifests` writes it.',
+        'Replaces the name in `carillon.io/sync-group` on hosts, once all speakers support it. `--print-manifests` writes it.',
       decides: false,
     },
     'carillon.io/check-node-ports': {
