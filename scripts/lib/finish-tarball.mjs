@@ -7,6 +7,9 @@ import { withoutBrokenLinks } from './markdown-links.mjs'
 import { run, Stop } from './run.mjs'
 import { tar } from './tar.mjs'
 
+/** npm dates every file 1985-10-26, so that a tarball depends only on its content. */
+const npmTime = 499_162_500
+
 /**
  * Makes an npm tarball independent of the clone. npm copies the file permissions, which vary, and the README,
  * whose links to the manual would break. Needs GNU tar.
@@ -25,7 +28,7 @@ export async function finishTarball(tarball) {
     const archive = join(work, 'package.tar')
     // As in npm's own tarballs, folders get no entries.
     const names = filesBelow(work)
-    await tar({ file: archive, folder: work, names, options: ['--mode=u=rwX,go=rX'] })
+    await tar({ file: archive, folder: work, names, options: ['--mode=u=rwX,go=rX'], modifiedAt: npmTime })
     await gzip(archive, tarball)
   } finally {
     rmSync(work, { recursive: true })

@@ -4,13 +4,18 @@ import { run, Stop } from './run.mjs'
 /**
  * Archives `names` in `folder` reproducibly: sorted, owned by root, and with a fixed modification time.
  *
- * @param {{ file: string, folder: string, names?: string[], options?: string[] }} archive
+ * @param {object} archive
+ * @param {string} archive.file
+ * @param {string} archive.folder
+ * @param {string[]} [archive.names]
+ * @param {string[]} [archive.options]
+ * @param {number} [archive.modifiedAt] in seconds since 1970; by default, the time of the commit
  */
-export async function tar({ file, folder, names = ['.'], options = [] }) {
+export async function tar({ file, folder, names = ['.'], options = [], modifiedAt }) {
   const args = [
     '--format=gnu',
     '--sort=name',
-    `--mtime=@${await changedAt()}`,
+    `--mtime=@${modifiedAt ?? (await changedAt())}`,
     '--owner=0',
     '--group=0',
     '--numeric-owner',
