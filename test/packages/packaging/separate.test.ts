@@ -108,14 +108,17 @@ it('gossip, group and speaker are among the libraries', () => {
   )
 })
 
+/** All that a library may add to a program. The dependencies of the command line are not among them. */
+const thirdParty = ['argparse', 'chokidar', 'eventemitter3', 'ip-address', 'js-yaml', 'readdirp']
+
 describe.each(libraries())('a project with only %s', name => {
   const cwd = projectOf(name)
 
-  it('has at most 5 third-party packages, and none of the command line', () => {
+  it('installs only the listed third-party packages', () => {
     const lock = JSON.parse(readFileSync(join(cwd, 'package-lock.json'), 'utf8')) as { packages: object }
     const others = Object.keys(lock.packages).filter(path => path !== '' && !path.includes('/@carillon/'))
-    expect(others.length, others.join()).toBeLessThanOrEqual(5)
-    expect(others.filter(path => /fastify|commander|pino/.test(path))).toEqual([])
+    const unlisted = others.filter(path => !thirdParty.includes(path.replace(/^node_modules\//, '')))
+    expect(unlisted).toEqual([])
   })
 
   it('compiles and runs a program in strict TypeScript', async () => {
