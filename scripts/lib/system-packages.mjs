@@ -212,6 +212,12 @@ export const programs = [
     for: ['packaging'],
     why: 'is needed by ARM binaries',
   },
+  {
+    command: '/usr/aarch64-linux-gnu/lib/libatomic.so.1',
+    debian: 'libatomic1-arm64-cross',
+    for: ['packaging'],
+    why: 'is needed by Node 26 for ARM',
+  },
   { command: 'qemu-system-x86_64', debian: 'qemu-system-x86', for: ['kernels'], why: 'boots other kernels' },
   { command: 'depmod', debian: 'kmod', for: ['kernels'], why: 'loads the modules of other kernels' },
   { command: 'cpio', debian: 'cpio', for: ['kernels'], why: 'packs the initramfs of other kernels' },

@@ -22,7 +22,11 @@ await links[Symbol.asyncDispose]()
 `
 
 it.skipIf(process.arch === 'arm64')('the prebuilt arm64 addon works under QEMU', async context => {
-  const why = missing('qemu-aarch64-static', `${libraries}/lib/libstdc++.so.6`)
+  const why = missing(
+    'qemu-aarch64-static',
+    `${libraries}/lib/libstdc++.so.6`,
+    `${libraries}/lib/libatomic.so.1`,
+  )
   context.skip(why !== undefined, why)
   const node = await nodeBinary(releases.at(-1) ?? '', 'arm64')
   if (node.reason !== undefined) throw new Error(node.reason)
