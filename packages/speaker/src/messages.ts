@@ -99,6 +99,7 @@ export function libraryMessages(hasList: boolean, standalone: boolean): Messages
       case 'notAdvertised':
       case 'noNodes':
       case 'strictCheck':
+      case 'strictCheckInGroup':
         return text
     }
   }

@@ -59,8 +59,10 @@ it('applies a reload that changes only singleOwner', async () => {
   expect(site.nextHops()).toBe(3)
 })
 
-it('routes a whole sync group to its single owner while each host fails the check of another member', async () => {
-  const group = [vip, '192.0.2.54']
+const group = [vip, '192.0.2.54']
+
+/** Two hosts with a sync group that has a single owner. Each host fails the check of another member. */
+async function crossedFailures({ isStrict = false }) {
   const objects = addressResources(
     group.map((address, i) => ({
       address,
@@ -75,6 +77,7 @@ it('routes a whole sync group to its single owner while each host fails the chec
     const checks = group.map(address => ({
       ...defaultTiming(1),
       address,
+      isStrict,
       ask: async () => (failing.get(name) === address ? 'refused' : undefined),
     }))
     const peers = routerResources(asn, [{ address: router.address, asn: routerAs }])
@@ -91,10 +94,31 @@ it('routes a whole sync group to its single owner while each host fails the chec
     failing.set(name, group[i])
     await site.run(5000)
   }
+  return { site, router, failing }
+}
+
+it('routes a whole sync group to its single owner while each host fails the check of another member', async () => {
+  const { site, router } = await crossedFailures({})
 
   const owner = site.node(site.on('a').speaker.plan?.addresses.get(vip)?.node ?? '')
   const nextHops = group.map(address => router.nextHops(address).map(({ peer }) => peer))
   expect(nextHops).toEqual([[owner.address], [owner.address]])
+})
+
+it('names the sync group as the cause when the strict check of a member fails only on the owner', async () => {
+  const { site, failing } = await crossedFailures({ isStrict: true })
+
+  const verdictOn = (name: string) => site.on(name).speaker.verdicts.get(vip)
+  for (const name of ['a', 'b'])
+    expect(verdictOn(name)).toMatchObject({
+      state: 'down',
+      message: `no node announces ${vip}: its strict health check fails on a (refused), and b cannot announce its whole sync group`,
+      advice: "repair the backend on a, or the group's other VIPs on b",
+    })
+
+  failing.set('b', vip)
+  await site.run(5000)
+  expect(verdictOn('a')?.message).toContain('its strict health check fails on every eligible node')
 })
 
 it('applies a reload that changes only impliedLayer2', async () => {

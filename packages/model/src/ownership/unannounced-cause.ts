@@ -18,6 +18,13 @@ export type UnannouncedCause =
   | { readonly code: 'noNodes' }
   /** A strict health check fails on every node that is otherwise eligible. `why` is the text of the check on `node`. */
   | { readonly code: 'strictCheck'; readonly node: string; readonly why: string }
+  /** Like `strictCheck`, but `standby` passes the check. It cannot take the address without the rest of its sync group. */
+  | {
+      readonly code: 'strictCheckInGroup'
+      readonly node: string
+      readonly why: string
+      readonly standby: string
+    }
   | { readonly code: 'familyNotRouted'; readonly family: Family }
   /** `limitation` follows the node's name in a sentence. It may contain the text of an announcer. */
   | {
@@ -73,6 +80,12 @@ function isOnlyUnable(service: ServicePlan, node: string, protocol: Protocol): b
   return !nodeVerdict.speak && nodeVerdict.because === 'cannotAnnounce'
 }
 
+/** Whether a node could announce the Service if it were in no sync group. */
+function isHeldBackByGroup(service: ServicePlan, node: string): boolean {
+  const nodeVerdict = service.verdict(node)
+  return !nodeVerdict.speak && nodeVerdict.because === 'syncGroup'
+}
+
 /** The cause for an address in `service.unannounced`. Undefined if a node that this plan does not know may be announcing it. */
 export function unannouncedCause(
   plan: Plan,
@@ -91,7 +104,13 @@ export function unannouncedCause(
     .find(
       ({ node, isStrict }) => isStrict && protocols.some(protocol => isOnlyUnable(service, node, protocol)),
     )
-  if (strict) return { code: 'strictCheck', node: strict.node, why: strict.why }
+  if (strict) {
+    const { node, why } = strict
+    const standby = nodes.find(name => isHeldBackByGroup(service, name))
+    return standby === undefined
+      ? { code: 'strictCheck', node, why }
+      : { code: 'strictCheckInGroup', node, why, standby }
+  }
   const failure = closestFailure(service, nodes, protocols)
   if (failure?.because === 'noLocalEndpoints') {
     if (service.entryKey !== undefined && service.endpointNodes.length === 0) return { code: 'noNodes' }

@@ -83,6 +83,11 @@ export function causeText(cause: UnannouncedCause): ReasonText {
         sentence: `its strict health check fails on every eligible node${cause.why && ` (${cause.node}: ${cause.why})`}`,
         advice: 'repair the backend on one of them',
       }
+    case 'strictCheckInGroup':
+      return {
+        sentence: `its strict health check fails on ${cause.node}${cause.why && ` (${cause.why})`}, and ${cause.standby} cannot announce its whole sync group`,
+        advice: `repair the backend on ${cause.node}, or the group's other VIPs on ${cause.standby}`,
+      }
     case 'familyNotRouted':
       return {
         sentence: `no BGP session carries IPv${cause.family}`,
@@ -103,6 +108,7 @@ const reasonsByCode = {
   noSpeaker: 'noLocalEndpoints',
   noNodes: 'noLocalEndpoints',
   strictCheck: 'cannotAnnounce',
+  strictCheckInGroup: 'cannotAnnounce',
   familyNotRouted: 'noPeer',
   cannotAnnounce: 'cannotAnnounce',
 } as const
