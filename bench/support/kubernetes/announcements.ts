@@ -19,7 +19,9 @@ export class Announcements implements AsyncDisposable {
 
   /** Resolves once frames are being read. */
   static async listen(segment: Segment): Promise<Announcements> {
-    const args = ['-l', '-n', '-tt', '--immediate-mode', '-B', '16384', '-i', 'eth0', 'arp[6:2] = 2']
+    // The buffer has slots of the snapshot length. With the default length, it holds only 256 frames of a burst.
+    const buffer = ['-B', '16384', '-s', '128']
+    const args = ['-l', '-n', '-tt', '--immediate-mode', ...buffer, '-i', 'eth0', 'arp[6:2] = 2']
     const process = segment.net.spawn('client', 'tcpdump', args, { stdio: ['ignore', 'pipe', 'pipe'] })
     const capture = new Announcements(process)
     await new Promise<void>((resolve, reject) => {
