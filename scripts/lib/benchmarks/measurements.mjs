@@ -123,7 +123,8 @@ With 100 Carillon hosts, the CPU time of the two cores limits every figure. Sing
     title: 'Cost of a change',
     topic: 'changes',
     method: `CPU time and heap of each main thread, by the number of addresses, with the call of \`setAddresses\` and half a second of gossip. Three embedded
-speakers run on a simulated clock, with \`accept: false\` and an announcer that does nothing.`,
+speakers run on a simulated clock, with \`accept: false\` and an announcer that does nothing. A node that leaves first hands over its VIPs, and
+half of its CPU time is added to that of each remaining node.`,
     products: carillon,
     rows: [
       ...['1,000', '10,000', '100,000'].flatMap(size =>
