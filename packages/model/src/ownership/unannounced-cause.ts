@@ -74,17 +74,15 @@ function closestFailure(
   return found
 }
 
-/** Whether a node passes every eligibility check before the last, which covers its own conditions. */
-function isOnlyUnable(service: ServicePlan, node: string, protocol: Protocol): boolean {
+/** Why a node does not announce the Service. Undefined if it does. */
+function reasonOf(service: ServicePlan, node: string, protocol: Protocol): SilenceReason | undefined {
   const nodeVerdict = service.verdict(node, protocol)
-  return !nodeVerdict.speak && nodeVerdict.because === 'cannotAnnounce'
+  return nodeVerdict.speak ? undefined : nodeVerdict.because
 }
 
-/** Whether a node could announce the Service if it were in no sync group. */
-function isHeldBackByGroup(service: ServicePlan, node: string): boolean {
-  const nodeVerdict = service.verdict(node)
-  return !nodeVerdict.speak && nodeVerdict.because === 'syncGroup'
-}
+/** Whether a node passes every eligibility check before the last, which covers its own conditions. */
+const isOnlyUnable = (service: ServicePlan, node: string, protocol: Protocol): boolean =>
+  reasonOf(service, node, protocol) === 'cannotAnnounce'
 
 /** The cause for an address in `service.unannounced`. Undefined if a node that this plan does not know may be announcing it. */
 export function unannouncedCause(
@@ -106,7 +104,7 @@ export function unannouncedCause(
     )
   if (strict) {
     const { node, why } = strict
-    const standby = nodes.find(name => isHeldBackByGroup(service, name))
+    const standby = nodes.find(name => reasonOf(service, name, 'layer2') === 'syncGroup')
     return standby === undefined
       ? { code: 'strictCheck', node, why }
       : { code: 'strictCheckInGroup', node, why, standby }
