@@ -5,7 +5,7 @@ import { hosts, PatroniLab } from '../../support/lab/patroni-lab.ts'
 import { buildRelease, previousRelease } from '../../support/previous-release.ts'
 
 describeLab('the Patroni guide, beside the previous release', ['patroni', 'nft', 'curl'], () => {
-  it.each(['dbd49fee', previousRelease.commit])(
+  it.each(['dbd49fee', '3c8d4dc1', previousRelease.commit])(
     'never has two holders beside %s, whichever version runs on the failing primary',
     {
       timeout: 900_000,
@@ -30,18 +30,22 @@ describeLab('the Patroni guide, beside the previous release', ['patroni', 'nft',
     },
   )
 
-  it('breaks no session in a rollback to 0.4.0, or in the upgrade from it', {
-    timeout: 900_000,
-  }, async () => {
-    const released = await buildRelease('3c8d4dc1')
-    await using lab = await PatroniLab.build('carillon')
-    const result = lab.pgbench(4, 60)
-    await expect.poll(() => lab.isRunning('pgbench'), { timeout: 60_000 }).toBe(true)
-    for (const program of [released, undefined])
-      for (const host of hosts) {
-        await pause(7000)
-        await lab.restartManager(host, program)
-      }
-    expect(await result).toMatchObject({ aborted: 0 })
-  })
+  it.each(['3c8d4dc1', previousRelease.commit])(
+    'breaks no session in a rollback to %s, or in the upgrade from it',
+    {
+      timeout: 900_000,
+    },
+    async release => {
+      const released = await buildRelease(release)
+      await using lab = await PatroniLab.build('carillon')
+      const result = lab.pgbench(4, 60)
+      await expect.poll(() => lab.isRunning('pgbench'), { timeout: 60_000 }).toBe(true)
+      for (const program of [released, undefined])
+        for (const host of hosts) {
+          await pause(7000)
+          await lab.restartManager(host, program)
+        }
+      expect(await result).toMatchObject({ aborted: 0 })
+    },
+  )
 })

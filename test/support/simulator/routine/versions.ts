@@ -1,7 +1,6 @@
 import { join } from 'node:path'
 import { pathToFileURL } from 'node:url'
 import { arp, bgp, createSpeaker, ndp } from '@carillon/library'
-import { Acceptance } from '../../../../packages/runtime/src/thread/acceptance.ts'
 import { Dice } from './generate/dice.ts'
 
 /** The part of the public API that routine seeds use. */
@@ -28,21 +27,10 @@ function mix(seed: number, previous: Version): NextVersion {
   return () => first.shift() ?? dice.pick([currentVersion, previous])
 }
 
-/** The previous release runs on this version's simulated machines, and knows one of their internals by another name. */
-function restoreInternalNames(): void {
-  Object.defineProperty(Acceptance.prototype, 'claims', {
-    configurable: true,
-    get(this: Acceptance) {
-      return this.requested
-    },
-  })
-}
-
 /** @param folder a built checkout of the previous release */
 export async function versionsOf(kind: ClusterKind, seed: number, folder: string): Promise<NextVersion> {
   if (kind === 'current') return () => currentVersion
 
-  restoreInternalNames()
   const library = await import(pathToFileURL(join(folder, 'packages/library/dist/index.js')).href)
   const previous: Version = { ...library, name: 'previous' }
   return kind === 'previous' ? () => previous : mix(seed, previous)
