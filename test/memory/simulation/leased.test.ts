@@ -41,13 +41,19 @@ it.each([false, true])(
   },
 )
 
-it('a holder keeps its term for 30 s without an answer, and its sessions for another minute', async () => {
+it('a holder keeps its term for 5 s without an answer, and its sessions for another minute', async () => {
   const faults = [{ kind: 'unanswered' as const, node: 1, at: 0, ms: 100_000 }]
   const { violations, outagesMs, timeline } = await play({ ...hosts, primaries: 1, faults })
   const resetAt = Number.parseFloat(timeline.find(line => line.includes('n1 has reset')) ?? '')
   expect([violations, outagesMs.map(ms => Math.round(ms / 1000)), Math.floor(resetAt)]).toEqual([
     [],
-    [70],
-    90,
+    [95],
+    65,
   ])
+})
+
+it('a brief 503 interrupts the term of the only primary, but resets no session', async () => {
+  const faults = [{ kind: 'unhealthy' as const, node: 1, at: 0, ms: 1000 }]
+  const { violations, outagesMs } = await play({ ...hosts, primaries: 1, faults })
+  expect([violations, outagesMs.length]).toEqual([[], 1])
 })

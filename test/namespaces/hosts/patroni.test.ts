@@ -10,6 +10,12 @@ describeLab('the Patroni guide', ['patroni', 'nft', 'curl'], () => {
     expect(lab.twoHoldersMs).toBe(0)
   })
 
+  it('loses no acknowledged commit when Patroni crashes or hangs', { timeout: 400_000 }, async () => {
+    await using lab = await PatroniLab.build('carillon')
+    for (const fault of ['Patroni killed', 'Patroni stopped'] as const) await lab.round(fault)
+    expect(await lab.lostCommits()).toBe(0)
+  })
+
   it('breaks no session when Patroni or Carillon restarts on the primary', { timeout: 400_000 }, async () => {
     await using lab = await PatroniLab.build('carillon')
     const primary = await lab.untilHealthy()

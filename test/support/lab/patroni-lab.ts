@@ -22,7 +22,10 @@ export const patroniFaults = [
   'link cut',
   'partition',
 ] as const
-export type PatroniFault = (typeof patroniFaults)[number]
+export type PatroniFault = (typeof patroniFaults)[number] | 'Patroni killed' | 'Patroni stopped'
+
+/** Shorter than Patroni's defaults, so that a round takes less time. */
+const quickTiming = { ttl: 10, loop_wait: 1, retry_timeout: 4, master_start_timeout: 0 }
 
 /** The part of a stay that a sample of `serves-vip.py` stands for. */
 const sampleMs = 20
@@ -40,7 +43,8 @@ export class PatroniLab extends Lab {
     this.#manager = manager
   }
 
-  static build(manager: 'carillon' | 'vip-manager'): Promise<PatroniLab> {
+  /** @param timing Patroni's settings; `{}` selects its defaults */
+  static build(manager: 'carillon' | 'vip-manager', timing: object = quickTiming): Promise<PatroniLab> {
     return setUp(new PatroniLab(manager), async lab => {
       chmodSync(lab.folder, 0o1777)
       const [, guide = ''] =
@@ -50,9 +54,18 @@ export class PatroniLab extends Lab {
       for (const host of hosts) await lab.addHost(host, [`${addressOf(host)}/24`])
       await lab.addHost('client', ['192.168.1.9/24'])
       await lab.net.ipIn('switch', 'link', 'add', 'island', 'up', 'type', 'bridge')
-      for (const host of hosts) await lab.#startHost(host)
+      for (const host of hosts) await lab.#startHost(host, timing)
       const leader = await lab.untilHealthy()
-      await lab.run(leader, 'psql', '-h', '127.0.0.1', '-U', 'postgres', '-c', 'create table writes ()')
+      await lab.run(
+        leader,
+        'psql',
+        '-h',
+        '127.0.0.1',
+        '-U',
+        'postgres',
+        '-c',
+        'create table writes (id text)',
+      )
       for (const port of ports)
         lab.launch(
           'client',
@@ -63,7 +76,7 @@ export class PatroniLab extends Lab {
     })
   }
 
-  async #startHost(host: string): Promise<void> {
+  async #startHost(host: string, timing: object): Promise<void> {
     const own = addressOf(host)
     const members = hosts.map(name => `${name}=http://${addressOf(name)}:2380`).join()
     const etcd = `--name ${host} --data-dir ${this.folder}/etcd-${host} --enable-v2 --initial-cluster ${members}
@@ -83,7 +96,7 @@ export class PatroniLab extends Lab {
       restapi: { listen: '0.0.0.0:8008', connect_address: `${own}:8008` },
       etcd: { hosts: hosts.map(name => `${addressOf(name)}:2379`) },
       bootstrap: {
-        dcs: { ttl: 10, loop_wait: 1, retry_timeout: 4, master_start_timeout: 0, postgresql },
+        dcs: { ...timing, postgresql },
         initdb: ['no-sync', 'no-locale'],
       },
       postgresql: {
@@ -183,7 +196,7 @@ export class PatroniLab extends Lab {
   }
 
   #commits(port: number): readonly { readonly at: number; readonly host: string }[] {
-    return Array.from(this.log(`writer ${port}`).matchAll(/^(\d+) (db-\d)$/gm), ([, at, host = '']) => ({
+    return Array.from(this.log(`writer ${port}`).matchAll(/^(\d+) (db-\d) /gm), ([, at, host = '']) => ({
       at: Number(at),
       host,
     }))
@@ -234,6 +247,13 @@ export class PatroniLab extends Lab {
           'SIGKILL',
         )
         return () => {}
+      // PostgreSQL keeps running.
+      case 'Patroni killed':
+        this.signal(`patroni ${host}`, 'SIGKILL')
+        return () => this.#startPatroni(host)
+      case 'Patroni stopped':
+        this.signal(`patroni ${host}`, 'SIGSTOP')
+        return () => this.signal(`patroni ${host}`, 'SIGCONT')
       case 'manager killed':
       case 'manager stopped':
         this.signal(host, fault === 'manager killed' ? 'SIGKILL' : 'SIGSTOP')
@@ -271,6 +291,16 @@ export class PatroniLab extends Lab {
     await end()
     const committedAt = await this.#firstCommit(host, at - 1)
     return fault === 'partition' ? undefined : committedAt - at
+  }
+
+  /** The number of commits that a writer saw acknowledged, and that the current primary lacks. */
+  async lostCommits(): Promise<number> {
+    const primary = await this.untilHealthy()
+    const acknowledged = ports.flatMap(port => this.log(`writer ${port}`).match(/[\da-f-]{36}$/gm) ?? [])
+    const file = join(this.folder, 'writes')
+    await this.run(primary, 'psql', '-h', '127.0.0.1', '-U', 'postgres', '-c', `\\copy writes to ${file}`)
+    const stored = new Set(readFileSync(file, 'utf8').split('\n'))
+    return acknowledged.filter(id => !stored.has(id)).length
   }
 
   /** Restarts Carillon on a host, as an upgrade does. Without `program`, the host then runs this checkout. */

@@ -1,7 +1,8 @@
-# patroni-writer.py VIP PORT: commits every 10 ms, and prints "TIME SERVER" for each acknowledged commit.
+# patroni-writer.py VIP PORT: commits every 10 ms, and prints "TIME SERVER ID" for each acknowledged commit.
 import select
 import sys
 import time
+import uuid
 
 import psycopg2
 from psycopg2.extensions import POLL_OK, POLL_READ
@@ -22,9 +23,10 @@ while True:
         wait(connection, 0.25)
         cursor = connection.cursor()
         while True:
-            cursor.execute("insert into writes default values returning current_setting('data_directory')")
+            row = str(uuid.uuid4())
+            cursor.execute("insert into writes values (%s) returning current_setting('data_directory')", [row])
             wait(connection, 1)
-            print(f'{1000 * time.time():.0f} {cursor.fetchone()[0][-4:]}')
+            print(f'{1000 * time.time():.0f} {cursor.fetchone()[0][-4:]} {row}')
             time.sleep(0.01)
     except (psycopg2.Error, TimeoutError):
         if connection:

@@ -12,7 +12,9 @@ import { httpProbe, tcpProbe } from './probe.ts'
 const declined = 'https://127.0.0.1:8008/primary answers 503'
 const refused = 'https://127.0.0.1:8008/primary refuses connections'
 
-async function checked(isHeld: boolean) {
+const hangs = 'never resolves'
+
+async function checked(isHeld: boolean, periodSeconds = 1) {
   const clock = new FakeClock()
   const listeners = new Set<() => void>()
   const whenPassingElsewhere = (listener: () => void) => {
@@ -21,7 +23,8 @@ async function checked(isHeld: boolean) {
   }
   const lease = { isHeld, whenPassingElsewhere, onDemoted: vi.fn() }
   let result: string | undefined
-  const check = { ...defaultTiming(1), ask: async () => result }
+  const ask = async () => (result === hangs ? new Promise<never>(() => {}) : result)
+  const check = { ...defaultTiming(periodSeconds), ask }
   const loop = new CheckLoop(leasedVipCheck(check, lease, clock, silentLogger), clock, () => {})
   await loop.start()
   const after = async (ms: number, next: string | undefined) => {
@@ -32,18 +35,52 @@ async function checked(isHeld: boolean) {
   return { after, lease, listeners }
 }
 
-it('demotes the holder with the first answer that declines', async () => {
+it('ends the term with the first answer that declines, and the sessions after 3 s of such answers', async () => {
   const { after, lease } = await checked(true)
   expect(await after(1000, declined)).toBe(declined)
+  await after(2999, declined)
+  expect(lease.onDemoted).not.toHaveBeenCalled()
+  await after(1, declined)
   expect(lease.onDemoted).toHaveBeenCalledOnce()
 })
 
-it('lets the holder pass for 30 s after each answer', async () => {
-  const { after } = await checked(true)
-  expect(await after(20_000, refused)).toBeUndefined()
+it('counts the 3 s again after a probe has passed', async () => {
+  const { after, lease } = await checked(true)
+  await after(3000, declined)
   await after(1000, undefined)
-  expect(await after(30_999, refused)).toBeUndefined()
+  await after(3000, declined)
+  expect(lease.onDemoted).not.toHaveBeenCalled()
+})
+
+it('lets the holder pass for 5 s again after each answer', async () => {
+  const { after } = await checked(true)
+  expect(await after(4000, refused)).toBeUndefined()
+  await after(1000, undefined)
+  expect(await after(5999, refused)).toBeUndefined()
   expect(await after(1, refused)).toBe(refused)
+})
+
+it.each([0.25, 1, 3, 10].flatMap(period => [[period, refused] as const, [period, hangs] as const]))(
+  'fails 5 s after the start of the first unanswered probe; period %d s, %s',
+  async (periodSeconds, result) => {
+    const { after, lease } = await checked(true, periodSeconds)
+    expect(await after(1000 * periodSeconds + 4999, result)).toBeUndefined()
+    expect(await after(1, result)).toBeDefined()
+    expect(lease.onDemoted).not.toHaveBeenCalled()
+  },
+)
+
+it('cuts a running probe short when the 5 s end', async () => {
+  const { after } = await checked(true)
+  await after(4000, refused)
+  expect(await after(1999, hangs)).toBeUndefined()
+  expect(await after(1, hangs)).toBe('the backend has not answered for 5 s')
+})
+
+it('keeps failing while the term is still ending', async () => {
+  const { after } = await checked(true)
+  await after(6000, hangs)
+  expect(await after(3000, refused)).toBeDefined()
 })
 
 it('yields between two probes when another host passes', async () => {

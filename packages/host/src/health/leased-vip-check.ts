@@ -2,14 +2,11 @@ import { isDeclined } from '@carillon/core/unstable'
 import type { Clock, Logger } from '@carillon/runtime'
 import type { Check } from './check.ts'
 
-/** The timeout of a probe, unless another host can take over. */
-const probeTimeoutMs = 5000
+/** How long a holder keeps its term without an answer. The term must end before Patroni can promote a replica. */
+const unansweredMs = 5000
 
-/** How long a holder keeps its term without an answer. That is enough for a restart of Patroni. */
-const unansweredMs = 30_000
-
-/** A starting Patroni declines until it has read its leader lock, although PostgreSQL stays the primary. */
-const startingMs = 3000
+/** Patroni declines briefly after its start or an outage of its store, although PostgreSQL stays the primary. */
+const decliningMs = 3000
 
 /** What the check of a leased VIP needs from the lease. */
 export interface CheckedLease {
@@ -17,7 +14,7 @@ export interface CheckedLease {
   readonly isHeld: boolean
   /** Calls `listener` once the check of another host passes, at once if it does now. The result cancels that. */
   whenPassingElsewhere(listener: () => void): () => void
-  /** The backend declines, and not merely because it is starting. */
+  /** The backend has declined for `decliningMs`, so the sessions must end. */
   onDemoted(): void
 }
 
@@ -27,38 +24,28 @@ export interface CheckedLease {
  * API may only be restarting, so the holder passes until another host does, or for `unansweredMs`.
  */
 export function leasedVipCheck(check: Check, lease: CheckedLease, clock: Clock, log: Logger): Check {
-  let hasPassed = false
-  /** The start time of the current series of unanswered probes. */
+  /** The start time of the holder's current series of unanswered probes. */
   let unansweredSince: number | undefined
   let declinedSince: number | undefined
 
-  function record(failure: string | undefined): void {
-    if (isDeclined(failure)) {
-      declinedSince ??= clock.now()
-      const mayBeStarting = !hasPassed && clock.now() - declinedSince < startingMs
-      if (!mayBeStarting) lease.onDemoted()
-    } else declinedSince = undefined
-    hasPassed = failure === undefined
-  }
-
-  /** Waits beyond the usual timeout only while no other host passes. */
-  function probe(usualMs: number): Promise<string | undefined> {
-    return new Promise((resolve, reject) => {
+  /** Waits beyond the usual timeout only while no other host passes, and on the holder never beyond `deadline`. */
+  async function probe(usualMs: number, deadline: number): Promise<string | undefined> {
+    const cancels: (() => void)[] = []
+    const failure = await new Promise<string | undefined>((resolve, reject) => {
       const giveUp = (): void => resolve('the backend does not answer, and the check passes on another host')
-      let cancel = clock.after(usualMs, () => {
-        cancel = lease.whenPassingElsewhere(giveUp)
-      })
-      check
-        .ask(Math.max(usualMs, probeTimeoutMs))
-        .then(resolve, reject)
-        .finally(() => cancel())
+      const expire = (): void => resolve(`the backend has not answered for ${unansweredMs / 1000} s`)
+      cancels.push(clock.after(usualMs, () => cancels.push(lease.whenPassingElsewhere(giveUp))))
+      if (lease.isHeld) cancels.push(clock.after(deadline - clock.now(), expire))
+      check.ask(Math.max(usualMs, unansweredMs)).then(resolve, reject)
     })
+    for (const cancel of cancels) cancel()
+    return failure
   }
 
-  async function passesElsewhereWithin(ms: number): Promise<boolean> {
+  async function passesElsewhereBefore(time: number): Promise<boolean> {
     const cancels: (() => void)[] = []
     const passes = await new Promise<boolean>(resolve => {
-      cancels.push(clock.after(ms, () => resolve(false)))
+      cancels.push(clock.after(time - clock.now(), () => resolve(false)))
       cancels.push(lease.whenPassingElsewhere(() => resolve(true)))
     })
     for (const cancel of cancels) cancel()
@@ -67,25 +54,30 @@ export function leasedVipCheck(check: Check, lease: CheckedLease, clock: Clock, 
 
   async function ask(usualMs: number): Promise<string | undefined> {
     const startedAt = clock.now()
-    const failure = await probe(usualMs)
-    record(failure)
+    const deadline = (unansweredSince ?? startedAt) + unansweredMs
+    const failure = await probe(usualMs, deadline)
 
-    if (hasPassed || isDeclined(failure) || !lease.isHeld) {
+    declinedSince = isDeclined(failure) ? (declinedSince ?? clock.now()) : undefined
+    if (declinedSince !== undefined && clock.now() - declinedSince >= decliningMs) lease.onDemoted()
+
+    if (failure === undefined || isDeclined(failure) || !lease.isHeld) {
       unansweredSince = undefined
       return failure
     }
 
-    if (unansweredSince === undefined) {
-      unansweredSince = startedAt
+    const isFirst = unansweredSince === undefined
+    unansweredSince ??= startedAt
+    if (clock.now() >= deadline) return failure
+    if (isFirst) {
       const message = `the health check gets no answer; keeping the lease for up to ${unansweredMs / 1000} s, unless the check passes on another host`
       log.warn({ address: check.address, failure }, message)
     }
-    if (clock.now() - unansweredSince >= unansweredMs) return failure
 
     // The result is open until the next probe is due, so that a promotion never waits for that probe.
-    const untilNextProbeMs = Math.max(0, startedAt + 1000 * check.periodSeconds - clock.now())
-    const yields = await passesElsewhereWithin(untilNextProbeMs)
-    return yields || !lease.isHeld ? failure : undefined
+    const nextProbeAt = startedAt + 1000 * check.periodSeconds
+    const yields = await passesElsewhereBefore(Math.min(nextProbeAt, deadline))
+    const isLastProbe = nextProbeAt >= deadline
+    return yields || isLastProbe || !lease.isHeld ? failure : undefined
   }
 
   return { ...check, ask, failureThreshold: 1, successThreshold: 1, isExact: true }

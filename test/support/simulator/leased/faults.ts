@@ -1,11 +1,15 @@
 import type { Cluster } from '../cluster.ts'
 import { inject } from '../faults.ts'
 import { describeFault, type Fault, nameOf, type Scenario } from '../scenario.ts'
+import { periodMs } from './host.ts'
 import { SessionChecker } from './session-checker.ts'
 
 const checkMs = 20
 /** After the last fault. It includes the cooldown of a task that has failed for lack of a link. */
 const recoveryMs = 10_000
+
+/** How long a holder may keep its term without an answer, as the Patroni guide says. */
+const graceMs = 5000
 
 /** The faults that affect only their own node. */
 const localKinds: readonly Fault['kind'][] = [
@@ -24,8 +28,10 @@ const localKinds: readonly Fault['kind'][] = [
 
 /** Whether the leader stays healthy, keeps a majority, and has no reason to hand over. */
 function mustKeepTerm({ faults, nodes, sticky, primaries }: Scenario, leader: string | undefined): boolean {
+  const firstAt = Math.min(...faults.map(({ at }) => at))
+  // One probe must get an answer within the grace period.
   const isBriefSilence = ({ kind, at, ms, level }: Fault): boolean =>
-    kind === 'unanswered' && !level && at + ms < 29_000
+    kind === 'unanswered' && !level && at + ms < firstAt + graceMs - periodMs
   if (primaries) return primaries === 1 && faults.every(isBriefSilence)
 
   const affected = new Set(faults.map(({ node }) => nameOf(node)))
@@ -52,8 +58,24 @@ export async function runQuorumLeaseFaults(cluster: Cluster): Promise<readonly n
   const sessions = new SessionChecker(cluster, vip)
   sessions.check()
 
+  const answeredAt = new Map<string, number>()
+
+  /** Patroni promotes a replica soon afterwards, and the commits of the old primary are then lost. */
+  function checkGrace(): void {
+    // The lease covers a thread that is blocked at the end of the grace period.
+    const limitMs = periodMs + graceMs + leaseMs
+    for (const { name, unanswered, machine } of cluster.nodes) {
+      if (unanswered === 0) answeredAt.set(name, clock.now())
+      const silentMs = clock.now() - (answeredAt.get(name) ?? clock.now())
+      if (silentMs > limitMs && machine.accepts(vip))
+        trace.violate('outlivesCheck', `${name} serves the VIP, although its check gets no answer`)
+    }
+  }
+  checkGrace()
+
   function check(): void {
     cluster.checkFences()
+    checkGrace()
     sessions.check()
     if (isUndisturbed && cluster.terms > firstTerms)
       trace.violate(

@@ -12,7 +12,7 @@ import type { LeasedContext } from './primary.ts'
 
 /** The check of the Patroni guide. */
 const url = 'http://127.0.0.1:8008/primary'
-const periodSeconds = 0.25
+export const periodMs = 250
 
 /** The time that a source takes to pass on a reload. */
 const readMs = 300
@@ -40,7 +40,7 @@ export async function deployLeasedHost(
     const isPrimary = voters.indexOf(name) < primaries && inputs.unhealthy === 0
     return isPrimary ? undefined : `${url} answers 503`
   }
-  const check = { ...defaultTiming(periodSeconds), isStrict: true, ask }
+  const check = { ...defaultTiming(periodMs / 1000), isStrict: true, ask }
   const health = new HostHealth({ clock, checks: [leases.adapt(check, address), leases.checkFor(address)] })
 
   // The fault `edit` removes the VIP from the file.

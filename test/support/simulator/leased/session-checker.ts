@@ -22,15 +22,18 @@ interface Sessions {
 /** The faults that must only delay the sessions of the one primary. */
 function isHarmless({ kind, isRestart, ms }: Fault): boolean {
   if (kind === 'stop') return isRestart === true
-  if (kind === 'unanswered') return ms < 80_000
+  // The sessions wait for 65 s, of which the other faults may take 10.
+  if (kind === 'unanswered') return ms < 55_000
+  // The check must decline for 3 s.
+  if (kind === 'unhealthy') return ms < 3000
   return ['kill', 'pause', 'blockMainThread', 'unplug', 'isolate'].includes(kind)
 }
 
 function mustSurvive({ primaries, faults }: Scenario): boolean {
-  // Two restarts of Patroni could add up to more than the limit.
-  const restartsOfBackend = faults.filter(({ kind }) => kind === 'unanswered').length
+  // Two faults of Patroni could add up to more than a limit.
+  const faultsOfBackend = faults.filter(({ kind }) => kind === 'unanswered' || kind === 'unhealthy').length
   return (
-    primaries === 1 && restartsOfBackend <= 1 && faults.every(fault => fault.node === 1 && isHarmless(fault))
+    primaries === 1 && faultsOfBackend <= 1 && faults.every(fault => fault.node === 1 && isHarmless(fault))
   )
 }
 
