@@ -63,6 +63,16 @@ describe('with a custom announcer', () => {
     },
   )
 
+  it('serves while the successor is too busy to report', async () => {
+    const { site, time, accepts, calls, claim, owner } = await withProvider()
+    site.clock.after(5000, site.node('b').process?.mainThread.pause() ?? expect.unreachable())
+    const closed = owner.close()
+    await site.run(7000)
+    expect([accepts('a'), calls]).toEqual([true, []])
+    claim.succeed()
+    expect(await time(closed)).toBeLessThan(1000)
+  })
+
   it("releases at once when the successor's claim fails, and keeps accepting", async () => {
     const { site, accepts, calls, claim, owner } = await withProvider()
     void owner.drain()

@@ -26,9 +26,7 @@ interface HandoversContext {
 
 interface Handover {
   readonly advertisement: Advertisement
-  /** Short until a successor reports on the VIP, because its reports may be unable to arrive. */
-  deadline: number
-  readonly fullDeadline: number
+  readonly deadline: number
   /**
    * This node was still acquiring the VIP by a claim. It may lock the successor out, or take effect after the
    * successor's claim. So the successor's report does not tell where the traffic goes.
@@ -36,10 +34,9 @@ interface Handover {
   readonly wasClaiming: boolean
   /** A successor's claim has failed, perhaps because the provider wants the release first. */
   hasFailed: boolean
-  isReported: boolean
 }
 
-/** The limit with only ARP and NDP, or without a report. The delivery lets a VIP linger for as long by itself. */
+/** The limit with only ARP and NDP. The delivery lets a VIP linger for as long by itself. */
 const builtInTimeoutMs = 3000
 
 /**
@@ -125,23 +122,14 @@ export class Handovers implements Disposable {
     const { address } = advertisement
     const wasClaiming = custom.some(each => postponesRelease(each) && each.isClaiming(address))
     const awaitedClaims = wasClaiming ? 2 : 1
-    const fullDeadline = clock.now() + awaitedClaims * this.timeoutMs
-    const deadline = Math.min(fullDeadline, clock.now() + builtInTimeoutMs)
-    this.#pending.set(address, {
-      advertisement,
-      deadline,
-      fullDeadline,
-      wasClaiming,
-      hasFailed: false,
-      isReported: false,
-    })
+    const deadline = clock.now() + awaitedClaims * this.timeoutMs
+    this.#pending.set(address, { advertisement, deadline, wasClaiming, hasFailed: false })
   }
 
-  /** Adds the VIPs that the host must still accept. Until the first report, the delivery's lingering covers them. */
+  /** Adds the VIPs that the host must still accept. With only ARP and NDP, the delivery's lingering covers them. */
   withPending(accepted: readonly Advertisement[]): readonly Advertisement[] {
     if (!this.areSlow || this.isIdle) return accepted
-    const reported = [...this.#pending.values()].filter(({ isReported }) => isReported)
-    const pending = reported.map(({ advertisement }) => advertisement)
+    const pending = [...this.#pending.values()].map(({ advertisement }) => advertisement)
     return [...accepted, ...pending].sort((a, b) => compareText(a.address, b.address))
   }
 
@@ -167,7 +155,7 @@ export class Handovers implements Disposable {
     return verdict?.speak === false && verdict.because === 'cannotAnnounce' ? undefined : owner
   }
 
-  /** Returns whether a handover has ended, or its successor has begun or failed. */
+  /** Returns whether a handover has ended, or its successor has failed. */
   #review(addresses: Iterable<string>): boolean {
     const { clock, reports } = this.#context
     const ended: string[] = []
@@ -177,11 +165,6 @@ export class Handovers implements Disposable {
       if (!handover) continue
       const successor = this.#successorOf(address)
       const reported = successor && reports().of(successor, address)?.state
-      if (reported && !handover.isReported) {
-        handover.isReported = true
-        handover.deadline = handover.fullDeadline
-        hasNews = true
-      }
       const state = handover.wasClaiming ? undefined : reported
       if (state === 'failed' && !handover.hasFailed) {
         handover.hasFailed = true
