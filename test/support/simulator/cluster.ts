@@ -9,6 +9,7 @@ import { nameOf, type Scenario, segmentOf, segmentsOf } from './scenario.ts'
 import type { Client } from './site/client.ts'
 import type { SiteNode } from './site/node.ts'
 import { Provider } from './site/provider.ts'
+import { routePorts } from './site/routed-ports.ts'
 import { Router } from './site/router.ts'
 import { Site } from './site/site.ts'
 import { Trace } from './trace.ts'
@@ -104,6 +105,8 @@ export class Cluster {
       address: sessionAddressOf(scenario, this.client.machine),
       hasBfd: Boolean(scenario.peer?.bfd),
     })
+    const machines = this.nodes.map(({ machine }) => machine)
+    if (scenario.routedPorts) routePorts(site, this.client.machine, machines)
     this.provider =
       scenario.provider && new Provider(site.clock, scenario.provider, line => this.trace.add(line))
     for (const vip of vips) for (const client of [this.client, this.prober]) client.watch(vip, segmentOf(vip))

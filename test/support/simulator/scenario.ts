@@ -113,6 +113,8 @@ export interface Scenario extends Settings {
   readonly ignoresGracefulShutdown?: boolean
   /** With `bgp`: the nodes announce the last of `vips` by BGP as well. */
   readonly bothProtocols?: boolean
+  /** With `bgp`, and without `vips` or `management`: each node has its own subnet. No seed draws this. */
+  readonly routedPorts?: boolean
   /** With `embedded`: a node gives up its VIPs if its main thread is blocked for this long. */
   readonly stallTimeoutMs?: number
   readonly customAnnouncer?: boolean

@@ -52,8 +52,13 @@ export function rankChecker(
     lasting('standbyNextHop', isSingle && situation.isConnected && selected.some(isStandby), handoverMs)
     if (!isSingle) return
 
-    const canServe = situation.isConnected && eligible.some(node => !node.unhealthy && isConnected(node))
-    lasting('ownerWithoutRoute', canServe && selected.length === 0, yieldMs + deadlines.boundMs)
+    const hasCandidate = eligible.some(node => !node.unhealthy && isConnected(node))
+    // A standby has no route, so `deadHostPreferred` cannot see one that never replaces a dead owner.
+    const isUnserved = selected.length === 0 || areAllDead
+    const mustServe = hasCandidate && !situation.isNoisy
+    lasting('ownerWithoutRoute', mustServe && isUnserved, yieldMs + deadlines.boundMs)
+
+    const canServe = situation.isConnected && hasCandidate
     const standbys = nodes.filter(node => isStandby(node) && isConnected(node))
     lasting('standbyAccepts', canServe && standbys.some(node => node.machine.accepts(address)), reconnectMs)
   }
