@@ -6,8 +6,8 @@ it.each([
   ['ECONNREFUSED', 'refused'],
   ['ETIMEDOUT', 'silent'],
   ['EHOSTUNREACH', 'silent'],
-  ['ENETUNREACH', 'unreachable'],
-  ['EMFILE', 'unreachable'],
+  ['ENETUNREACH', 'silent'],
+  ['EMFILE', 'failed'],
 ])('a connection that fails with %s counts as %s', async (code, signal) => {
   const network = { connect: () => Promise.reject(Object.assign(new Error(code), { code })) }
   expect(await signalOfHost(network, { address: '192.0.2.1', port: 7946 }, 100)).toBe(signal)

@@ -5,11 +5,10 @@ import type { Endpoint, Network } from './network.ts'
  * What one TCP connection shows about a host. A kernel answers even if its speaker is slow, stopped or gone.
  *
  * - `accepted`, `refused`: the host is up.
- * - `silent`: nothing has answered, as with a dead host.
- * - `unreachable`: the attempt has failed on the way, for example without a route. That counts as silence only
- *   for a caller with other evidence that its own network works.
+ * - `silent`: the host has not answered, or there is no route to it, as with a dead host.
+ * - `failed`: another error, such as `EMFILE`, which proves nothing about the host.
  */
-export type HostSignal = 'accepted' | 'refused' | 'silent' | 'unreachable'
+export type HostSignal = 'accepted' | 'refused' | 'silent' | 'failed'
 
 const signals: Readonly<Record<string, HostSignal>> = {
   // Only a connection that was accepted can be reset.
@@ -18,6 +17,8 @@ const signals: Readonly<Record<string, HostSignal>> = {
   ETIMEDOUT: 'silent',
   // The host has not answered ARP or NDP.
   EHOSTUNREACH: 'silent',
+  // A router loses its route to a dead host together with the carrier of the host's port.
+  ENETUNREACH: 'silent',
 }
 
 /** Opens and closes a TCP connection, to find out whether a host is up. Never rejects. */
@@ -33,6 +34,6 @@ export async function signalOfHost(
     return 'accepted'
   } catch (error) {
     const { code = '' } = error as CarillonError
-    return signals[code] ?? 'unreachable'
+    return signals[code] ?? 'failed'
   }
 }

@@ -360,7 +360,7 @@ export class HostMonitor implements AsyncDisposable {
     const sentAt = this.#now
     const signal = await signalOfHost(this.#options.network, { ...host.at, port }, slowPingMs)
     // A host is declared dead only with a quorum, which shows that the network of this monitor works.
-    if (signal === 'silent' || signal === 'unreachable') return
+    if (signal === 'silent' || signal === 'failed') return
 
     // The host is up, but its speaker may stay down for a long time.
     if (host.probe) host.isPingedSlowly = true

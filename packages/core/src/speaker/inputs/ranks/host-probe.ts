@@ -29,11 +29,11 @@ export async function probeHost(
   const seen = new Set<HostState>()
   async function connect(target: Endpoint): Promise<void> {
     const signal = await signalOfHost(network, target, 2 * waitMs)
-    // This host need not have a route to `via`.
-    const isSilence = signal === 'silent' || (signal === 'unreachable' && target.address === via)
-    if (isSilence) return
+    if (signal === 'silent') return
+    // This host may be unable to connect to `via` at all, so the gossip address decides.
+    if (signal === 'failed' && target.address === via) return
 
-    if (target !== gossip || signal === 'unreachable') seen.add('filtered')
+    if (target !== gossip || signal === 'failed') seen.add('filtered')
     else seen.add(signal === 'accepted' ? 'listening' : 'stopped')
   }
 
