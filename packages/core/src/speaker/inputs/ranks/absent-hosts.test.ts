@@ -28,3 +28,24 @@ it.each([
   await clock.run(200)
   expect(hosts.allowsTakeover).toBe(expected)
 })
+
+it.each([
+  ['ends just before', (ms: number) => ms < 900],
+  ['begins just after', (ms: number) => ms >= 900],
+])('takes nothing over if a cut %s the late answer of a router', async (_, isCutAt) => {
+  const clock = new FakeClock()
+  const startedAt = clock.now()
+  const connect = ({ port }: { port: number }) =>
+    Promise.reject({ code: port === 7946 || isCutAt(clock.now() - startedAt) ? 'ETIMEDOUT' : 'ECONNREFUSED' })
+  using hosts = new AbsentHosts({ clock, network: { connect } } as unknown as SpeakerOptions, {
+    probeRouters: () => new Promise(resolve => clock.after(900, () => resolve(true))),
+    isOnLink: () => false,
+    failed() {},
+    changed() {},
+  })
+  hosts.sessionUp()
+  hosts.add(filtered)
+  hosts.update(true, () => false)
+  await clock.run(1200)
+  expect([hosts.allowsTakeover, hosts.isAnyFiltered]).toEqual([false, true])
+})

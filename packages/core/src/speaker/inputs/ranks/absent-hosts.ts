@@ -181,9 +181,13 @@ export class AbsentHosts implements Disposable {
       this.#cut = { from: cut?.from ?? startedAt, until: clock.now() }
       return undefined
     }
-    // A late answer may be the end of a short cut, in which the probes of the hosts were lost.
     const isLate = clock.now() - startedAt > minProbeMs.later
-    return states && isLate ? this.#probeHosts(absences) : states
+    if (!states || !isLate) return states
+
+    // A late answer may be the end of a short cut, in which the probes of the hosts were lost. A cut may
+    // also begin right after the answer, so a host is dead only if it is silent both times.
+    const [before, after] = await Promise.all([states, this.#probeHosts(absences)])
+    return after.map((state, i) => (state === 'dead' ? (before[i] ?? state) : state))
   }
 
   [Symbol.dispose](): void {
