@@ -273,7 +273,7 @@ export interface Announcer extends AnnouncerRole, AsyncDisposable {
   resolve?(query: AddressQuery): Promise<readonly AddressAnswer[] | undefined>
   /** The sessions with neighbours by peer, if the protocol has sessions. */
   sessions?(): readonly SessionStatus[]
-  /** Unstable. Resolves to whether a neighbour acknowledges a message now. Never rejects. */
+  /** Unstable. Resolves to whether a neighbour acknowledges a new message. Never rejects. */
   probeSessions?(): Promise<boolean>
 }
 

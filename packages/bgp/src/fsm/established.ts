@@ -37,6 +37,10 @@ export function established(context: Context, state: Established, event: FsmEven
       return state.negotiated.holdTimeMs > 0 ? [state, arm('sendHold', sendHoldMs(state))] : [state]
     case 'unblocked':
       return [state, ...disarm('sendHold')]
+    case 'probePending':
+      return [state, ...disarm('keepalive')]
+    case 'probe':
+      return handleTimer(context, state, 'keepalive')
     case 'closed':
       return retry(context, state, event.reason)
     case 'stop':

@@ -44,6 +44,10 @@ export type FsmEvent =
   | { readonly type: 'blocked' }
   /** The peer reads again. */
   | { readonly type: 'unblocked' }
+  /** A probe is about to send the next KEEPALIVE, so the timer must not. `probe` has to follow. */
+  | { readonly type: 'probePending' }
+  /** As 11, but at the request of a probe. Not for a hold time of 0. */
+  | { readonly type: 'probe' }
 
 /** Events 9 to 13, and the timer events of later RFCs. */
 export type FsmTimerEvent = TimerEvent & { readonly timer: FsmTimer }

@@ -90,6 +90,8 @@ const events = {
   collision: { type: 'collision' },
   blocked: { type: 'blocked' },
   unblocked: { type: 'unblocked' },
+  'probe pending': { type: 'probePending' },
+  probe: { type: 'probe' },
 } as const satisfies Record<string, FsmEvent | { type: 'timer'; timer: FsmTimer }>
 
 const now = 30_000
@@ -146,6 +148,8 @@ const table: Record<keyof typeof events, Record<keyof typeof states, string>> = 
   collision:               { Idle: '.', Connect: '.', Active: '.', 'Active, OPEN held back': 'Idle 6/7 close failed', OpenSent: 'Idle 6/7 close failed', OpenConfirm: 'Idle 6/7 close failed', Established: 'Idle 6/7 close lost' },
   blocked:                 { Idle: '.', Connect: '.', Active: '.', 'Active, OPEN held back': '.', OpenSent: '.', OpenConfirm: '.', Established: '.' },
   unblocked:               { Idle: '.', Connect: '.', Active: '.', 'Active, OPEN held back': '.', OpenSent: '.', OpenConfirm: '.', Established: '.' },
+  'probe pending':         { Idle: '.', Connect: '.', Active: '.', 'Active, OPEN held back': '.', OpenSent: '.', OpenConfirm: '.', Established: '.' },
+  probe:                   { Idle: '.', Connect: '.', Active: '.', 'Active, OPEN held back': '.', OpenSent: '.', OpenConfirm: '.', Established: 'Established keepalive' },
 }
 
 describe('the BGP state machine', () => {

@@ -222,7 +222,7 @@ export function openReceived(
 }
 
 /** RFC 4271 section 4.4. */
-const minKeepaliveMs = 1000
+export const minKeepaliveMs = 1000
 
 export function armKeepalive(
   { settings, random }: Context,

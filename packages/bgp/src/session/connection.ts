@@ -45,6 +45,8 @@ const yieldBytes = 4096
 export class Connection {
   readonly stream: Stream
   readonly by: 'us' | 'peer'
+  /** The time of the last KEEPALIVE on this connection. */
+  keepaliveSentAt: number = Number.NEGATIVE_INFINITY
   readonly #clock: Clock
   readonly #listener: ConnectionListener
   readonly #decoding: DecodeOptions
@@ -96,6 +98,7 @@ export class Connection {
   /** Sends a message. False for a KEEPALIVE behind unsent messages, which serve the same purpose. */
   send(message: Message): boolean {
     if (message.type === 'keepalive' && this.stream.writableLength > 0) return false
+    if (message.type === 'keepalive') this.keepaliveSentAt = this.#clock.now()
     this.write(encodeMessage(message, this.#dialect))
     return true
   }

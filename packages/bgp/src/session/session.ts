@@ -3,12 +3,14 @@ import { sleep } from '@carillon/runtime/unstable'
 import { connectionToClose } from '../fsm/collision.ts'
 import type { Negotiated } from '../fsm/negotiated.ts'
 import type { FsmSettings } from '../fsm/settings.ts'
+import { minKeepaliveMs } from '../fsm/transitions.ts'
 import type { AdjRibIn } from '../import/adj-rib-in.ts'
 import { describeConflict, type KeyConflict } from '../speaker/listener-keys.ts'
 import type { PeerSettings } from '../speaker/peer.ts'
 import { type Decoded, notification } from '../wire/index.ts'
 import { Channel, type ChannelContext, type ChannelOutput } from './channel.ts'
 import { type CloseReason, notificationFor, sessionStopped } from './close-reason.ts'
+import type { Connection } from './connection.ts'
 import { dialPeer, failureHint, peerUnreachable } from './dial.ts'
 import { fsmSettings } from './fsm-settings.ts'
 import { LocalSide } from './local-side.ts'
@@ -32,6 +34,9 @@ const stuckRetransmissions = 3
 
 /** A TCP stack may delay an acknowledgement for up to 500 ms (RFC 9293 section 3.8.6.3). */
 const probeTiming = { timeoutMs: 500, pollMs: 10 } as const
+
+/** A probe within this time of the previous one repeats it. An isolated node probes about every two seconds. */
+const repeatedProbeMs = 5000
 
 /** Listener of a session; called after the session has updated its own state. */
 export interface SessionListener {
@@ -69,6 +74,7 @@ export class Session {
   #discoveryError: string | undefined
   #md5KeyConflict: KeyConflict | undefined
   #onRoutesSent: (() => void) | undefined
+  #probedAt = Number.NEGATIVE_INFINITY
   #started = false
   #ended = false
 
@@ -167,10 +173,12 @@ export class Session {
    * probe: routers filter their other ports, and may take one to the BGP port for a restart.
    */
   async probe(): Promise<boolean> {
-    const { connection } = this.#main
-    if (!connection || !this.established) return false
-    if (connection.send({ type: 'keepalive' })) this.#counters.sent('keepalive')
+    const { connection, state } = this.#main
+    if (!connection || state.name !== 'Established') return false
+    // RFC 4271 section 4.4 forbids KEEPALIVEs then, so the established session is the only evidence.
+    if (state.negotiated.holdTimeMs === 0) return true
 
+    await this.#sendProbe(connection)
     for (let ms = 0; ms < probeTiming.timeoutMs; ms += probeTiming.pollMs) {
       await sleep(this.#context.clock, probeTiming.pollMs)
       if (this.#main.connection !== connection) return false
@@ -178,6 +186,23 @@ export class Session {
       if (connection.stream.isAcknowledged?.() ?? true) return true
     }
     return false
+  }
+
+  /** A failover waits for the first probe, so only repeated probes keep the interval of RFC 4271 section 4.4. */
+  async #sendProbe(connection: Connection): Promise<void> {
+    const { clock } = this.#context
+    const isRepeated = clock.now() - this.#probedAt < repeatedProbeMs
+    this.#probedAt = clock.now()
+
+    const previousAt = connection.keepaliveSentAt
+    const waitMs = previousAt + minKeepaliveMs - clock.now()
+    if (isRepeated && waitMs > 0) {
+      this.#main.handle({ type: 'probePending' })
+      await sleep(clock, waitMs)
+    }
+    if (this.#main.connection !== connection) return
+    // Probes that have waited together share one KEEPALIVE, which is newer than each of them.
+    if (connection.keepaliveSentAt === previousAt) this.#main.handle({ type: 'probe' })
   }
 
   /** Connects, or waits for a passive peer. */
