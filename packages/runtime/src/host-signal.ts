@@ -5,7 +5,7 @@ import type { Endpoint, Network } from './network.ts'
  * What one TCP connection shows about a host. A kernel answers even if its speaker is slow, stopped or gone.
  *
  * - `accepted`, `refused`: the host is up.
- * - `silent`: the host has not answered, or there is no route to it, as with a dead host.
+ * - `silent`: the host has not answered, or a router has no route to it, as with a dead host.
  * - `failed`: another error, such as `EMFILE`, which proves nothing about the host.
  */
 export type HostSignal = 'accepted' | 'refused' | 'silent' | 'failed'
@@ -33,7 +33,9 @@ export async function signalOfHost(
     stream.destroy()
     return 'accepted'
   } catch (error) {
-    const { code = '' } = error as CarillonError
+    const { code = '', details } = error as Partial<CarillonError>
+    // This host has lost its own route, for example with its management link.
+    if (code === 'ENETUNREACH' && details?.isLocal) return 'failed'
     return signals[code] ?? 'failed'
   }
 }

@@ -33,7 +33,9 @@ export async function connectStream(
     const endpoints = new Endpoints(family, native, scope)
     prepare(native, socket, family, endpoints, to, options, context)
     const started = socket.connect(endpoints.nameOf(to))
-    if (started < 0 && errnoName(started) !== 'EINPROGRESS') check(started, 'connect', context)
+    // No packet has left this host yet, so an error comes from its own kernel, and not from a router.
+    if (errnoName(started) !== 'EINPROGRESS')
+      check(started, 'connect', { ...context, details: { ...context.details, isLocal: true } })
     await connected(socket, options.timeoutMs, context)
     const name = new Uint8Array(28)
     check(socket.localName(name), 'getsockname', context)

@@ -1,6 +1,7 @@
 import { Socket } from 'node:net'
 import { text } from 'node:stream/consumers'
 import type { Endpoint, Md5Key, SocketOptions, Stream, Streams } from '@carillon/core'
+import { signalOfHost } from '@carillon/runtime/unstable'
 import { type ConnectOptions, systemNetwork } from '@carillon/sockets'
 import { listeningSockets } from '@carillon/sockets/unstable'
 import { afterAll, afterEach, beforeAll, beforeEach, expect, test } from 'vitest'
@@ -139,6 +140,14 @@ describeLab('TCP', [], () => {
     )
     listener.accept(stream => stream.end('late'))
     expect(await received).toBe('late')
+  })
+
+  test("tells a router's missing route, which is silence, from this host's own", async () => {
+    const signal = () => left.inside(() => signalOfHost(network, { address: '10.7.0.1', port: 9 }, 5000))
+    expect(await signal()).toBe('failed')
+    right.run('sysctl', '-w', 'net.ipv4.ip_forward=1')
+    left.ip('route', 'add', '10.7.0.0/24', 'via', '10.0.0.2')
+    expect(await signal()).toBe('silent')
   })
 
   test('reports a refused connection, a timeout and a failed bind', async () => {
