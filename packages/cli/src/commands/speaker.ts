@@ -67,11 +67,7 @@ export async function speaker(options: SpeakerOptions): Promise<number> {
     ...(translation && { translation }),
   })
   const checks = options.check ? await checksOf(options.check, options) : []
-  const {
-    health,
-    knownOwners,
-    start: startHealth,
-  } = nodeHealth({ node, client: access.client, source, network, checks })
+  const { health, knownOwners, start: startHealth } = nodeHealth({ node, source, network, checks })
   let waitingForKey: string | undefined
   const waiting = (message: string | undefined): void => {
     waitingForKey = message

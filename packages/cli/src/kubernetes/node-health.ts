@@ -1,28 +1,25 @@
 import type { Speaker } from '@carillon/core'
 import { hasSign } from '@carillon/core/unstable'
 import { type Check, HostHealth, NodePortWatch } from '@carillon/host'
-import { httpProbe, tcpProbe } from '@carillon/host/unstable'
-import type { Client, KubernetesSource } from '@carillon/kubernetes'
-import { ForwardingMonitor, PeerAdvice, podNetworkProbe, ReportedOwners } from '@carillon/kubernetes/unstable'
+import { httpProbe } from '@carillon/host/unstable'
+import type { KubernetesSource } from '@carillon/kubernetes'
+import { ForwardingMonitor, PeerAdvice, ReportedOwners } from '@carillon/kubernetes/unstable'
 import type { NodeFacts } from '@carillon/model'
 import { type Clock, type Membership, type Network, systemClock } from '@carillon/runtime'
 import { Debounce, sameMap, uptimeMsOf } from '@carillon/runtime/unstable'
 
 interface NodeHealthOptions {
   readonly node: string
-  readonly client: Client
   readonly source: KubernetesSource
   readonly network: Network
   /** Those of `--check`. */
   readonly checks: readonly Check[]
 }
 
-/** The clock, random numbers and probes of a host. The simulator replaces them. */
+/** The clock, random numbers and kube-proxy probe of a host. The simulator replaces them. */
 export interface HealthEnvironment {
   readonly clock: Clock
   readonly random: () => number
-  /** Resolves to whether a TCP connection succeeds. Never rejects. */
-  readonly connects: (address: string, port: number) => Promise<boolean>
   /** Resolves to whether the local kube-proxy is healthy. Never rejects. */
   readonly probeKubeProxy: () => Promise<boolean>
 }
@@ -50,16 +47,14 @@ const kubeProxy = { scheme: 'HTTP', host: '127.0.0.1', port: 10_256, path: '/hea
 const thisHost: HealthEnvironment = {
   clock: systemClock,
   random: Math.random,
-  connects: async (address, port) => (await tcpProbe(address, port)(localTimeoutMs)) === undefined,
   probeKubeProxy: async () => (await httpProbe(kubeProxy)(localTimeoutMs)) === undefined,
 }
 
 /** Combines the health checks of the flags and of the Services with the signs that this node cannot forward. */
 export function nodeHealth(
-  { node, client, source, network, checks }: NodeHealthOptions,
-  { clock, random, connects, probeKubeProxy }: HealthEnvironment = thisHost,
+  { node, source, network, checks }: NodeHealthOptions,
+  { clock, random, probeKubeProxy }: HealthEnvironment = thisHost,
 ): NodeHealth {
-  const snapshot = (): ReturnType<typeof source.current> => source.current()
   let speaker: Speaker | undefined
   let advice: PeerAdvice | undefined
   /** Set while this node has a sign. */
@@ -86,7 +81,6 @@ export function nodeHealth(
 
   const livePeers = (): readonly NodeFacts[] =>
     [...(speaker?.plan?.nodes.values() ?? [])].filter(({ name, alive }) => alive && name !== node)
-  const isAlone = (): boolean => speaker?.plan !== undefined && livePeers().length === 0
 
   const ownerUpdates = new Debounce(clock, () => {
     const hasChanged = readOwners()
@@ -102,7 +96,6 @@ export function nodeHealth(
       apiServer: () => source.answers(apiServerTimeoutMs),
       kubeProxy: probeKubeProxy,
     },
-    reachesPods: podNetworkProbe({ node, client, snapshot, connects, isAlone }),
     // The sign after a boot ends by itself.
     arePeersSuspect: () =>
       livePeers().length > 0 &&
@@ -119,7 +112,7 @@ export function nodeHealth(
     clock,
     checks,
     ports(changed) {
-      const nodePorts = new NodePortWatch({ node, clock, snapshot, changed })
+      const nodePorts = new NodePortWatch({ node, clock, snapshot: () => source.current(), changed })
       return {
         start: () => nodePorts.start(),
         failureOf: service => forwarding.failure ?? nodePorts.failureOf(service),

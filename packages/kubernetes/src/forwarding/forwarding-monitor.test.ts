@@ -1,5 +1,5 @@
 import type { SourceEvents } from '@carillon/core'
-import { emptySnapshot, type Node } from '@carillon/model'
+import { emptySnapshot, type Node, type Snapshot } from '@carillon/model'
 import { FakeClock, seededRandom } from '@carillon/runtime/testing'
 import { EventEmitter } from 'eventemitter3'
 import { describe, expect, it } from 'vitest'
@@ -7,8 +7,17 @@ import { ForwardingMonitor } from './forwarding-monitor.ts'
 
 const names = ['a', 'b', 'c'] as const
 
+/** A LoadBalancer Service with one Pod. */
+function webOn(nodeName: string, { spec = {}, ready = true } = {}): Partial<Snapshot> {
+  const metadata = { namespace: 'default', name: 'web', labels: { 'kubernetes.io/service-name': 'web' } }
+  return {
+    services: [{ metadata, spec: { type: 'LoadBalancer', externalTrafficPolicy: 'Cluster', ...spec } }],
+    endpointSlices: [{ metadata, addressType: 'IPv4', endpoints: [{ nodeName, conditions: { ready } }] }],
+  } as unknown as Partial<Snapshot>
+}
+
 /** Three nodes. A test changes their facts, and reads each failure that any of them has ever reported. */
-async function cluster({ hasKubeProxy = true, booted = '' } = {}) {
+async function cluster({ hasKubeProxy = true, booted = '', objects = webOn('b') } = {}) {
   const clock = new FakeClock()
   const receivers = new Map<string, (message: Uint8Array) => void>()
   const history: string[] = []
@@ -18,7 +27,6 @@ async function cluster({ hasKubeProxy = true, booted = '' } = {}) {
     isWatchFailing: false,
     isReady: true,
     kubeProxy: hasKubeProxy,
-    reachesPods: name !== booted,
   })
   const facts = { a: factsOf('a'), b: factsOf('b'), c: factsOf('c') }
   const all = Object.values(facts)
@@ -39,12 +47,11 @@ async function cluster({ hasKubeProxy = true, booted = '' } = {}) {
       random: seededRandom(1),
       source: {
         events: new EventEmitter<SourceEvents>(),
-        current: () => ({ ...emptySnapshot, nodes: Object.entries(facts).map(nodeOf) }),
+        current: () => ({ ...emptySnapshot, ...objects, nodes: Object.entries(facts).map(nodeOf) }),
         status: () => ({ synced: true, kinds: [], ...(own.isWatchFailing && { failingSince: 'some time' }) }),
         reopen: () => {},
       },
       probes: { apiServer: async () => own.reachesApi, kubeProxy: async () => own.kubeProxy },
-      reachesPods: async () => own.reachesPods,
       arePeersSuspect: () => names.every(name => name === node || monitors.get(name)?.failure !== undefined),
       hostUptimeMs: node === booted ? 40_000 : 86_400_000,
       changed: () => history.push(`${node}: ${monitor.failure ?? 'forwards'}`),
@@ -107,22 +114,28 @@ describe('a node yields', () => {
     },
   )
 
-  it('after a boot until it reaches a Pod', async () => {
-    const { a, history, run } = await cluster({ booted: 'a' })
-    expect(history).toEqual(['a: its Pod network does not work yet after the boot'])
-    a.reachesPods = true
-    await run(2)
-    expect(history.at(-1)).toBe('a: forwards')
-  })
-
-  it('after a boot for at most a minute', async () => {
+  it('for a minute after a boot, if a Service has a Pod on another node', async () => {
     const { history, run } = await cluster({ booted: 'a' })
-    await run(52)
+    // The cluster has already run for 10 s.
+    await run(49)
+    expect(history).toEqual(['a: its Pod network does not work yet after the boot'])
+    await run(2)
     expect(history.at(-1)).toBe('a: forwards')
   })
 })
 
 describe('no node yields', () => {
+  it.each([
+    ['there is no Service', {}],
+    ['the only Pod is on the booted node', webOn('a')],
+    ['the remote Pod is not ready', webOn('b', { ready: false })],
+    ['the Service is Local', webOn('b', { spec: { externalTrafficPolicy: 'Local' } })],
+    ['the Service is no LoadBalancer', webOn('b', { spec: { type: 'ClusterIP' } })],
+  ])('after a boot if %s', async (_, objects) => {
+    const { history } = await cluster({ booted: 'a', objects })
+    expect(history).toEqual([])
+  })
+
   it('if the API server fails and returns for all nodes, and they notice that 25 s apart', async () => {
     const { all, history, run } = await cluster()
     const inTurn = async (change: object, seconds: number) => {

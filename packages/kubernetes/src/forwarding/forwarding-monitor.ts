@@ -5,6 +5,7 @@ import { Debounce, msUntilAligned } from '@carillon/runtime/unstable'
 import type { KubernetesSource } from '../source/kubernetes-source.ts'
 import { KubeProxyHistory } from './kube-proxy-history.ts'
 import { PeerProbes, type Probes } from './peer-probes.ts'
+import { needsPodNetwork } from './pod-network.ts'
 
 export interface ForwardingMonitorOptions {
   readonly node: string
@@ -12,8 +13,6 @@ export interface ForwardingMonitorOptions {
   readonly random: () => number
   readonly source: Pick<KubernetesSource, 'events' | 'current' | 'status' | 'reopen'>
   readonly probes: Probes
-  /** Resolves to whether this node reaches a Service's Pods, or there are none on other nodes. Never rejects. */
-  readonly reachesPods: () => Promise<boolean>
   /** Whether this node has live peers, and all of them have a sign. A remembered sign then does not count. */
   readonly arePeersSuspect: () => boolean
   readonly hostUptimeMs: number
@@ -36,8 +35,8 @@ const maxReconnectMs = 60_000
 
 /** A speaker that starts this soon after its host counts as part of the boot. */
 const bootMs = 600_000
-/** A NetworkPolicy may block the probe of the Pod network forever. */
-const maxBootWaitMs = 60_000
+/** The time for the CNI plugin to add its routes. No probe proves them: a Pod may use the host's network. */
+const bootWaitMs = 60_000
 
 export const isReady = ({ status }: Node): boolean =>
   !status.conditions.some(({ type, status }) => type === 'Ready' && status !== 'True')
@@ -113,7 +112,7 @@ export class ForwardingMonitor implements Disposable {
 
     if (hostUptimeMs < bootMs) {
       this.#confirmed.set('booting', clock.now())
-      await this.#checkBoot()
+      this.#checkBoot()
       this.#report()
     }
     this.#membersChanged()
@@ -168,7 +167,7 @@ export class ForwardingMonitor implements Disposable {
       this.#suspected.delete('notReady')
       this.#suspected.delete('kubeProxy')
     }
-    await this.#checkBoot()
+    this.#checkBoot()
     this.#isInRound = false
 
     if (this.#isClosed) return
@@ -258,12 +257,12 @@ export class ForwardingMonitor implements Disposable {
     else this.#observe('kubeProxy', worksElsewhere === true)
   }
 
-  async #checkBoot(): Promise<void> {
-    const { clock, reachesPods } = this.#options
+  #checkBoot(): void {
+    const { node, clock, source } = this.#options
     const startedAt = this.#confirmed.get('booting')
     if (startedAt === undefined) return
-    const isOver = clock.now() - startedAt >= maxBootWaitMs || (await reachesPods())
-    if (isOver) this.#confirmed.delete('booting')
+    const isOver = clock.now() - startedAt >= bootWaitMs
+    if (isOver || !needsPodNetwork(source.current(), node)) this.#confirmed.delete('booting')
   }
 
   /** Records a sign of this node. Only an unbroken series with evidence from a peer confirms it. */

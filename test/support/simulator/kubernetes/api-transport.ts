@@ -19,7 +19,7 @@ async function* bodyOf(value: unknown): AsyncIterable<Uint8Array> {
 /** The state of the path from a node to the API server. */
 export type ApiPath = 'open' | 'refused' | 'dropped'
 
-/** Serves a speaker's list and watch requests from the store, without sockets. Lists select only by name. */
+/** Serves a speaker's list and watch requests from the store, without sockets. Selectors are ignored. */
 export class ApiTransport implements Transport {
   readonly server = 'https://api.invalid'
   readonly #store: ApiStore
@@ -44,8 +44,7 @@ export class ApiTransport implements Transport {
     // As in the chart's role, a speaker may only list and watch.
     if (name) return { ...head, status: 403, body: bodyOf({ kind: 'Status', reason: 'Forbidden' }) }
 
-    const [, selected] = /^metadata\.name=(.+)$/.exec(searchParams.get('fieldSelector') ?? '') ?? []
-    const items = this.#store.list(plural).filter(({ metadata }) => !selected || metadata.name === selected)
+    const items = this.#store.list(plural)
     return { ...head, body: bodyOf({ metadata: { resourceVersion: String(this.#store.version) }, items }) }
   }
 

@@ -124,7 +124,7 @@ export class Judge {
     const isOverdue = connectedMs >= kubeProxyLimitMs || cutMs >= apiServerLimitMs
 
     const receives = this.#receivers.includes(node)
-    // The probe after a boot has no grace period, so the node must avoid the VIP from its start.
+    // The sign after a boot has no grace period, so the node must avoid the VIP from its start.
     const isBooting = node.has('withoutRoutes') && this.service.policy === 'Cluster'
     if (share === 1 || fit.length === 0) this.#avoided.delete(node)
     else if (!receives && (isOverdue || isBooting)) this.#avoided.add(node)

@@ -1,7 +1,7 @@
 import { routerAs } from '../site/router.ts'
 import type { Manifest } from './api-store.ts'
 import type { KubernetesNode } from './node.ts'
-import { clusterIpOf, type Service, vipOf } from './scenario.ts'
+import { type Service, vipOf } from './scenario.ts'
 
 export const namespace = 'metallb-system'
 
@@ -30,7 +30,6 @@ export function serviceManifest(service: Service, isRemoved: boolean): Manifest 
     metadata: { name: `web-${service.id}`, namespace: 'default' },
     spec: {
       type: isRemoved ? 'ClusterIP' : 'LoadBalancer',
-      clusterIP: clusterIpOf(service),
       externalTrafficPolicy: service.policy,
       ports: [{ port: 80, protocol: 'TCP' }],
     },

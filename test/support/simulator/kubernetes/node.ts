@@ -50,16 +50,13 @@ export class KubernetesNode {
     return service.pods.includes(this.number)
   }
 
-  podIpOf({ id }: Service): string {
+  podIpOf({ id, hostNetwork }: Service): string {
+    if (hostNetwork) return this.host.address
     return `10.244.${this.number}.${id}`
   }
 
-  reachesPodsOn(node: KubernetesNode): boolean {
-    return node.isUp && (node === this || !this.has('withoutRoutes'))
-  }
-
-  /** The nodes among whose Pods the service proxy chooses for the cluster IP. */
-  backendsOf(service: Service): readonly KubernetesNode[] {
+  /** The nodes among whose Pods the service proxy chooses. */
+  #backendsOf(service: Service): readonly KubernetesNode[] {
     if (!this.isUp || this.has('deadKubeProxy')) return []
     return this.proxyTargets.filter(node => node.runs(service))
   }
@@ -69,10 +66,11 @@ export class KubernetesNode {
    * because no choice of an owner avoids them.
    */
   forwardedShare(service: Service): number {
-    const backends = this.backendsOf(service)
+    const backends = this.#backendsOf(service)
       .filter(node => node.isUp)
       .filter(node => service.policy === 'Cluster' || node === this)
     if (backends.length === 0) return 0
-    return backends.filter(node => this.reachesPodsOn(node)).length / backends.length
+    if (service.hostNetwork || !this.has('withoutRoutes')) return 1
+    return backends.filter(node => node === this).length / backends.length
   }
 }

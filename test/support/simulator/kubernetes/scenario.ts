@@ -1,12 +1,14 @@
 /** A LoadBalancer Service. */
 export interface Service {
-  /** The last byte of its VIP and of its cluster IP. */
+  /** The last byte of its VIP. */
   readonly id: number
   /** The numbers of the nodes that run a replica, from 1. */
   readonly pods: readonly number[]
   readonly policy: 'Cluster' | 'Local'
   /** Announces the VIP by BGP instead of layer 2. */
   readonly bgp?: boolean
+  /** Its Pods have the addresses of their nodes, so they need no Pod routes. No seed draws this. */
+  readonly hostNetwork?: boolean
 }
 
 export type FaultKind =
@@ -56,7 +58,6 @@ export interface KubernetesScenario {
 
 export const nodeName = (number: number): string => `n${number}`
 export const vipOf = ({ id, bgp }: Service): string => (bgp ? `10.7.0.${id}` : `10.9.1.${id}`)
-export const clusterIpOf = ({ id }: Service): string => `10.96.0.${id}`
 
 /** Omits the options that are off. */
 export const toJson = (scenario: KubernetesScenario): string =>

@@ -38,10 +38,7 @@ export async function startSpeaker(cluster: Cluster, environment: Environment): 
   const client = new Client({ transport, clock })
   const access = { client, namespace, clock, random, log }
   const source = new KubernetesSource({ ...access, usedAddresses: true, detail: 'elections' })
-  const signs = nodeHealth(
-    { node: name, client, source, network, checks: [] },
-    probesOf(cluster, environment),
-  )
+  const signs = nodeHealth({ node: name, source, network, checks: [] }, probesOf(cluster, environment))
 
   let found: readonly string[] = []
   const peers = new PodPeers({ ...access, labels: 'component=speaker' }, addresses => {
