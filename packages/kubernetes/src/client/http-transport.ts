@@ -6,8 +6,10 @@ import {
 } from 'node:http'
 import { Agent as HttpsAgent, request as httpsRequest } from 'node:https'
 import type { Socket } from 'node:net'
+import type { ConnectionOptions } from 'node:tls'
+import { callbackify } from 'node:util'
 import { basicAuthorization, definedFields, redactUrl } from '@carillon/runtime/unstable'
-import { Connector } from './connector.ts'
+import { connectDirectly, type Dial } from './connector.ts'
 import type { Access, Credentials, TlsMaterial } from './credentials.ts'
 import { bareHost } from './proxy.ts'
 import { connectThrough } from './proxy-connection.ts'
@@ -20,6 +22,11 @@ const keepAliveMs = 15_000
 const maxIdle = 16
 
 type Agent = HttpAgent | HttpsAgent
+
+/** Node.js passes a request's options on to `createConnection`, except for the one named `signal`. */
+interface Cancellable {
+  readonly requestSignal: AbortSignal
+}
 
 const headersOf = ({ headers }: IncomingMessage): HttpAnswer['headers'] =>
   Object.fromEntries(
@@ -37,7 +44,8 @@ export class HttpTransport implements Transport {
   readonly #url: URL
   #tls: TlsMaterial | undefined
   #agent: Agent | undefined
-  readonly #connector = new Connector()
+  /** One function for each connection that is being opened, which aborts it. */
+  readonly #opening = new Set<() => void>()
   /** The credentials that the server last rejected with 401. */
   #refused: Access | undefined
 
@@ -49,7 +57,16 @@ export class HttpTransport implements Transport {
     this.#url = new URL(credentials.server)
   }
 
-  async send(request: HttpRequest): Promise<HttpAnswer> {
+  send(request: HttpRequest): Promise<HttpAnswer> {
+    return new Promise((resolve, reject) => {
+      // A login is shared with other requests, and a program's own agent ignores the signal. Neither may
+      // delay the rejection.
+      request.signal.addEventListener('abort', () => reject(new Error('aborted')), { once: true })
+      this.#sendWithRetry(request).then(resolve, reject)
+    })
+  }
+
+  async #sendWithRetry(request: HttpRequest): Promise<HttpAnswer> {
     const access = await this.#credentials.access()
     const agent = access.agent ?? this.#agentFor(access)
     try {
@@ -75,7 +92,7 @@ export class HttpTransport implements Transport {
 
   async [Symbol.asyncDispose](): Promise<void> {
     this.#agent?.destroy()
-    this.#connector.close()
+    for (const abort of this.#opening) abort()
   }
 
   #agentFor({ tls }: Access): Agent {
@@ -88,8 +105,13 @@ export class HttpTransport implements Transport {
     const { proxy } = this.#credentials
     // Without a callback, `createConnection` returns the socket immediately.
     const open = agent.createConnection.bind(agent) as (options: object) => Socket
-    const connect = this.#connector.createConnection(open, secure ? 'secureConnect' : 'connect')
-    Object.assign(agent, { createConnection: proxy ? connectThrough(proxy, secure) : connect })
+    const ready = secure ? 'secureConnect' : 'connect'
+    const dial = proxy ? connectThrough(proxy, secure) : connectDirectly(open, ready)
+    Object.assign(agent, {
+      createConnection: callbackify((options: ConnectionOptions & Cancellable) =>
+        this.#connect(dial, options),
+      ),
+    })
     // One server and one identity need only one pool key. The default key concatenates whole certificates for
     // each request.
     agent.getName = () => this.server
@@ -97,10 +119,28 @@ export class HttpTransport implements Transport {
     return agent
   }
 
+  /** Opens a connection for one request, unless that request is cancelled or the transport closes first. */
+  async #connect(
+    dial: Dial,
+    { requestSignal, ...options }: ConnectionOptions & Cancellable,
+  ): Promise<Socket> {
+    // The request's own signal would also destroy the finished connection, which later requests reuse.
+    const attempt = new AbortController()
+    const abort = (): void => attempt.abort()
+    requestSignal.addEventListener('abort', abort)
+    this.#opening.add(abort)
+    try {
+      return await dial(options, attempt.signal)
+    } finally {
+      requestSignal.removeEventListener('abort', abort)
+      this.#opening.delete(abort)
+    }
+  }
+
   #sendOnce(request: HttpRequest, access: Access, agent: Agent): Promise<HttpAnswer> {
     const { method, path, body, signal } = request
     const { hostname, port, pathname, protocol } = this.#url
-    const options: RequestOptions = {
+    const options: RequestOptions & Cancellable = {
       method,
       hostname: bareHost(hostname),
       port,
@@ -114,12 +154,12 @@ export class HttpTransport implements Transport {
         ...(body === undefined ? {} : { 'content-length': Buffer.byteLength(body) }),
       },
       agent,
+      requestSignal: signal,
     }
     return new Promise((resolve, reject) => {
+      signal.throwIfAborted()
       const sent = (protocol === 'http:' ? httpRequest : httpsRequest)(options)
-      const cancel = (): void => void sent.destroy(new Error('aborted'))
-      if (signal.aborted) cancel()
-      else signal.addEventListener('abort', cancel, { once: true })
+      signal.addEventListener('abort', () => sent.destroy(new Error('aborted')), { once: true })
       sent.on('socket', socket => socket.setKeepAlive(true, keepAliveMs))
       sent.on('response', response => {
         if (response.statusCode === 401) this.#refused = access

@@ -4,8 +4,9 @@ import { request as httpRequest } from 'node:http'
 import { request as httpsRequest } from 'node:https'
 import { connect, type Socket } from 'node:net'
 import { unescape as percentDecode } from 'node:querystring'
-import { type ConnectionOptions, connect as connectTls } from 'node:tls'
+import { connect as connectTls } from 'node:tls'
 import { basicAuthorization, definedFields } from '@carillon/runtime/unstable'
+import type { Dial } from './connector.ts'
 import { bareHost } from './proxy.ts'
 
 /** Timeout for a response of the proxy, in milliseconds. */
@@ -14,7 +15,7 @@ const timeoutMs = 30_000
 const timedOut = (): Error => new Error('timed out')
 
 /** Opens a tunnel through an HTTP proxy with CONNECT. */
-async function connectByHttp(proxy: URL, host: string, port: number): Promise<Socket> {
+async function connectByHttp(proxy: URL, host: string, port: number, signal: AbortSignal): Promise<Socket> {
   const target = `${host.includes(':') ? `[${host}]` : host}:${port}`
   const request = (proxy.protocol === 'https:' ? httpsRequest : httpRequest)({
     hostname: bareHost(proxy.hostname),
@@ -23,6 +24,7 @@ async function connectByHttp(proxy: URL, host: string, port: number): Promise<So
     path: target,
     agent: false,
     timeout: timeoutMs,
+    signal,
     headers: {
       host: target,
       ...definedFields({ 'proxy-authorization': basicAuthorization(proxy) }),
@@ -40,8 +42,8 @@ async function connectByHttp(proxy: URL, host: string, port: number): Promise<So
 const lengthPrefixed = (text: string): readonly number[] => [Buffer.byteLength(text), ...Buffer.from(text)]
 
 /** Opens a tunnel through a SOCKS5 proxy (RFC 1928, and RFC 1929 for passwords). The proxy resolves host names. */
-async function connectBySocks(proxy: URL, host: string, port: number): Promise<Socket> {
-  const socket = connect(Number(proxy.port || 1080), bareHost(proxy.hostname))
+async function connectBySocks(proxy: URL, host: string, port: number, signal: AbortSignal): Promise<Socket> {
+  const socket = connect({ host: bareHost(proxy.hostname), port: Number(proxy.port || 1080), signal })
   socket.setTimeout(timeoutMs, () => socket.destroy(timedOut()))
   const ended = (): void => void socket.destroy(new Error('connection closed'))
   socket.on('end', ended)
@@ -74,20 +76,14 @@ async function connectBySocks(proxy: URL, host: string, port: number): Promise<S
   return socket.off('end', ended).setTimeout(0)
 }
 
-/** The `createConnection` function of an agent of `node:http` or `node:https`. */
-export type Connect = (
-  options: ConnectionOptions,
-  done: (error: Error | null, socket?: Socket) => void,
-) => undefined
-
 /** Makes connections through a proxy. */
-export function connectThrough(proxy: URL, secure: boolean): Connect {
+export function connectThrough(proxy: URL, secure: boolean): Dial {
   const open = proxy.protocol.startsWith('socks') ? connectBySocks : connectByHttp
-  return (options, done) => {
-    open(proxy, options.host ?? '', Number(options.port)).then(
-      socket => done(null, secure ? connectTls({ ...options, socket }) : socket),
-      (cause: Error) => done(new Error(`the proxy ${proxy.host}: ${cause.message}`, { cause })),
+  return (options, signal) =>
+    open(proxy, options.host ?? '', Number(options.port), signal).then(
+      socket => (secure ? connectTls({ ...options, socket }) : socket),
+      (cause: Error) => {
+        throw new Error(`the proxy ${proxy.host}: ${cause.message}`, { cause })
+      },
     )
-    return undefined
-  }
 }

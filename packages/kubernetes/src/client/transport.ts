@@ -5,7 +5,7 @@ export interface HttpRequest {
   readonly path: string
   readonly headers: Readonly<Record<string, string>>
   readonly body?: string
-  /** Cancels the request, also while the response is being read. */
+  /** Cancels the request, also while its connection is being opened or its response is being read. */
   readonly signal: AbortSignal
 }
 
