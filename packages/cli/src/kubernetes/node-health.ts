@@ -96,6 +96,7 @@ export function nodeHealth(
       apiServer: () => source.answers(apiServerTimeoutMs),
       kubeProxy: probeKubeProxy,
     },
+    isAlone: () => speaker?.plan !== undefined && livePeers().length === 0,
     // The sign after a boot ends by itself.
     arePeersSuspect: () =>
       livePeers().length > 0 &&

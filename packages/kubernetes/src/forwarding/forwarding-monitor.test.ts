@@ -26,6 +26,7 @@ async function cluster({ hasKubeProxy = true, booted = '', objects = webOn('b') 
     reachesApi: true,
     isWatchFailing: false,
     isReady: true,
+    isAlone: false,
     kubeProxy: hasKubeProxy,
   })
   const facts = { a: factsOf('a'), b: factsOf('b'), c: factsOf('c') }
@@ -52,6 +53,7 @@ async function cluster({ hasKubeProxy = true, booted = '', objects = webOn('b') 
         reopen: () => {},
       },
       probes: { apiServer: async () => own.reachesApi, kubeProxy: async () => own.kubeProxy },
+      isAlone: () => own.isAlone,
       arePeersSuspect: () => names.every(name => name === node || monitors.get(name)?.failure !== undefined),
       hostUptimeMs: node === booted ? 40_000 : 86_400_000,
       changed: () => history.push(`${node}: ${monitor.failure ?? 'forwards'}`),
@@ -113,6 +115,13 @@ describe('a node yields', () => {
       expect(history).toHaveLength(1)
     },
   )
+
+  it('after a boot only while it has a live peer', async () => {
+    const { a, history, run } = await cluster({ booted: 'a' })
+    a.isAlone = true
+    await run(2)
+    expect(history).toEqual(['a: its Pod network does not work yet after the boot', 'a: forwards'])
+  })
 
   it('for a minute after a boot, if a Service has a Pod on another node', async () => {
     const { history, run } = await cluster({ booted: 'a' })

@@ -13,6 +13,8 @@ export interface ForwardingMonitorOptions {
   readonly random: () => number
   readonly source: Pick<KubernetesSource, 'events' | 'current' | 'status' | 'reopen'>
   readonly probes: Probes
+  /** Whether this node has tried to join the cluster, and has no live peer. */
+  readonly isAlone: () => boolean
   /** Whether this node has live peers, and all of them have a sign. A remembered sign then does not count. */
   readonly arePeersSuspect: () => boolean
   readonly hostUptimeMs: number
@@ -258,11 +260,13 @@ export class ForwardingMonitor implements Disposable {
   }
 
   #checkBoot(): void {
-    const { node, clock, source } = this.#options
+    const { node, clock, source, isAlone } = this.#options
     const startedAt = this.#confirmed.get('booting')
     if (startedAt === undefined) return
     const isOver = clock.now() - startedAt >= bootWaitMs
-    if (isOver || !needsPodNetwork(source.current(), node)) this.#confirmed.delete('booting')
+    // No peer can take the VIPs of a node that is alone, and its sign would withhold their routes.
+    const mustWait = !isAlone() && needsPodNetwork(source.current(), node)
+    if (isOver || !mustWait) this.#confirmed.delete('booting')
   }
 
   /** Records a sign of this node. Only an unbroken series with evidence from a peer confirms it. */
