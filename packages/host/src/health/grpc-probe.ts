@@ -1,4 +1,5 @@
 import type { IncomingHttpHeaders } from 'node:http2'
+import { createConnection } from 'node:net'
 import type { HealthProbe } from './probe.ts'
 
 /** The `ServingStatus` enum of grpc.health.v1. */
@@ -32,10 +33,14 @@ export function grpcProbe(host: string, port: number, service: string): HealthPr
     // Loaded on demand: HTTP/2 costs 1 MB, and most hosts have no gRPC probe.
     const { connect } = await import('node:http2')
     return new Promise(resolve => {
-      const session = connect(`http://${host.includes(':') ? `[${host}]` : host}:${port}`)
+      const socket = createConnection(port, host)
+      const authority = `http://${host.includes(':') ? `[${host}]` : host}:${port}`
+      const session = connect(authority, { createConnection: () => socket })
       const end = (failure: string | undefined): void => {
         clearTimeout(timer)
         session.destroy()
+        // The session only ends its socket, which would keep connecting to a port that drops packets.
+        socket.destroy()
         resolve(failure === undefined ? undefined : `${target} ${failure}`)
       }
       const timer = setTimeout(() => end(`does not answer within ${timeoutMs} ms`), timeoutMs)
