@@ -1,4 +1,6 @@
+import { once } from 'node:events'
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs'
+import { type AddressInfo, createServer } from 'node:net'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { FakeClock } from '@carillon/runtime/testing'
@@ -234,6 +236,58 @@ describe('HttpTransport', () => {
     const patched = outcome(client.patch(services, { namespace: 'a', name: 'b' }, {}))
     expect(await patched).toMatchObject({ code: 'API_UNREACHABLE' })
     expect(requests).toBe(2)
+  })
+
+  it('times out while it waits for credentials, and then sends nothing', async () => {
+    const server = keep(await LoopbackServer.start((_, response) => respondWithList(response)))
+    let logIn = (): void => {}
+    const login = new Promise<Access>(resolve => {
+      logIn = () => resolve(access)
+    })
+    const clock = new FakeClock()
+    const transport = new HttpTransport({ ...plain(server.url), access: () => login })
+    const client = keep(new Client({ transport, clock }))
+
+    const listed = outcome(client.list(nodes, { timeoutMs: 3000 }))
+    clock.advance(3000)
+    expect(await listed).toMatchObject({ code: 'API_TIMEOUT' })
+    logIn()
+    await client.list(nodes)
+    expect(server.connections).toBe(1)
+  })
+
+  describe.each([undefined, 'http', 'socks5'])('with a stalled handshake and the proxy %s', scheme => {
+    /** Starts a list, and resolves when the server has accepted its connection. */
+    async function stalledList() {
+      const server = keep(createServer().listen(0, '127.0.0.1'))
+      await once(server, 'listening')
+      const target = `127.0.0.1:${(server.address() as AddressInfo).port}`
+      const proxy = scheme && { proxy: new URL(`${scheme}://${target}`) }
+      const clock = new FakeClock()
+      const transport = new HttpTransport({ ...plain(`https://${target}`), ...proxy })
+      const client = keep(new Client({ transport, clock }))
+
+      // Disposing of the server waits until the client has closed all of its connections.
+      server.on('connection', socket => socket.on('error', () => {}).resume())
+      const listed = outcome(client.list(nodes, { timeoutMs: 3000 }))
+      const [socket] = await once(server, 'connection')
+      const closed = new Promise(resolve => socket.on('close', resolve))
+      return { clock, client, listed, closed }
+    }
+
+    it('closes the connection at the timeout', { timeout: 15_000 }, async () => {
+      const { clock, listed, closed } = await stalledList()
+      clock.advance(3000)
+      expect(await listed).toMatchObject({ code: 'API_TIMEOUT' })
+      await closed
+    })
+
+    it('closes the connection when the client closes', { timeout: 15_000 }, async () => {
+      const { client, listed, closed } = await stalledList()
+      await client.close()
+      expect(await listed).toMatchObject({ code: 'API_UNREACHABLE' })
+      await closed
+    })
   })
 
   it('names the server if the connection is refused', async () => {
