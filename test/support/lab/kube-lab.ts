@@ -4,6 +4,7 @@ import { join } from 'node:path'
 import { fileURLToPath } from 'node:url'
 import { clusterProgram } from '../../support/cluster-programs.ts'
 import { eventually, type WaitOptions } from '../../support/eventually.ts'
+import { accounts, shippedRoles } from '../api-server/shipped-roles.ts'
 import { setUp } from './lab.ts'
 import { SpeakerLab, type SpeakerLabOptions } from './speaker-lab.ts'
 
@@ -33,7 +34,7 @@ status: { phase: Running, podIP: ${address} }
 
 /**
  * A Kubernetes cluster in network namespaces. The test API server and the controllers run on the client host,
- * and a speaker runs on each node. Controllers and speakers are the real program.
+ * and a speaker runs on each node. Controllers and speakers are the real program, with the shipped roles.
  */
 export class KubeLab implements AsyncDisposable {
   readonly speakers: SpeakerLab
@@ -60,11 +61,13 @@ export class KubeLab implements AsyncDisposable {
         await writeFile(join(folder, 'secret', 'secretkey'), 'A'.repeat(22))
         const all = [
           `---\napiVersion: v1\nkind: Namespace\nmetadata: { name: ${system} }\n`,
+          ...shippedRoles().map(role => `---\n${JSON.stringify(role)}\n`),
           ...nodes.map(node => pod(`speaker-${node}`, lab.addressOf(node))),
           ...objects,
         ]
-        await writeFile(join(folder, 'objects.yaml'), all.join(''))
-        lab.#start('api', 'client', apiServer, '10.77.0.1', folder, join(folder, 'objects.yaml'))
+        const file = join(folder, 'objects.yaml')
+        await writeFile(file, all.join(''))
+        lab.#start('api', 'client', apiServer, '10.77.0.1', folder, file, ...Object.values(accounts))
         const ready = (): true | undefined => existsSync(join(folder, 'kubeconfig')) || undefined
         await eventually('the API server to start', ready)
       },
@@ -98,7 +101,7 @@ export class KubeLab implements AsyncDisposable {
       'client',
       this.speakers.program,
       'controller',
-      ...this.#cluster,
+      ...this.#accessAs(accounts.controller),
       ...own,
       ...args,
     )
@@ -114,7 +117,7 @@ export class KubeLab implements AsyncDisposable {
       node,
       this.speakers.program,
       'speaker',
-      ...this.#cluster,
+      ...this.#accessAs(accounts.speaker),
       ...own,
       ...gossip,
       ...secret,
@@ -248,8 +251,8 @@ export class KubeLab implements AsyncDisposable {
     await this.speakers[Symbol.asyncDispose]()
   }
 
-  get #cluster(): readonly string[] {
-    return ['--kubeconfig', join(this.speakers.folder, 'kubeconfig'), '--namespace', system]
+  #accessAs(account: string): readonly string[] {
+    return ['--kubeconfig', join(this.speakers.folder, `${account}.kubeconfig`), '--namespace', system]
   }
 
   #start(name: string, host: string, ...args: readonly string[]): void {
