@@ -1,5 +1,5 @@
 import { setTimeout as pause } from 'node:timers/promises'
-import { afterAll, beforeAll, expect, it } from 'vitest'
+import { afterAll, beforeAll, expect, it, onTestFinished } from 'vitest'
 import { chartFolder } from '../../support/api-server/chart.ts'
 import { KubernetesCluster } from '../../support/cluster/cluster.ts'
 import { configuration, webServers, webService } from '../../support/cluster/objects.ts'
@@ -116,46 +116,71 @@ describeLab('a Service with a single replica', programs, () => {
     expect(answered).toBeGreaterThan(0)
   })
 
-  it('stays reachable while its node has no API server', { timeout: 240_000 }, async () => {
-    // Both directions are cut. Otherwise, an idle watch could still deliver the news that the Pod is unready.
-    await cluster.net.exec('n2', 'nft', [
-      `add table inet cut
+  async function restoreApiServer(): Promise<void> {
+    await cluster.net.exec('n2', 'nft', ['delete table inet cut'])
+    // The sign outlasts the outage by up to a minute.
+    await eventually(
+      'n2 to lose its sign',
+      () => cluster.carillon('n1', 'status'),
+      status => !status.includes('may not reach Pods'),
+      { withinMs: 120_000 },
+    )
+    await cluster.kubectl('wait', '--for=condition=Ready', 'node/n2', `pod/${replica.metadata.name}`)
+    await untilAllAnswer(30_000)
+  }
+
+  it.each(['drop', 'reject with tcp reset'])(
+    'stays reachable while its node has no API server: %s',
+    { timeout: 240_000 },
+    async verdict => {
+      onTestFinished(restoreApiServer, 180_000)
+      // Both directions are cut. Otherwise, an idle watch could still deliver the news that the Pod is unready.
+      await cluster.net.exec('n2', 'nft', [
+        `add table inet cut
       add chain inet cut in { type filter hook input priority filter; }
       add rule inet cut in tcp sport 6443 tcp flags & rst == 0 drop
       add chain inet cut out { type filter hook output priority filter; }
-      add rule inet cut out tcp dport 6443 reject with tcp reset`,
-    ])
-    await eventually(
-      'Kubernetes to mark the endpoints unready',
-      () =>
-        cluster.kubectl(
-          'get',
-          'endpointslices',
-          '-l',
-          'kubernetes.io/service-name!=kubernetes',
-          '-o',
-          'jsonpath={..ready}',
-        ),
-      states => states === 'false false false',
-      { withinMs: 90_000 },
-    )
-    await eventually(
-      'n1 to report that n2 serves all VIPs',
-      async () => {
-        const { services } = JSON.parse(await cluster.carillon('n1', 'status', '--json'))
-        return services.flatMap(({ verdicts = [] }) =>
-          verdicts.map(({ state, nodes, message }) => `${state} ${String(nodes) || message}`),
-        )
-      },
-      verdicts => `${verdicts}` === 'degraded n2,degraded n2,degraded n2',
-      { withinMs: 60_000 },
-    )
-    await untilAllAnswer(5000)
+      add rule inet cut out tcp dport 6443 ${verdict}`,
+      ])
+      // The guide promises 35 s. A probe whose timeout missed the connection attempt would need over 70 s.
+      await eventually(
+        'n2 to report that it has lost the API server',
+        () => cluster.carillon('n1', 'status'),
+        status => status.includes('n2 may not reach Pods: it has lost the API server'),
+        { withinMs: 55_000 },
+      )
+      await eventually(
+        'Kubernetes to mark the endpoints unready',
+        () =>
+          cluster.kubectl(
+            'get',
+            'endpointslices',
+            '-l',
+            'kubernetes.io/service-name!=kubernetes',
+            '-o',
+            'jsonpath={..ready}',
+          ),
+        states => states === 'false false false',
+        { withinMs: 90_000 },
+      )
+      await eventually(
+        'n1 to report that n2 serves all VIPs',
+        async () => {
+          const { services } = JSON.parse(await cluster.carillon('n1', 'status', '--json'))
+          return services.flatMap(({ verdicts = [] }) =>
+            verdicts.map(({ state, nodes, message }) => `${state} ${String(nodes) || message}`),
+          )
+        },
+        verdicts => `${verdicts}` === 'degraded n2,degraded n2,degraded n2',
+        { withinMs: 60_000 },
+      )
+      await untilAllAnswer(5000)
 
-    for (let round = 0; round < 20; round++) {
-      for (const vip of Object.values(vips)) expect(await answers(vip), vip).toBe(true)
-      await pause(500)
-    }
-    expect(await cluster.carillon('n1', 'status')).not.toContain('no node announces')
-  })
+      for (let round = 0; round < 20; round++) {
+        for (const vip of Object.values(vips)) expect(await answers(vip), vip).toBe(true)
+        await pause(500)
+      }
+      expect(await cluster.carillon('n1', 'status')).not.toContain('no node announces')
+    },
+  )
 })
