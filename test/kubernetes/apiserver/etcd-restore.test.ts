@@ -10,6 +10,7 @@ import { define } from '../../support/api-server/define.ts'
 import type { Json } from '../../support/api-server/json.ts'
 import { definitions } from '../../support/api-server/kube-fixture.ts'
 import { startRealCluster } from '../../support/api-server/real-cluster.ts'
+import { accounts, shippedRoles } from '../../support/api-server/shipped-roles.ts'
 import { startSpeaker } from '../../support/api-server/speaker.ts'
 import { TcpProxy } from '../../support/api-server/tcp-proxy.ts'
 import { eventually } from '../../support/eventually.ts'
@@ -31,9 +32,14 @@ it('controllers and speakers follow a restored etcd, also once its revision has 
   const folder = mkdtempSync(join(tmpdir(), 'carillon-'))
   onTestFinished(() => rmSync(folder, { recursive: true }))
   const api = new Api(cluster.access)
-  const world = async (port = new URL(cluster.access.url).port) => {
-    const kubeconfig = join(folder, port)
-    writeFileSync(kubeconfig, cluster.kubeconfig().replace(cluster.access.url, `https://127.0.0.1:${port}`))
+  const world = async (account: string, port = new URL(cluster.access.url).port) => {
+    const tokens = `/api/v1/namespaces/${namespace}/serviceaccounts/${account}/token`
+    const { status } = await api.post(tokens, { spec: {} })
+    const config = JSON.parse(cluster.kubeconfig())
+    config.clusters[0].cluster.server = `https://127.0.0.1:${port}`
+    config.users[0].user.token = status.token
+    const kubeconfig = join(folder, `${account}-${port}`)
+    writeFileSync(kubeconfig, JSON.stringify(config))
     const client = keep((await connect({ kubeconfig })).client)
     const [log, metrics] = [new RecordingLogger(), new RecordingMetrics()]
     return { client, namespace, clock: systemClock, random: Math.random, log, metrics } as const
@@ -60,6 +66,11 @@ it('controllers and speakers follow a restored etcd, also once its revision has 
   }
 
   await api.post('/api/v1/namespaces', { metadata: { name: namespace } })
+  for (const object of shippedRoles()) {
+    const group = object.apiVersion === 'v1' ? '/api/v1' : `/apis/${object.apiVersion}`
+    const scope = object.metadata?.namespace === undefined ? '' : `/namespaces/${namespace}`
+    await api.post(`${group}${scope}/${String(object.kind).toLowerCase()}s`, object)
+  }
   await Promise.all(definitions().map(definition => define(api, definition)))
   const create = (kind: string, spec: object): Promise<Json> =>
     api.post(`${own}/${kind.toLowerCase()}s`, {
@@ -70,7 +81,7 @@ it('controllers and speakers follow a restored etcd, also once its revision has 
     })
   await create('IPAddressPool', { addresses: ['192.0.2.240/28'] })
   await create('L2Advertisement', {})
-  const common = await world()
+  const common = await world(accounts.controller)
   for (const identity of ['a', 'b']) {
     const source = keep(
       new KubernetesSource({ ...common, kinds: ['services', 'namespaces', 'pools', 'nodes'] }),
@@ -79,8 +90,8 @@ it('controllers and speakers follow a restored etcd, also once its revision has 
     await keep(new Controller({ ...common, source, election })).start()
   }
   const proxy = keep(await TcpProxy.to(cluster.access.url))
-  const direct = await startSpeaker(await world(), 'direct', keep)
-  const late = await startSpeaker(await world(new URL(proxy.url).port), 'late', keep)
+  const direct = await startSpeaker(await world(accounts.speaker), 'direct', keep)
+  const late = await startSpeaker(await world(accounts.speaker, new URL(proxy.url).port), 'late', keep)
   await service('web')
   await agrees(direct, { web: '192.0.2.240' })
   await service('shop')
