@@ -79,10 +79,18 @@ describeLab("the Patroni guide's file", ['nft'], () => {
     await expectSurvival()
   })
 
-  it('keeps the session while the API restarts, and then declines for a moment', async () => {
+  it('serves for 5 s while the API restarts, and keeps the session until it has returned', async () => {
     await setRoles({ 'db-1': -1 })
-    await pause(6000)
+    await pause(1000)
     await expectSurvival()
+    await expect.poll(() => site.holders(vip), { ...poll, timeout: 10_000 }).toEqual([])
+    await setRoles({})
+    await pause(1000)
+    await setRoles({ 'db-1': 0 })
+    await expectSurvival()
+  })
+
+  it('keeps the session if the API declines for a moment', async () => {
     await setRoles({})
     await expect.poll(() => site.holders(vip), poll).toEqual([])
     await setRoles({ 'db-1': 0 })
