@@ -10,10 +10,12 @@ const harmless: readonly Fault['kind'][] = ['edit', 'staleList', 'blockMainThrea
 
 type Headers = Pick<Packet, 'port' | 'transport'>
 
-const gossipHeaders: readonly Headers[] = (['udp', 'tcp'] as const).map(protocol => ({
+const headersOf = (protocol: 'udp' | 'tcp'): Headers => ({
   port: gossipPort,
   transport: { protocol, sourcePort: protocol === 'udp' ? gossipPort : 0, destinationPort: gossipPort },
-}))
+})
+const tcpHeaders = headersOf('tcp')
+const gossipHeaders: readonly Headers[] = [headersOf('udp'), tcpHeaders]
 
 /** The true state of the nodes and the network between two changes, which only the simulator knows. */
 export class Situation {
@@ -57,6 +59,11 @@ export class Situation {
       unlisted > 0 ||
       (unhealthy > 0 && this.#cluster.scenario.strictChecks === true)
     )
+  }
+
+  /** Whether TCP is blocked between two speakers, so that their reports cannot arrive. */
+  get blocksReports(): boolean {
+    return this.alive.some(a => this.alive.some(b => !this.connects(a, b, tcpHeaders)))
   }
 
   /** Whether a node whose watch hangs has missed a change of `nodes`. */

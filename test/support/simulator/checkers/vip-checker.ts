@@ -20,6 +20,8 @@ const replayMs = 5000
 const healthMs = 10_000
 /** For how long the list of a failed node outranks the running nodes. */
 const orphanedListMs = 10_000
+/** The default `timeoutMs` of a custom announcer. */
+const handoverTimeoutMs = 10_000
 
 const names = (nodes: readonly ClusterNode[]): string => nodes.map(({ name }) => name).join() || 'no node'
 
@@ -147,7 +149,7 @@ export class VipChecker {
     const couldServe = this.#lastServer !== undefined && eligible.includes(this.#lastServer)
     const isAbandoned = couldServe && cached === last && isLost && !this.#cluster.nodes.some(holds)
     lasting('abandoned', isAbandoned && isPrompt, abandonedMs + eligibleAfterMs)
-    lasting('twoOwners', isMeshed && holders.length > 1, limitMs)
+    lasting('twoOwners', isMeshed && holders.length > 1, limitMs + this.#unreportedMs(situation))
     lasting(
       'unhealthyOwner',
       isMeshed && server?.unhealthy && eligible.some(node => !node.unhealthy),
@@ -190,6 +192,11 @@ export class VipChecker {
     this.#checkVerdicts(situation, server ?? holders.find(node => this.#serves(node, situation)))
   }
 
+  /** Without the report of its successor, an old owner holds the VIP for the `timeoutMs` of a custom announcer. */
+  #unreportedMs(situation: Situation): number {
+    return this.#cluster.scenario.customAnnouncer && situation.blocksReports ? handoverTimeoutMs : 0
+  }
+
   /** Events, `lo`, the status and the external system must agree with the wire. */
   #checkAgreement(situation: Situation, server: ClusterNode | undefined, limitMs: number): void {
     const { scenario, external } = this.#cluster
@@ -201,16 +208,17 @@ export class VipChecker {
     const owner = isConnected && server && running.includes(server) ? server.name : undefined
     const { hook, event, announcer } = external.records
     const lasting = this.#lasting
+    const releaseMs = limitMs + this.#unreportedMs(situation)
     lasting(
       'heldVsWire',
       probed.some(node => node.holds(address) !== answers(node)),
-      limitMs,
+      releaseMs,
     )
     // A program that connects to the VIP reaches its own host if the VIP is on `lo` there.
     const isMisled = (node: ClusterNode): boolean =>
       node.machine.accepts(address) && (owner ? node !== server : probed.includes(node) && !answers(node))
     // Every next hop of a routed VIP serves its own programs.
-    lasting('localProgram', !isRouted(scenario, address) && running.some(isMisled), limitMs)
+    lasting('localProgram', !isRouted(scenario, address) && running.some(isMisled), releaseMs)
     lasting(
       'statusVsWire',
       owner &&
@@ -221,7 +229,7 @@ export class VipChecker {
     lasting('lastHook', owner && !scenario.embedded && hook.get(address) !== owner, limitMs)
     const hasWrongRole = (node: ClusterNode): boolean =>
       node.holds(address) !== external.isMaster(node.name, address)
-    lasting('wrongRole', !scenario.embedded && running.some(hasWrongRole), limitMs)
+    lasting('wrongRole', !scenario.embedded && running.some(hasWrongRole), releaseMs)
     lasting('lastEvent', owner && scenario.embedded && event.get(address) !== owner, limitMs)
     lasting('lastClaim', owner && scenario.customAnnouncer && announcer.get(address) !== owner, limitMs)
   }
