@@ -70,6 +70,12 @@ it.each([0.25, 1, 3, 10].flatMap(period => [[period, refused] as const, [period,
   },
 )
 
+it('repeats a failed probe within the 5 s, however long the period is', async () => {
+  const { after } = await checked(true, 10)
+  await after(10_000, refused)
+  expect(await after(6000, undefined)).toBeUndefined()
+})
+
 it('cuts a running probe short when the 5 s end', async () => {
   const { after } = await checked(true)
   await after(4000, refused)

@@ -21,12 +21,15 @@ export interface CheckedLease {
 /**
  * Adapts a check with the default timing to a leased VIP, whose failover resets every session. An answer
  * decides at once; see `isDeclined`. A probe without an answer fails too, except on the holder: the backend's
- * API may only be restarting, so the holder passes until another host does, or for `unansweredMs`.
+ * API may only be restarting, so the holder repeats the probe until another host passes, or for `unansweredMs`.
  */
 export function leasedVipCheck(check: Check, lease: CheckedLease, clock: Clock, log: Logger): Check {
-  /** The start time of the holder's current series of unanswered probes. */
-  let unansweredSince: number | undefined
   let declinedSince: number | undefined
+
+  function recordDecline(failure: string | undefined): void {
+    declinedSince = isDeclined(failure) ? (declinedSince ?? clock.now()) : undefined
+    if (declinedSince !== undefined && clock.now() - declinedSince >= decliningMs) lease.onDemoted()
+  }
 
   /** Waits beyond the usual timeout only while no other host passes, and on the holder never beyond `deadline`. */
   async function probe(usualMs: number, deadline: number): Promise<string | undefined> {
@@ -53,31 +56,23 @@ export function leasedVipCheck(check: Check, lease: CheckedLease, clock: Clock, 
   }
 
   async function ask(usualMs: number): Promise<string | undefined> {
-    const startedAt = clock.now()
-    const deadline = (unansweredSince ?? startedAt) + unansweredMs
-    const failure = await probe(usualMs, deadline)
+    const deadline = clock.now() + unansweredMs
+    // A long period would leave no further probe before the deadline.
+    const retryMs = 1000 * Math.min(check.periodSeconds, 1)
+    for (let attempt = 1; ; attempt++) {
+      const retryAt = clock.now() + retryMs
+      const failure = await probe(usualMs, deadline)
+      recordDecline(failure)
+      if (failure === undefined || isDeclined(failure)) return failure
+      if (!lease.isHeld || clock.now() >= deadline) return failure
 
-    declinedSince = isDeclined(failure) ? (declinedSince ?? clock.now()) : undefined
-    if (declinedSince !== undefined && clock.now() - declinedSince >= decliningMs) lease.onDemoted()
-
-    if (failure === undefined || isDeclined(failure) || !lease.isHeld) {
-      unansweredSince = undefined
-      return failure
+      if (attempt === 1) {
+        const message = `the health check gets no answer; keeping the lease for up to ${unansweredMs / 1000} s, unless the check passes on another host`
+        log.warn({ address: check.address, failure }, message)
+      }
+      const yields = await passesElsewhereBefore(Math.min(retryAt, deadline))
+      if (yields || retryAt >= deadline) return failure
     }
-
-    const isFirst = unansweredSince === undefined
-    unansweredSince ??= startedAt
-    if (clock.now() >= deadline) return failure
-    if (isFirst) {
-      const message = `the health check gets no answer; keeping the lease for up to ${unansweredMs / 1000} s, unless the check passes on another host`
-      log.warn({ address: check.address, failure }, message)
-    }
-
-    // The result is open until the next probe is due, so that a promotion never waits for that probe.
-    const nextProbeAt = startedAt + 1000 * check.periodSeconds
-    const yields = await passesElsewhereBefore(Math.min(nextProbeAt, deadline))
-    const isLastProbe = nextProbeAt >= deadline
-    return yields || isLastProbe || !lease.isHeld ? failure : undefined
   }
 
   return { ...check, ask, failureThreshold: 1, successThreshold: 1, isExact: true }
