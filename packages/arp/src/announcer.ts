@@ -57,8 +57,6 @@ export class Layer2Announcer implements ClosableAnnouncer {
   readonly events: EventEmitter<AnnouncerEvents> = new EventEmitter<AnnouncerEvents>()
   /** Called when another host claims an address that this node announces without probes. */
   onForeignClaim: (address: string) => void = () => {}
-  /** Called when another host claims an address for which this node only probes. */
-  onDeferral: (address: string, mac: string) => void = () => {}
   /** Called when another host claims or probes for an address after `prepareShutdown`. */
   onTakenOver: (address: string) => void = () => {}
   readonly #protocol: Protocol
@@ -149,7 +147,6 @@ export class Layer2Announcer implements ClosableAnnouncer {
         holds: entry => this.#holds(entry),
         machines: () => this.#machines,
         onForeignClaim: address => this.onForeignClaim(address),
-        onDeferral: (address, mac) => this.onDeferral(address, mac),
         onTakenOver: address => this.onTakenOver(address),
         onConflict: (owned, conflict) => {
           this.#updateStatus([owned.text])
@@ -323,18 +320,8 @@ export class Layer2Announcer implements ClosableAnnouncer {
   probeEarly(advertisements: Iterable<Advertisement>): void {
     // A frame budget is too small to spend on what may be a false alarm.
     if (this.#machines || this.#settings.frameBudget > 0 || this.#disposed) return
-    const context = { ...this.#probeContext(), changed: () => {}, claimed: this.onDeferral }
+    const context = { ...this.#probeContext(), changed: () => {} }
     this.#earlyProbes.start(advertisements, context)
-  }
-
-  /** Treats these addresses as claimed by another host, unless this node already holds them. */
-  defer(addresses: readonly string[]): void {
-    this.#earlyProbes.discard(addresses)
-    for (const owned of addresses.flatMap(address => this.#desired.get(address)?.owned ?? []))
-      for (const { entries } of this.#responders.values()) {
-        const entry = entries.get(owned)
-        if (entry && !this.#holds(entry)) this.#machines?.handle(entry, 'claim')
-      }
   }
 
   readonly #vipChanged = (entry: InterfaceAddress, { name, cause }: VipStatus): void => {

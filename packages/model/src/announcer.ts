@@ -314,23 +314,12 @@ export interface StatusLookup {
   statusOf(address: string): AnnouncementStatus | undefined
 }
 
-/** A member of a sync group that the kernel of its owner may answer for, even if the owner's speaker hangs. */
-export interface GroupDeferral {
-  readonly address: string
-  /** The owner's MAC address on the link of `address`. */
-  readonly mac: string
-  /** The other VIPs of the group. */
-  readonly others: readonly string[]
-}
-
 /** An announcer of Carillon that sees which host answers for a VIP. */
 export interface WatchesSegment {
   /** Resolves once the network thread has responded. */
   ping(): Promise<void>
   /** Call after `prepareShutdown`. Resolves once other hosts have announced those of these VIPs that this announcer has. */
   untilTakenOver(addresses: readonly string[]): Promise<void>
-  /** While this node defers to the owner for one of these VIPs, it also defers for the others of the group. */
-  setGroupDeferrals(deferrals: readonly GroupDeferral[]): void
 }
 
 /** Whether an announcer is ARP or NDP in the network thread. */

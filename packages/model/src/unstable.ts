@@ -14,7 +14,6 @@ export { notOurs } from './allocation/service-request.ts'
 export {
   type AcceptsInThread,
   answersLocally,
-  type GroupDeferral,
   isForThisNode,
   isStandingBy,
   roleOf,

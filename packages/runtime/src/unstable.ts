@@ -15,6 +15,12 @@ export { digestOf, headOf } from './election/digest.ts'
 export { type EnvironmentOptions, withDefaults } from './environment.ts'
 export { countDown, type Deadline, type Fence, fencedMs } from './fence.ts'
 export { signalOfHost } from './host-signal.ts'
+export {
+  type InterfaceVip,
+  type InterfaceVipKernel,
+  interfaceVipSeconds,
+  replyFilterMs,
+} from './interface-vips.ts'
 export { dnsLookup, isNegativeAnswer, type JoinTarget, parseJoinTarget } from './join-target.ts'
 export { checkKnownOptions, checkMisspelledOptions } from './known-options.ts'
 export { localAddressFor } from './local-address.ts'

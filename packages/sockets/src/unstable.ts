@@ -9,12 +9,7 @@ export { listeningSockets } from './connections/listening-sockets.ts'
 export { hasConnections, resetConnections } from './connections/reset-connections.ts'
 export { forgetConnections } from './connections/tracked-connections.ts'
 export { KernelFence } from './fence/kernel-fence.ts'
-export {
-  type InterfaceVip,
-  interfaceVipSeconds,
-  removeInterfaceVips,
-  setInterfaceVip,
-} from './interface-vips.ts'
+export { interfaceVipKernel, removeInterfaceVips } from './interface-vips.ts'
 export { setLinkArp } from './link-arp.ts'
 export { KernelLocalRoutes } from './local-routes.ts'
 export {

@@ -94,7 +94,6 @@ export class Cluster {
         roles: [],
         terms: new Map(),
         nextHop: sessionAddressOf(scenario, site.node(nameOf(i + 1)).machine),
-        interfaceVips: new Map(),
         crashedAt: Number.NEGATIVE_INFINITY,
       }),
     )

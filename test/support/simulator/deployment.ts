@@ -3,14 +3,13 @@ import type { StoredRanks } from '@carillon/core/unstable'
 import { HostHealth } from '@carillon/host'
 import { defaultTiming, InterfaceVips, type Role } from '@carillon/host/unstable'
 import { definedFields, type MemoryLoopback, platformOf } from '@carillon/runtime/unstable'
-import { interfaceVipSeconds } from '@carillon/sockets/unstable'
 import { arp, bgp, defineAnnouncer, ndp, type VirtualAddress } from '@carillon/speaker'
 import { addressNames, addressResources, routerResources, type SpeakerNode } from '@carillon/speaker/unstable'
 import type { ExternalSystem } from './external-system.ts'
 import { hasSingleOwner, isRouted, nodeAsOf } from './routing.ts'
 import { extraVip, nameOf, routedVip, type Scenario, segmentOf } from './scenario.ts'
 import type { Environment, Instance } from './site/node.ts'
-import { type DaemonOptions, daemon, embedded, gossipPort } from './site/programs.ts'
+import { type DaemonOptions, daemon, embedded } from './site/programs.ts'
 import type { Provider } from './site/provider.ts'
 import { type Router, routerAs } from './site/router.ts'
 import { segments } from './site/site.ts'
@@ -34,7 +33,7 @@ export interface NodeInputs {
   /** The version of the store that this node has read last. */
   list: StoredList
   /** The kernel's VIPs with `onInterface`. */
-  interfaceVips: MemoryLoopback['interfaceVips']
+  interfaceVips?: MemoryLoopback['interfaceVips'] | undefined
   /** The state directory, which outlasts a crash. */
   roles: readonly Role[]
   ranks?: StoredRanks
@@ -274,23 +273,21 @@ function daemonOptions(context: Context, node: NodeInputs, environment: Environm
 }
 
 function openInterfaceVips(
-  scenario: Scenario,
+  { scenario, trace }: Context,
   inputs: NodeInputs,
   { speaker, refusalReporter }: SpeakerNode,
-  { clock, network }: Environment,
+  { name, clock, network }: Environment,
 ): InterfaceVips {
-  const kernel = platformOf(network)?.loopback as MemoryLoopback
-  inputs.interfaceVips = kernel.interfaceVips
+  const loopback = platformOf(network)?.loopback as MemoryLoopback
+  const kernel = loopback.interfaceVips
+  if (scenario.refusesFilter) kernel.setReplyFilter = () => Promise.reject(new Error('ENOTSUP'))
+  inputs.interfaceVips = kernel
   const vips = new InterfaceVips({
     clock,
+    log: trace.logger(name),
     speaker,
-    gossipPort,
+    kernel,
     report: refusalReporter(),
-    async setVip({ address, interface: link }, add) {
-      if (add)
-        kernel.interfaceVips.set(address, { link, expiresAt: clock.now() + 1000 * interfaceVipSeconds })
-      else kernel.interfaceVips.delete(address)
-    },
   })
   vips.set(onInterfaceOf(scenario).map(address => ({ address, interface: linkOf(address) })))
   return vips
@@ -318,7 +315,7 @@ async function deployDaemon(
     trace.add(`  ${environment.name} is ${state}`)
   })
   const onInterfaces = scenario.onInterface
-    ? openInterfaceVips(scenario, node, instance.node, environment)
+    ? openInterfaceVips(context, node, instance.node, environment)
     : undefined
   const cleanUp = async () => onInterfaces?.[Symbol.asyncDispose]()
   return {

@@ -58,7 +58,7 @@ export function inject(
     // A power failure, SIGKILL, SIGTERM, SIGSTOP, and a paused virtual machine.
     crash() {
       node.crashedAt = clock.now()
-      node.interfaceVips.clear()
+      node.interfaceVips = undefined
       return all(machine.crash(), down('kill'))
     },
     kill: () => down('kill'),

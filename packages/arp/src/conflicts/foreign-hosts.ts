@@ -29,7 +29,6 @@ interface OwnNode {
   holds(entry: InterfaceAddress): boolean
   machines(): VipMachines | undefined
   onForeignClaim(address: string): void
-  onDeferral(address: string, mac: string): void
   onTakenOver(address: string): void
   onConflict(owned: OwnedAddress, conflict: AddressConflict): void
   onConflictEnded(owned: OwnedAddress): void
@@ -75,7 +74,6 @@ export class ForeignHosts implements Disposable {
     const isFromDeafHost = hasIgnoredReplies && holds
     if (entry && !isFromDeafHost)
       this.#node.machines()?.handle(entry, isMac(frame, 0, responder.link.mac) ? 'claim' : 'broadcastClaim')
-    if (entry && !holds) this.#node.onDeferral(owned.text, formatMac(frame.subarray(at, at + 6)))
     if (this.#node.isShuttingDown()) this.#node.onTakenOver(owned.text)
 
     // After `prepareShutdown`, a claim comes from the next owner and is not a conflict.

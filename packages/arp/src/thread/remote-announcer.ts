@@ -9,7 +9,7 @@ import type {
   ClosableAnnouncer,
   StandbyAddress,
 } from '@carillon/model'
-import type { AcceptsInThread, GroupDeferral, StatusLookup, WatchesSegment } from '@carillon/model/unstable'
+import type { AcceptsInThread, StatusLookup, WatchesSegment } from '@carillon/model/unstable'
 import type { CarillonError, Family } from '@carillon/runtime'
 import {
   type AddressLike,
@@ -261,10 +261,6 @@ export class RemoteAnnouncer implements ForwardedAnnouncer, StatusLookup, Accept
   async untilTakenOver(addresses: readonly string[]): Promise<void> {
     const own = addresses.filter(address => this.statusOf(address)?.state === 'announced')
     if (own.length > 0) await this.#channel?.ask('untilTakenOver', own).catch(() => {})
-  }
-
-  setGroupDeferrals(deferrals: readonly GroupDeferral[]): void {
-    this.#channel?.tell('setGroupDeferrals', deferrals)
   }
 
   close(): Promise<void> {

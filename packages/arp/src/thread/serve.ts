@@ -1,6 +1,5 @@
 // Worker-thread side of the announcer. Loaded by `RemoteAnnouncer`.
 import type { Advertisement, AnnouncementStatus } from '@carillon/model'
-import type { GroupDeferral } from '@carillon/model/unstable'
 import {
   Channel,
   coalesce,
@@ -37,7 +36,6 @@ export function serve(port: ThreadPort, host: NetworkThreadHost): void {
   const { clock, random } = host
   const failover = new FastFailover()
   const takeovers = new Takeovers()
-  let deferrals: ReadonlyMap<string, GroupDeferral> = new Map()
   let announcer: Layer2Announcer | undefined
   /** Undefined if another program makes this host accept the VIPs. */
   let acceptance: AcceptanceRequests | undefined
@@ -106,11 +104,6 @@ export function serve(port: ThreadPort, host: NetworkThreadHost): void {
       announcer = opened
       opened.onForeignClaim = onForeignClaim
       opened.onTakenOver = address => takeovers.record(address)
-      opened.onDeferral = (address, mac) => {
-        const deferral = deferrals.get(address)
-        // A foreign device that uses one member is no reason to withhold the others.
-        if (deferral?.mac === mac) host.groupDeferrals.emit(node, deferral.others)
-      }
       isIsolated = () => host.standings.get(node)?.() === 'isolated'
       updateProbing()
       opened.events.on('announcement:changed', statusChanged)
@@ -119,12 +112,10 @@ export function serve(port: ThreadPort, host: NetworkThreadHost): void {
       opened.events.on('ability:changed', () => mainThread.tell('abilityChanged', opened.ability()))
       await opened.start()
       await queue.open()
-      const { livingMembers, silentPeers, groupDeferrals } = host
+      const { livingMembers, silentPeers } = host
       const unwatchAlive = livingMembers.watch(node, onMembersChanged)
       silentPeers.on(node, onPeerSilent)
-      groupDeferrals.on(node, opened.defer, opened)
       unwatchMembers = () => {
-        groupDeferrals.off(node, opened.defer, opened)
         unwatchAlive()
         silentPeers.off(node, onPeerSilent)
       }
@@ -155,9 +146,6 @@ export function serve(port: ThreadPort, host: NetworkThreadHost): void {
     },
     async ping() {},
     untilTakenOver: addresses => takeovers.until(addresses),
-    setGroupDeferrals: all => {
-      deferrals = new Map(all.map(deferral => [deferral.address, deferral]))
-    },
     prepare: async () => announcer?.prepare(),
     // Pending withdrawals come first, so that those addresses are not announced.
     reannounce: () => queue.whenEmpty(() => announcer?.reannounce()),

@@ -50,11 +50,6 @@ export class EarlyProbeRound {
     if (this.#probes.size > 0) this.#cancel = probeContext.clock.after(timeouts.burstMs, () => this.end())
   }
 
-  /** See `EarlyProbes.discard`. */
-  discard(addresses: readonly string[]): void {
-    for (const probes of this.#probes.values()) probes.discard(addresses)
-  }
-
   end(): void {
     this.#cancel?.()
     for (const probes of this.#probes.values()) probes.close()

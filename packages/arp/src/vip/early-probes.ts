@@ -1,4 +1,3 @@
-import { formatMac } from '@carillon/runtime'
 import { InterfaceResponder, type InterfaceResponderContext } from '../interface-responder.ts'
 import type { OwnedAddress } from '../owned.ts'
 import { LinkMonitor, type LinkMonitorContext, type Reception } from './link-monitor.ts'
@@ -15,7 +14,6 @@ export interface ProbeProgress {
 export type EarlyProbesContext = InterfaceResponderContext &
   LinkMonitorContext & {
     readonly roundTripMs: () => number
-    readonly claimed: (address: string, mac: string) => void
   }
 
 /**
@@ -55,10 +53,7 @@ export class EarlyProbes {
       {
         ...context,
         maySend: () => false,
-        foreignClaim: (_, { text }, frame, at) => {
-          this.#unanswered.delete(text)
-          context.claimed(text, formatMac(frame.subarray(at, at + 6)))
-        },
+        foreignClaim: (_, { text }) => this.#unanswered.delete(text),
         probed: ({ owned }) => this.#unanswered.delete(owned.text),
         changed: () => this.#prober.ready && this.#sent === 0 && !this.#isLinkTaken && this.#probe(),
       },
@@ -93,11 +88,6 @@ export class EarlyProbes {
     this.#isLinkTaken = true
     this.#receptionAtEnd = this.#link.reception
     return this.#link
-  }
-
-  /** Makes these VIPs need a whole series. */
-  discard(addresses: readonly string[]): void {
-    for (const address of addresses) this.#unanswered.delete(address)
   }
 
   /** Undefined if the VIP needs a whole series. */

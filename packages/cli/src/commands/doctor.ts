@@ -33,6 +33,7 @@ import { probeSavedRuleset } from '../doctor/probe/saved-ruleset.ts'
 import { probeServiceLB } from '../doctor/probe/service-lb.ts'
 import { checkPublishedPort } from '../doctor/published-ports.ts'
 import { checkRealTime } from '../doctor/real-time.ts'
+import { checkReplyFilter } from '../doctor/reply-filter.ts'
 import { printReport } from '../doctor/report.ts'
 import { checkResponders } from '../doctor/responders.ts'
 import { checkRoutes } from '../doctor/routes.ts'
@@ -109,6 +110,7 @@ export async function doctor(
       ...checkKernel(kernel),
       ...checkFirewall({ rules, gossipPort: bind.port }),
       ...checkSavedRuleset(env.KUBERNETES_SERVICE_HOST ? undefined : await probeSavedRuleset()),
+      ...checkReplyFilter(status),
       checkRoutes(await probeRoutes(all)),
       ...checkGateways(gateways),
       // In Kubernetes, no VIP is an address of the host.

@@ -166,7 +166,7 @@ async function announce(
     voters = quorum && (await (await import('./voter.ts')).joinVoters(node, quorum, gossip, { log }))
     await local.start()
     if (voters && quorum) quorumLeases.follow({ ...quorum, node: local, health, group: voters })
-    running.follow(local, source)
+    running.follow(local, source, log)
     // Announcing comes first: HTTP is loaded and served afterwards.
     feed = (await import('../dashboard/open-feed.ts')).openFeed(local, timeline, {
       arePoolsGenerated: () => source.current().pools.every(isGenerated),
@@ -181,6 +181,7 @@ async function announce(
       },
       losses: local.reconciler.losses(),
       onInterface: running.settings.vips?.flatMap(vip => (vip.onInterface ? vip.address : [])) ?? [],
+      replyFilterFailure: running.replyFilterFailure,
       ...(dhcp && { leases: dhcp.status() }),
       ...(direct && { directReturn: direct.status() }),
     }))

@@ -2,8 +2,9 @@ import { isDeepStrictEqual } from 'node:util'
 import type { Source } from '@carillon/core'
 import type { Check, HostHealth } from '@carillon/host'
 import { type DhcpAddresses, InterfaceVips, selects, VipRoutes } from '@carillon/host/unstable'
-import { systemClock } from '@carillon/runtime'
+import { type Logger, systemClock } from '@carillon/runtime'
 import { within } from '@carillon/runtime/unstable'
+import { interfaceVipKernel } from '@carillon/sockets/unstable'
 import type { QuorumLeases, SpeakerNode } from '@carillon/speaker/unstable'
 import type { RunSettings } from './run-settings.ts'
 import { hostListsOf } from './settings.ts'
@@ -96,22 +97,27 @@ export class RunningSettings implements ChangingObjects {
   }
 
   /** Call once the node has started. */
-  follow(node: SpeakerNode, source: Source): void {
+  follow(node: SpeakerNode, source: Source, log: Logger): void {
     const { delivery, speaker } = node
     // With `forward`, the VIP is no local address, and so cannot be the source of a route.
     if (delivery && this.#settings.accept === 'local') {
       const clock = systemClock
-      const gossipPort = this.#settings.gossip.bind.port
+      const kernel = interfaceVipKernel(this.#settings.gossip.bind.port)
       this.#routes = new VipRoutes({
         clock,
         delivery,
         links: () => speaker.links,
         report: node.refusalReporter(),
       })
-      this.#onInterfaces = new InterfaceVips({ clock, speaker, gossipPort, report: node.refusalReporter() })
+      this.#onInterfaces = new InterfaceVips({ clock, log, speaker, kernel, report: node.refusalReporter() })
     }
     this.#setKernelState()
     this.#onFollow({ node, source })
+  }
+
+  /** See `InterfaceVips.filterFailure`. */
+  get replyFilterFailure(): string | undefined {
+    return this.#onInterfaces?.filterFailure
   }
 
   #setKernelState(): void {

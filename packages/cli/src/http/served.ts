@@ -39,6 +39,8 @@ export interface HostStatus {
   readonly losses?: readonly Drift[]
   /** The VIPs that their owner also has on their interface. */
   readonly onInterface?: readonly string[]
+  /** Why this host's kernel answers ARP or NDP for such a VIP too. */
+  readonly replyFilterFailure?: string | undefined
   /** DHCP leases. */
   readonly leases?: readonly LeaseStatus[]
   /** An outage of the API server. */
@@ -75,6 +77,7 @@ export function servedBy(
         losses = [],
         leases = [],
         onInterface = [],
+        replyFilterFailure,
         sourceFailure,
         settings,
       } = host()
@@ -87,6 +90,7 @@ export function servedBy(
         ...(restored.length > 0 && { restored }),
         ...(leases.length > 0 && { leases }),
         ...(onInterface.length > 0 && { onInterface }),
+        ...(replyFilterFailure && { replyFilterFailure }),
         ...(sourceFailure && { sourceFailure }),
         ...(settings && { settings }),
       }

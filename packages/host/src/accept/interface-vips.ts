@@ -1,26 +1,28 @@
 import type { Speaker } from '@carillon/core'
 import { watchesSegment } from '@carillon/model/unstable'
-import { type Clock, familyOf, type LinkAddress } from '@carillon/runtime'
-import { type InterfaceVip, interfaceVipSeconds, setInterfaceVip } from '@carillon/sockets/unstable'
+import { type Clock, familyOf, type LinkAddress, type Logger } from '@carillon/runtime'
+import {
+  type InterfaceVip,
+  type InterfaceVipKernel,
+  interfaceVipSeconds,
+  replyFilterMs,
+  within,
+} from '@carillon/runtime/unstable'
 import type { KernelRefusal, ReportRefusals } from '../refusals/kernel-refusal.ts'
-import { type DeferringSpeaker, GroupDeferrals } from './group-deferrals.ts'
+import { ReplyFilter } from './reply-filter.ts'
 
 interface InterfaceVipsOptions {
   readonly clock: Clock
-  readonly speaker: DeferringSpeaker & Pick<Speaker, 'events' | 'links' | 'announcementFinder'>
-  readonly gossipPort: number
+  readonly log: Logger
+  readonly speaker: Pick<Speaker, 'announcers' | 'events' | 'links' | 'announcementFinder'>
+  readonly kernel: InterfaceVipKernel
   readonly report: ReportRefusals
-  /** @default the kernel of this host */
-  readonly setVip?: typeof setInterfaceVip | undefined
 }
 
-type Wanted = Pick<InterfaceVip, 'address' | 'interface'>
+/** How long an address waits for its reply filter. Clients wait too, so a slower filter follows the address. */
+const filterWaitMs = 50
 
-const lifetimeMs = 1000 * interfaceVipSeconds
-/** The kernel looks for expired addresses about once a second. */
-const expirySlackMs = 2000
-
-const keyOf = (vip: Wanted): string => `${vip.address}%${vip.interface}`
+const keyOf = (vip: InterfaceVip): string => `${vip.address}%${vip.interface}`
 
 const isUniqueLocal = (address: string): boolean => /^f[cd][\da-f]{2}:/.test(address)
 
@@ -34,13 +36,13 @@ function replacesAsSource({ address, scope, usable, transient }: LinkAddress, vi
 }
 
 /**
- * Adds VIPs to their interfaces as well as to lo. The kernel answers ARP and NDP for such an address, so it exists only while this
- * host announces the VIP.
+ * Adds VIPs to their interfaces as well as to lo. Such an address exists only while this host announces the VIP: the kernel
+ * sends its own ARP requests from it, and would answer ARP and NDP for it without the reply filter.
  */
 export class InterfaceVips implements AsyncDisposable {
   readonly #options: InterfaceVipsOptions
-  readonly #deferrals: GroupDeferrals
-  #vips: readonly Wanted[] = []
+  readonly #filter: ReplyFilter
+  #vips: readonly InterfaceVip[] = []
   #added: ReadonlyMap<string, InterfaceVip> = new Map()
   #passes: Promise<void> = Promise.resolve()
   #isQueued = false
@@ -49,7 +51,7 @@ export class InterfaceVips implements AsyncDisposable {
 
   constructor(options: InterfaceVipsOptions) {
     this.#options = options
-    this.#deferrals = new GroupDeferrals(options.clock, options.speaker)
+    this.#filter = new ReplyFilter(options.kernel, options.clock, options.log)
     const changed = (): void => {
       if (this.#vips.length > 0) this.#queuePass()
     }
@@ -57,9 +59,13 @@ export class InterfaceVips implements AsyncDisposable {
     options.speaker.events.on('plan:changed', changed)
   }
 
-  set(vips: readonly Wanted[]): void {
+  /** Why the kernel answers ARP or NDP for a VIP that this host holds. */
+  get filterFailure(): string | undefined {
+    return this.#filter.failure
+  }
+
+  set(vips: readonly InterfaceVip[]): void {
     this.#vips = vips
-    this.#deferrals.set(vips)
     this.#queuePass()
   }
 
@@ -70,9 +76,9 @@ export class InterfaceVips implements AsyncDisposable {
   }
 
   #wanted(): ReadonlyMap<string, InterfaceVip> {
-    const { speaker, gossipPort } = this.#options
+    const { speaker } = this.#options
     const announcementsOf = speaker.announcementFinder('layer2')
-    const isAnnounced = ({ address, interface: name }: Wanted): boolean =>
+    const isAnnounced = ({ address, interface: name }: InterfaceVip): boolean =>
       announcementsOf(address).some(({ status }) => status.via.includes(name))
     const wanted = new Map<string, InterfaceVip>()
     for (const vip of this.#vips.filter(isAnnounced)) {
@@ -80,7 +86,7 @@ export class InterfaceVips implements AsyncDisposable {
       const addresses = speaker.links.find(({ name }) => name === vip.interface)?.addresses ?? []
       if (addresses.some(own => own.address === vip.address)) continue
       const isDeprecated = addresses.some(own => replacesAsSource(own, vip.address))
-      wanted.set(keyOf(vip), { ...vip, gossipPort, isDeprecated })
+      wanted.set(keyOf(vip), { ...vip, isDeprecated })
     }
     return wanted
   }
@@ -88,35 +94,40 @@ export class InterfaceVips implements AsyncDisposable {
   async #pass(): Promise<void> {
     this.#isQueued = false
     this.#cancelRenewal?.()
-    const { clock, report, setVip = setInterfaceVip } = this.#options
+    const { clock, kernel, report } = this.#options
     const before = this.#added
     const wanted = this.#vips.length === 0 ? new Map<string, InterfaceVip>() : this.#wanted()
     this.#added = wanted
     if ([...wanted.keys()].some(key => !before.has(key))) this.#repeatAfterExpiry()
 
     // An address that cannot be removed expires.
-    for (const [key, vip] of before) if (!wanted.has(key)) await setVip(vip, false).catch(() => {})
+    for (const [key, vip] of before) if (!wanted.has(key)) await kernel.setAddress(vip, false).catch(() => {})
+    await within(clock, filterWaitMs, this.#filter.set([...wanted.values()]))
+
     const refusals: KernelRefusal[] = []
     for (const vip of wanted.values())
-      await setVip(vip, true).catch(({ message }: Error) =>
-        refusals.push({ feature: 'onInterface', cause: message, addresses: [vip.address] }),
-      )
+      await kernel
+        .setAddress(vip, true)
+        .catch(({ message }: Error) =>
+          refusals.push({ feature: 'onInterface', cause: message, addresses: [vip.address] }),
+        )
     report(refusals)
-    if (wanted.size > 0) this.#cancelRenewal = clock.after(lifetimeMs / 3, () => void this.#renew())
+    if (wanted.size > 0)
+      this.#cancelRenewal = clock.after((1000 * interfaceVipSeconds) / 3, () => void this.#renew())
     else this.#cancelRepeat?.()
   }
 
-  /** Without the network thread, the VIPs leave lo. They must then expire here too, or a standby would defer for ever. */
+  /** Without the network thread, the VIPs leave lo. They must then expire here too, or two kernels would use them. */
   async #renew(): Promise<void> {
     await this.#options.speaker.announcers.find(watchesSegment)?.ping()
     this.#queuePass()
   }
 
-  /** If the previous owner's process was killed, its kernel answers until the address expires, and so wins some clients back. */
+  /** A killed owner's kernel sends ARP requests from the address until that has expired, and so wins some neighbours back. */
   #repeatAfterExpiry(): void {
     const { clock, speaker } = this.#options
     this.#cancelRepeat?.()
-    this.#cancelRepeat = clock.after(lifetimeMs + expirySlackMs, () => {
+    this.#cancelRepeat = clock.after(replyFilterMs, () => {
       for (const announcer of speaker.announcers) if (announcer.speakers === 'one') announcer.reannounce?.()
     })
   }
@@ -124,5 +135,7 @@ export class InterfaceVips implements AsyncDisposable {
   async [Symbol.asyncDispose](): Promise<void> {
     this.set([])
     await this.#passes
+    // A filter that is still there after this wait expires.
+    await within(this.#options.clock, 10 * filterWaitMs, this.#filter.set([]))
   }
 }

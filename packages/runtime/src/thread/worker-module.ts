@@ -27,8 +27,6 @@ export interface NetworkThreadHost extends NetworkWorkerHost {
   readonly acceptanceOf: (id: number) => Acceptance
   /** By node: gossip is about to declare the only peer of that node dead. Repeats until the failure report. */
   readonly silentPeers: EventEmitter<Record<string, (peer: string) => void>>
-  /** By node: ARP or NDP defers for a member of a sync group, so both must defer for these other members. */
-  readonly groupDeferrals: EventEmitter<Record<string, (addresses: readonly string[]) => void>>
   /** Only in a simulated process. */
   readonly loopback?: Loopback
   readonly clock: Clock
@@ -51,7 +49,6 @@ export const createThreadHost = (
   stalls: new Stalls(),
   acceptanceOf: acceptanceRegistry(),
   silentPeers: new EventEmitter(),
-  groupDeferrals: new EventEmitter(),
 })
 
 /** A module that runs in the network worker. */

@@ -5,10 +5,7 @@ import { hasConnection } from '../connections/tracked-connections.ts'
 import { check, type ErrorContext, errnoOf } from '../failure.ts'
 import { linux } from '../linux.ts'
 import { type NativeSocket, native } from '../native.ts'
-import { errorIn } from '../netlink/error.ts'
-import { openNetlink } from '../netlink/exchange.ts'
-import { kinds } from '../netlink/message.ts'
-import { type Command, transaction } from '../netlink/nftables.ts'
+import { commit } from '../netlink/nftables-commit.ts'
 import { inetName } from '../sockaddr.ts'
 import { commandPorts, FenceRules, natTreatments } from './fence-rules.ts'
 import { type Slot, Slots } from './slots.ts'
@@ -21,8 +18,8 @@ const hasCode = (error: unknown, ...codes: readonly string[]): boolean =>
   error instanceof CarillonError && codes.includes(error.code)
 
 /**
- * A `Fence` in nftables. Needs CAP_NET_ADMIN and Linux 5.4. Only creating and removing the table are transactions. They can wait
- * seconds for another program's, so they run on the thread pool.
+ * A `Fence` in nftables. Needs CAP_NET_ADMIN and Linux 5.4. Only creating and removing the table are transactions,
+ * which can wait seconds for another program's.
  */
 export class KernelFence implements Fence {
   readonly #addresses: readonly string[]
@@ -107,9 +104,9 @@ export class KernelFence implements Fence {
       await setImmediate()
       const commands = rules.create(treatment)
       try {
-        await this.#commit([...rules.delete(), ...commands]).catch(error => {
+        await commit([...rules.delete(), ...commands], this.#context).catch(error => {
           if (!hasCode(error, 'ENOENT')) throw error
-          return this.#commit(commands)
+          return commit(commands, this.#context)
         })
         this.#coversNat = treatment !== 'none'
         break
@@ -144,35 +141,9 @@ export class KernelFence implements Fence {
       ({ to, by, isClosed }) =>
         this.#addresses.includes(to.address) && by.address !== to.address && !isClosed,
     ).catch(() => this.#coversNat)
-    await this.#commit(rules.isIPv4 && !isRedirected ? rules.delete() : rules.disarm()).catch(error => {
+    const commands = rules.isIPv4 && !isRedirected ? rules.delete() : rules.disarm()
+    await commit(commands, this.#context).catch(error => {
       if (!hasCode(error, 'ENOENT')) throw error
     })
-  }
-
-  async #commit(commands: readonly Command[]): Promise<void> {
-    const context = this.#context
-    let socket: NativeSocket | undefined
-    try {
-      await new Promise<void>((resolve, reject) => {
-        socket = openNetlink(
-          native(),
-          { protocol: linux.NETLINK_NETFILTER, context },
-          message => {
-            if (message.kind !== kinds.error) return
-            const error = errorIn(message, 'commit', context)
-            if (error) reject(error)
-            else resolve()
-          },
-          reject,
-        )
-        socket
-          .sendLater(transaction(commands, 1))
-          .then(result => check(result, 'request', context))
-          .catch(reject)
-      })
-    } finally {
-      // Closing the socket of a transaction waits for an RCU grace period.
-      await socket?.closeLater()
-    }
   }
 }

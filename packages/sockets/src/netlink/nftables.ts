@@ -1,4 +1,4 @@
-// Encodes the nftables commands that a fence needs. The numbers are from linux/netfilter/nf_tables.h.
+// Encodes the nftables commands that the fence and the reply filter need. The numbers are from linux/netfilter/nf_tables.h.
 import { littleEndian } from '../linux.ts'
 import { concat, request, u32 } from './attributes.ts'
 import { align } from './message.ts'
@@ -13,10 +13,13 @@ export interface Fields {
 /** One message of a transaction. */
 export type Command = readonly [kind: number, flags: number, fields: Fields]
 
+/** The family of the tables in a transaction. */
+export type TableFamily = keyof typeof families
+
 const NESTED = 0x8000
 const [REQUEST, ACK, EXCL, CREATE, APPEND] = [0x1, 0x4, 0x200, 0x400, 0x800]
 const [BATCH_BEGIN, BATCH_END, SUBSYSTEM] = [16, 17, 10]
-const INET = 1
+const families = { inet: 1, arp: 3, ip6: 10 } as const
 const LIST_ELEM = 1
 const writeU16 = littleEndian ? 'writeUInt16LE' : 'writeUInt16BE'
 
@@ -63,14 +66,14 @@ function writeListElement(out: Buffer, offset: number, element: Fields): number 
 }
 
 /** Encodes an atomic transaction. The first response with this sequence number is its first error, or else its acknowledgement. */
-export function transaction(commands: readonly Command[], sequence: number): Uint8Array {
+export function transaction(commands: readonly Command[], sequence: number, family: TableFamily): Uint8Array {
   const limit = (kind: number): Uint8Array =>
     request(kind, REQUEST, Uint8Array.of(0, 0, 0, SUBSYSTEM), [], sequence)
   // A fence has thousands of attributes. An array for each would block the lease's renewals for too long.
   const body = Buffer.alloc(maxMessageBytes)
   const messages = commands.map(([kind, flags, fields], i) => {
     const all = REQUEST | flags | (i === commands.length - 1 ? ACK : 0)
-    body[0] = INET
+    body[0] = families[family]
     const length = writeFields(body, 4, fields)
     const message = request((SUBSYSTEM << 8) | kind, all, body.subarray(0, length), [], sequence)
     body.fill(0, 0, length)
@@ -82,14 +85,14 @@ export function transaction(commands: readonly Command[], sequence: number): Uin
 /** Encodes a query, which is no transaction and takes no lock. Its last response is an error or an acknowledgement. */
 export function query([kind, flags, fields]: Command, sequence: number): Uint8Array {
   const body = Buffer.alloc(maxQueryBytes)
-  body[0] = INET
+  body[0] = families.inet
   const length = writeFields(body, 4, fields)
   return request((SUBSYSTEM << 8) | kind, REQUEST | ACK | flags, body.subarray(0, length), [], sequence)
 }
 
-export const hooks = { prerouting: 0, output: 3, postrouting: 4 } as const
+export const hooks = { prerouting: 0, output: 3, postrouting: 4, arpOutput: 1 } as const
 
-/** The commands for one table of the family `inet`. */
+/** The commands for one table. */
 export class Table {
   readonly name: string
 
@@ -100,6 +103,11 @@ export class Table {
   /** Fails with `EEXIST` if the table exists. */
   create(): Command {
     return [0, CREATE | EXCL, { 1: this.name }]
+  }
+
+  /** Keeps an existing table. */
+  add(): Command {
+    return [0, CREATE, { 1: this.name }]
   }
 
   delete(): Command {
@@ -173,7 +181,7 @@ export const loadConnection = (key: 'direction' | 'status'): Fields =>
 export const loadTransport = (offset: number, length: number): Fields =>
   expression('payload', { 1: REGISTER, 2: 2, 3: offset, 4: length })
 
-/** Bytes of the IP header. */
+/** Bytes of the IP or ARP header. */
 export const loadHeader = (offset: number, length: number): Fields =>
   expression('payload', { 1: REGISTER, 2: 1, 3: offset, 4: length })
 /** `fib saddr type` or `fib daddr type` */
@@ -181,6 +189,11 @@ export const loadAddressType = (field: 'saddr' | 'daddr'): Fields =>
   expression('fib', { 1: REGISTER, 2: 3, 3: field === 'saddr' ? 1 : 2 })
 export const compare = (operator: (typeof operators)[number], value: Uint8Array): Fields =>
   expression('cmp', { 1: REGISTER, 2: operators.indexOf(operator), 3: { 1: value } })
+/** `oifname NAME` */
+export const leavesBy = (name: string): readonly Fields[] => [
+  expression('meta', { 1: REGISTER, 2: 7 }),
+  compare('==', Buffer.from(`${name}\0`)),
+]
 export const isIn = (set: string): Fields => expression('lookup', { 1: set, 2: REGISTER })
 /** `update @SET { KEY timeout T }`, for the loaded key. */
 export const update = (set: string, timeoutMs: number): Fields =>

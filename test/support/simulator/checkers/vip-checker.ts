@@ -111,7 +111,7 @@ export class VipChecker {
   #serves(node: ClusterNode, { alive }: Situation): boolean {
     if (!this.#accepts(node)) return false
     // With `onInterface`, the kernel serves without the speaker.
-    if ((node.interfaceVips.get(this.address)?.expiresAt ?? 0) > this.#cluster.site.clock.now()) return true
+    if (node.interfaceVips?.has(this.address)) return true
     return node.holds(this.address) || (alive.includes(node) && !node.process?.mainThread.isRunning)
   }
 

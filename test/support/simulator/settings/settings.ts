@@ -27,6 +27,8 @@ export interface Settings {
 
   /** Without `embedded`: this many of `vips`, from the first, have `onInterface`. */
   readonly onInterface?: number
+  /** With `onInterface`: the kernels have no nftables, and so answer for the VIPs. No seed draws this. */
+  readonly refusesFilter?: boolean
   /** `checkOwners: false`. */
   readonly trustsOwners?: boolean
   readonly hooksPerGroup?: boolean

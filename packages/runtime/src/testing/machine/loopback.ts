@@ -3,6 +3,7 @@ import { CarillonError } from '../../errors.ts'
 import { countDown, type Fence, fencedMs } from '../../fence.ts'
 import type { ArpSettings, ArpSettingsFile, Loopback, LoopbackChange, MarkedAddress } from '../../loopback.ts'
 import { sleep } from '../../sleep.ts'
+import { MemoryInterfaceVips } from './interface-vips.ts'
 import { MemoryLocalRoutes } from './local-routes.ts'
 
 /** The time for the reset of one connection on a busy host. */
@@ -22,8 +23,7 @@ export class MemoryLoopback implements Loopback {
   /** By address and mark. */
   readonly #fences = new Map<string, { readonly addresses: readonly string[]; drops(): boolean }>()
   readonly #routes = new Map<string, MemoryLocalRoutes>()
-  /** The VIPs on other interfaces, for which the kernel answers ARP and NDP until they expire. */
-  readonly interfaceVips: Map<string, { readonly link: string; readonly expiresAt: number }> = new Map()
+  readonly interfaceVips: MemoryInterfaceVips
   readonly connections: Set<MemoryConnection> = new Set()
   /** The last nftables script. Packets are not filtered by it. */
   rules = ''
@@ -39,6 +39,7 @@ export class MemoryLoopback implements Loopback {
 
   constructor(clock: Clock) {
     this.#clock = clock
+    this.interfaceVips = new MemoryInterfaceVips(clock)
   }
 
   has(address: string): boolean {
@@ -46,7 +47,7 @@ export class MemoryLoopback implements Loopback {
     return entry !== undefined && entry.expiresAt > this.#clock.now()
   }
 
-  /** Whether the address is on lo, and no fence drops its traffic. */
+  /** Whether the address is on lo or another interface, and no fence drops its traffic. */
   accepts(address: string): boolean {
     for (const { addresses, drops } of this.#fences.values())
       if (addresses.includes(address) && drops()) return false
@@ -54,7 +55,8 @@ export class MemoryLoopback implements Loopback {
   }
 
   #isLocal(address: string): boolean {
-    return this.has(address) || [...this.#routes.values()].some(routes => routes.has(address))
+    if (this.has(address) || this.interfaceVips.has(address)) return true
+    return [...this.#routes.values()].some(routes => routes.has(address))
   }
 
   routes(mark: number, isRouted = false): MemoryLocalRoutes {

@@ -75,12 +75,9 @@ export class MemoryMachine {
 
   /** Processes do not see these VIPs among the addresses of the link, as on Linux. */
   #withVips(link: MemoryLink): MemoryLink {
-    const now = this.#network.clock.now()
-    const vips = [...this.#loopback.interfaceVips].filter(
-      ([, vip]) => vip.link === link.name && vip.expiresAt > now,
-    )
+    const vips = this.#loopback.interfaceVips.answeredOn(link.name)
     if (vips.length === 0) return link
-    return { ...link, addresses: [...link.addresses, ...vips.map(([address]) => linkAddress(address))] }
+    return { ...link, addresses: [...link.addresses, ...vips.map(linkAddress)] }
   }
 
   #link(name: string): MemoryLink {
@@ -97,7 +94,7 @@ export class MemoryMachine {
     return started
   }
 
-  /** Whether the address is on `lo` and within its lease, if any, so that this machine accepts its connections, including those of local programs. */
+  /** Whether the VIP is on `lo` or on its interface, and within its lease, if any, so that this machine accepts its connections, including those of local programs. */
   accepts(address: string): boolean {
     return this.#loopback.accepts(address)
   }
