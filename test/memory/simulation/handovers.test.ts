@@ -1,7 +1,5 @@
 import { type CreateSpeakerOptions, defineAnnouncer, type VirtualAddress } from '@carillon/speaker'
 import { describe, expect, it } from 'vitest'
-import { Cluster } from '../../support/simulator/cluster.ts'
-import { play } from '../../support/simulator/play.ts'
 import { embedded } from '../../support/simulator/site/programs.ts'
 import { Site } from '../../support/simulator/site/site.ts'
 
@@ -193,47 +191,5 @@ describe('with ARP', () => {
     void site.on('a').speaker.close()
     const servedMs = await site.until('the VIP has left', 5000, () => !accepts('a'))
     expect(Math.abs(servedMs - stopMs)).toBeLessThanOrEqual(100)
-  })
-})
-
-describe('a sync group with onInterface on one member', () => {
-  const pair = {
-    seed: 1,
-    nodes: 2,
-    syncGroup: true,
-    onInterface: 1,
-    preferredNode: 1,
-    gateway: true,
-    faults: [],
-  }
-
-  it.each([
-    ['pause', ['10.8.1.1', 'fd09::1:1']],
-    ['kill', ['fd08::1:1', '10.9.1.1']],
-  ] as const)('moves as a whole after %s: %s', async (kind, vips) => {
-    const { timeline } = await play({ ...pair, vips, faults: [{ kind, node: 1, at: 0, ms: 12_000 }] })
-    const [first = 0, second = 0] = vips.map(address =>
-      Number.parseFloat(timeline.find(line => line.endsWith(`${address} is at n2`)) ?? ''),
-    )
-    expect(Math.abs(first - second)).toBeLessThan(0.5)
-  })
-
-  it("takes the other member if the owner runs, but that member's link drops its frames", async () => {
-    const { timeline } = await play({
-      ...pair,
-      vips: ['10.8.1.1', vip],
-      faults: [{ kind: 'isolate', node: 1, segment: 'lan', at: 0, ms: 30_000 }],
-    })
-    const takeover = timeline.find(line => line.endsWith(`${vip} is at n2`))
-    expect(Number.parseFloat(takeover ?? '')).toBeLessThan(12)
-  })
-
-  it('does not wait for a member that a foreign device uses', async () => {
-    const cluster = new Cluster({ ...pair, vips: ['10.9.1.2', vip] }, false)
-    await cluster.form()
-    cluster.site.addMachine('foreign').connect('eth0', 'lan', '10.9.1.2/16')
-    cluster.site.crash('n1')
-    await cluster.site.run(500)
-    expect(cluster.client.cache.get(vip)).toBe('n2')
   })
 })

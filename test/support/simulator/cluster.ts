@@ -11,7 +11,7 @@ import type { SiteNode } from './site/node.ts'
 import { Provider } from './site/provider.ts'
 import { routePorts } from './site/routed-ports.ts'
 import { Router } from './site/router.ts'
-import { Site } from './site/site.ts'
+import { Site, segments } from './site/site.ts'
 import { Trace } from './trace.ts'
 
 export interface ClusterNode extends SiteNode<Deployment>, Omit<NodeInputs, 'machine'> {
@@ -97,6 +97,7 @@ export class Cluster {
         crashedAt: Number.NEGATIVE_INFINITY,
       }),
     )
+    if (scenario.bareWan) for (const { machine } of this.nodes) machine.connect(segments.wan.link, 'wan')
     this.client = site.addClient()
     this.prober = site.addClient([], 'prober')
     this.router = new Router(this.client.machine, site.clock, {

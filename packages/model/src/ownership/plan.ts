@@ -85,6 +85,15 @@ let stateOf: (plan: Plan) => PlanState
 export const isHostVip = (service: ServicePlan | undefined): boolean =>
   service !== undefined && recordOf(service).origin === 'host'
 
+/** The interfaces on which a node would announce a layer 2 VIP, whether or not the VIP has an owner. */
+export function interfacesOn(plan: Plan, address: string, node: string): Interfaces {
+  const { addresses, records, cluster } = stateOf(plan)
+  const services = addresses.get(address)?.services ?? []
+  const intents = services.flatMap(key => records.get(key)?.layer2 ?? [])
+  const facts = cluster.get(node)
+  return facts ? layer2Interfaces(intents, facts) : []
+}
+
 /** The plan for one Service. Per-node results are computed on demand. */
 export class ServicePlan {
   readonly #state: PlanState

@@ -29,6 +29,8 @@ export interface Settings {
   readonly onInterface?: number
   /** With `onInterface`: the kernels have no nftables, and so answer for the VIPs. No seed draws this. */
   readonly refusesFilter?: boolean
+  /** With `namesInterfaces`: the nodes have no IP of their own on `wan`. No seed draws this. */
+  readonly bareWan?: boolean
   /** `checkOwners: false`. */
   readonly trustsOwners?: boolean
   readonly hooksPerGroup?: boolean

@@ -50,6 +50,8 @@ export class NodeInputs implements AsyncDisposable {
     this.#options = options
     this.hostPrefixes = new HostPrefixes({ network, clock, log, changed })
     const prober = new LinkProber({
+      node,
+      plan,
       network,
       membership,
       runners,

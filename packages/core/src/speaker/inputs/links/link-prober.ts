@@ -1,3 +1,5 @@
+import type { Plan } from '@carillon/model'
+import { interfacesOn } from '@carillon/model/unstable'
 import {
   canonicalAddress,
   type Family,
@@ -13,6 +15,8 @@ import { type AnnouncerView, layer2Runner } from '../../feedback.ts'
 import { KnownMembers } from '../known-members.ts'
 
 interface LinkProberContext {
+  readonly node: string
+  readonly plan: () => Plan | undefined
   readonly network: Network
   readonly membership: Membership | undefined
   readonly runners: readonly AnnouncerView[]
@@ -42,8 +46,27 @@ export class LinkProber {
     this.#context = context
   }
 
-  /** The interface in the subnet of an address or prefix, preferably one with a carrier. */
+  /** The link to an address or prefix. */
   linkTo(target: string): Link | undefined {
+    return this.#subnetLink(target) ?? this.#namedLink(target)
+  }
+
+  /** Whether only its named interface links this node to a VIP, as on a gateway with one public IP. */
+  isLinkedByName(vip: string): boolean {
+    return this.#subnetLink(vip) === undefined && this.#namedLink(vip) !== undefined
+  }
+
+  /** The interface that a VIP names, if it names exactly one. */
+  #namedLink(vip: string): Link | undefined {
+    const { node, plan, links } = this.#context
+    const current = plan()
+    const names = current ? interfacesOn(current, vip, node) : []
+    if (names === 'all' || names.length !== 1) return undefined
+    return links().find(({ name }) => name === names[0])
+  }
+
+  /** The interface in the subnet of an address or prefix, preferably one with a carrier. */
+  #subnetLink(target: string): Link | undefined {
     const [address = ''] = target.split('/')
     const links = this.#context.links().filter(link => localAddressFor(address, [link]))
     return links.find(({ carrier }) => carrier) ?? links[0]
@@ -67,7 +90,8 @@ export class LinkProber {
   /** The link on which the clients of a VIP are: the link to its subnet, or else the link of the default route. */
   uplinkTo(target: string): Uplink | undefined {
     const family = familyOf(target)
-    return this.#uplink(this.linkTo(target) ?? this.#defaultLink(family), family)
+    // Not the named interface: `uplinksOf` does not list it, so it would have no result.
+    return this.#uplink(this.#subnetLink(target) ?? this.#defaultLink(family), family)
   }
 
   /** The uplinks for VIPs of these families, given this node's subnets that contain VIPs. */

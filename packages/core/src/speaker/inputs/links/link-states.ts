@@ -89,11 +89,19 @@ export class LinkStates implements Disposable {
   /** Call with each plan, and the subnets of this node's working links. */
   update(plan: Plan, subnets: ReadonlySet<string> | undefined): void {
     this.#plan = plan
-    if (!this.#context.rejoin.policy.isIsolated) this.#released.clear()
-    else if (subnets && subnets.size > 1)
-      for (const subnet of subnets)
-        if (!this.#steps.has(subnet) && !this.#released.has(subnet) && this.#splitVip(subnet))
-          this.#suspect(subnet)
+    const { rejoin, prober } = this.#context
+    if (!rejoin.policy.isIsolated) {
+      this.#released.clear()
+      return
+    }
+    if (!subnets) return
+
+    for (const subnet of subnets) {
+      if (this.#steps.has(subnet) || this.#released.has(subnet)) continue
+      const vip = this.#splitVip(subnet)
+      // The group's other link must work. A link without an IP of this node has no entry in `subnets`.
+      if (vip && (subnets.size > 1 || prober.isLinkedByName(vip))) this.#suspect(subnet)
+    }
   }
 
   #prove(subnet: string, waitMs: number): void {

@@ -9,7 +9,14 @@ it('does not take the host of a member that gossip has forgotten for a client', 
   const network = new MemoryNetwork({ clock, random: seededRandom(1) }).host('a')
   let members: readonly Member[] = [{ name: 'b', address: '10.0.0.2:7946', liveness: 'alive' }]
   const membership = { members: () => members } as unknown as Membership
-  const prober = new LinkProber({ network, membership, runners: [], links: () => [] })
+  const prober = new LinkProber({
+    node: 'a',
+    plan: () => undefined,
+    network,
+    membership,
+    runners: [],
+    links: () => [],
+  })
   using monitor = new UplinkMonitor({ clock, prober, reannounce() {}, changed() {} })
 
   monitor.update({ held: [], alive: new Set(['a', 'b']), subnets: [] })

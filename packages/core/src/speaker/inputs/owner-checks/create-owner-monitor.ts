@@ -30,7 +30,7 @@ export function createOwnerMonitor(
   const { runners, plan, links, responder, faults, diagnoser } = context
   const readers = (): readonly Member[] =>
     membership.members().filter(member => isAliveMember(member) && context.isReader(member))
-  const prober = new LinkProber({ network: options.network, membership, runners, links })
+  const prober = new LinkProber({ node, plan, network: options.network, membership, runners, links })
   const vote = new NeighbourVote({
     node,
     membership,
