@@ -1,0 +1,85 @@
+import { FakeClock, RecordingLogger } from '@carillon/runtime/testing'
+import type { InterfaceVip } from '@carillon/runtime/unstable'
+import { EventEmitter } from 'eventemitter3'
+import { expect, it } from 'vitest'
+import { InterfaceVips } from './interface-vips.ts'
+
+const v4 = { address: '203.0.113.2', interface: 'eth1' }
+const v6 = { address: '2001:db8::2', interface: 'eth1' }
+
+/** A host that announces every VIP. `nftables.run` decides how a change of the filter ends. */
+function host() {
+  const clock = new FakeClock()
+  const log = new RecordingLogger()
+  const calls: string[] = []
+  const refusals: unknown[] = []
+  const nftables = { run: async (_family: number): Promise<void> => {} }
+  const kernel = {
+    setAddress: async ({ address }: InterfaceVip, add: boolean) =>
+      void calls.push(`${add ? 'add' : 'remove'} ${address}`),
+    async setReplyFilter(filtered: readonly InterfaceVip[], family: number) {
+      await nftables.run(family)
+      calls.push(`filter ${family} [${filtered.map(({ address }) => address)}]`)
+    },
+  }
+  const speaker = {
+    announcers: [],
+    events: new EventEmitter(),
+    links: [],
+    announcementFinder: () => () => [{ status: { via: ['eth1'] } }],
+  } as never
+  const vips = new InterfaceVips({ clock, log, speaker, kernel, report: all => refusals.push(...all) })
+  const after = async (ms: number) => {
+    await clock.advanceAsync(ms)
+    return calls.splice(0)
+  }
+  return { vips, nftables, after, log, refusals }
+}
+
+it('sets the filter before each renewal of the address, and removes it after the address', async () => {
+  const { vips, after } = host()
+  vips.set([v4])
+  expect(await after(0)).toEqual(['filter 4 [203.0.113.2]', 'add 203.0.113.2'])
+  expect(await after(3000)).toEqual(['filter 4 [203.0.113.2]', 'add 203.0.113.2'])
+  vips.set([])
+  expect(await after(10_000)).toEqual(['remove 203.0.113.2', 'filter 4 []'])
+})
+
+it('leaves nftables alone without a VIP', async () => {
+  const { vips, after } = host()
+  vips.set([])
+  await vips[Symbol.asyncDispose]()
+  expect(await after(10_000)).toEqual([])
+})
+
+it('adds the address despite a refused filter, and warns once, without a fault', async () => {
+  const { vips, nftables, after, log, refusals } = host()
+  nftables.run = async family => {
+    if (family === 4) throw new Error('ENOTSUP')
+  }
+  vips.set([v4, v6])
+  expect(await after(0)).toEqual(['filter 6 [2001:db8::2]', 'add 203.0.113.2', 'add 2001:db8::2'])
+  await after(10_000)
+  expect([vips.filterFailure, log.lines.map(({ level }) => level), refusals]).toEqual([
+    'ENOTSUP',
+    ['warn'],
+    [],
+  ])
+
+  nftables.run = async () => {}
+  await after(3000)
+  expect(vips.filterFailure).toBeUndefined()
+})
+
+it('adds, renews and removes the address while nftables hangs', async () => {
+  const { vips, nftables, after } = host()
+  nftables.run = () => new Promise(() => {})
+  vips.set([v4])
+  expect(await after(50)).toEqual(['add 203.0.113.2'])
+  expect(await after(3000)).toEqual(['add 203.0.113.2'])
+  expect(vips.filterFailure).toBe('nftables is slow')
+
+  const closed = vips[Symbol.asyncDispose]()
+  expect(await after(1000)).toEqual(['remove 203.0.113.2'])
+  await closed
+})
