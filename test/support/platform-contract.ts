@@ -1,13 +1,20 @@
 // What Carillon relies on in the kernel and the addon. The same checks run on Linux and on a simulated machine.
 import assert from 'node:assert/strict'
 import type { Clock, Datagrams, Heartbeats, Network } from '@carillon/core'
-import { type Loopback, RunQueueDelay } from '@carillon/runtime/unstable'
+import { familyOf } from '@carillon/runtime'
+import { type InterfaceVipKernel, type Loopback, RunQueueDelay } from '@carillon/runtime/unstable'
 
 export interface PlatformUnderTest {
   readonly network: Network
   readonly clock: Clock
   readonly address: string
   readonly loopback: Loopback
+  /** The host has `eth0`, in the subnets 198.51.100.0/24 and 2001:db8:1::/64. */
+  readonly interfaceVips: InterfaceVipKernel
+  /** Whether the host takes packets for the address as its own. */
+  accepts(address: string): boolean
+  /** Whether a neighbour on `eth0` gets an ARP or NDP reply for the address. */
+  isResolved(address: string): Promise<boolean>
   readonly schedstat: (() => string) | undefined
   sleep(ms: number): Promise<void>
   /** Blocks the event loop, without using a CPU, until the condition holds. */
@@ -128,6 +135,39 @@ export const platformContract: Readonly<Record<string, (platform: PlatformUnderT
     await until(platform, async () => (await routes.list()).length === 0)
     assert.equal(await routes.anchor(2), true)
     await routes.remove()
+  },
+
+  async 'an address on another interface is accepted, and answered unless the filter lists it there'(
+    platform,
+  ) {
+    const { interfaceVips: kernel, accepts, isResolved } = platform
+    for (const prefix of ['198.51.100.', '2001:db8:1::']) {
+      const vip = { address: `${prefix}10`, interface: 'eth0' }
+      const other = { address: `${prefix}11`, interface: 'eth0' }
+      const family = familyOf(vip.address)
+      assert.equal(accepts(vip.address), false)
+
+      await kernel.setReplyFilter([vip, { ...other, interface: 'eth1' }], family)
+      for (const each of [vip, other]) await kernel.setAddress(each, true)
+      assert.equal(await isResolved(other.address), true)
+      assert.deepEqual([accepts(vip.address), await isResolved(vip.address)], [true, false])
+
+      await kernel.setReplyFilter([], family)
+      assert.equal(await isResolved(vip.address), true)
+      for (const each of [vip, other]) await kernel.setAddress(each, false)
+      assert.equal(accepts(vip.address), false)
+    }
+  },
+
+  async 'the reply filter expires, but only after its address'(platform) {
+    const { interfaceVips: kernel, accepts, isResolved } = platform
+    const vip = { address: '198.51.100.12', interface: 'eth0' }
+    await kernel.setReplyFilter([vip], 4)
+    await kernel.setAddress(vip, true)
+    while (accepts(vip.address)) assert.equal(await isResolved(vip.address), false)
+
+    await kernel.setAddress(vip, true)
+    await until(platform, () => isResolved(vip.address))
   },
 
   async 'the ARP settings are written only if they differ'({ loopback: { arp } }) {

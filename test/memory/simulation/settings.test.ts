@@ -8,14 +8,14 @@ const failuresIn = (stdout: string) =>
     .map(line => JSON.parse(line))
     .map(({ scenario, violations }) => `${scenario.seed} ${violations[0].invariant}`)
 
-it('of 200 seeds with all settings, only those with a known failure fail', { timeout: 600_000 }, () => {
+it('none of 200 seeds with all settings fails', { timeout: 600_000 }, () => {
   const { stdout, stderr } = simulate('1-200', '--settings', '--json', '--jobs=1')
   expect(stderr).toContain('of 200 seeds')
-  expect(failuresIn(stdout)).toEqual(['159 announcedFirst'])
+  expect(failuresIn(stdout)).toEqual([])
 })
 
-it('of 110 seeds with rankRoutes, only those with a known failure fail', { timeout: 600_000 }, () => {
+it('none of 110 seeds with rankRoutes fails', { timeout: 600_000 }, () => {
   const { stdout, stderr } = simulate('1-110', '--ranked', '--json', '--jobs=1')
   expect(stderr).toContain('of 110 seeds')
-  expect(failuresIn(stdout)).toEqual(['43 abandoned'])
+  expect(failuresIn(stdout)).toEqual([])
 })
