@@ -106,10 +106,18 @@ export class RunningSettings implements ChangingObjects {
       this.#routes = new VipRoutes({
         clock,
         delivery,
+        awaitsInterface: address => this.#onInterfaces?.isPending(address) === true,
         links: () => speaker.links,
         report: node.refusalReporter(),
       })
-      this.#onInterfaces = new InterfaceVips({ clock, log, speaker, kernel, report: node.refusalReporter() })
+      this.#onInterfaces = new InterfaceVips({
+        clock,
+        log,
+        speaker,
+        kernel,
+        report: node.refusalReporter(),
+        onAdded: () => this.#routes?.update(),
+      })
     }
     this.#setKernelState()
     this.#onFollow({ node, source })

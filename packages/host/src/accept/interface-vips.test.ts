@@ -45,6 +45,16 @@ it('sets the filter before each renewal of the address, and removes it after the
   expect(await after(10_000)).toEqual(['remove 203.0.113.2', 'filter 4 []'])
 })
 
+it('reports a VIP as pending until its address has been added, so that its routes can wait', async () => {
+  const { vips, nftables, after } = host()
+  nftables.run = () => new Promise(() => {})
+  vips.set([v4])
+  await after(49)
+  expect([vips.isPending(v4.address), vips.isPending(v6.address)]).toEqual([true, false])
+  await after(1)
+  expect(vips.isPending(v4.address)).toBe(false)
+})
+
 it('leaves nftables alone without a VIP', async () => {
   const { vips, after } = host()
   vips.set([])

@@ -17,6 +17,8 @@ interface InterfaceVipsOptions {
   readonly speaker: Pick<Speaker, 'announcers' | 'events' | 'links' | 'announcementFinder'>
   readonly kernel: InterfaceVipKernel
   readonly report: ReportRefusals
+  /** Called when `isPending` has become false for some VIP. */
+  readonly onAdded?: () => void
 }
 
 /** How long an address waits for its reply filter. Clients wait too, so a slower filter follows the address. */
@@ -44,6 +46,8 @@ export class InterfaceVips implements AsyncDisposable {
   readonly #filter: ReplyFilter
   #vips: readonly InterfaceVip[] = []
   #added: ReadonlyMap<string, InterfaceVip> = new Map()
+  /** The VIPs that were announced in the last complete pass. */
+  #settled: ReadonlySet<string> = new Set()
   #passes: Promise<void> = Promise.resolve()
   #isQueued = false
   #cancelRenewal: (() => void) | undefined
@@ -64,6 +68,11 @@ export class InterfaceVips implements AsyncDisposable {
     return this.#filter.failure
   }
 
+  /** Whether a VIP has yet to be added to its interface. A refused address is not pending. */
+  isPending(address: string): boolean {
+    return !this.#settled.has(address) && this.#vips.some(vip => vip.address === address)
+  }
+
   set(vips: readonly InterfaceVip[]): void {
     this.#vips = vips
     this.#queuePass()
@@ -75,13 +84,18 @@ export class InterfaceVips implements AsyncDisposable {
     this.#passes = this.#passes.then(() => this.#pass())
   }
 
-  #wanted(): ReadonlyMap<string, InterfaceVip> {
+  #announced(): readonly InterfaceVip[] {
+    if (this.#vips.length === 0) return []
+    const announcementsOf = this.#options.speaker.announcementFinder('layer2')
+    return this.#vips.filter(({ address, interface: name }) =>
+      announcementsOf(address).some(({ status }) => status.via.includes(name)),
+    )
+  }
+
+  #wanted(announced: readonly InterfaceVip[]): ReadonlyMap<string, InterfaceVip> {
     const { speaker } = this.#options
-    const announcementsOf = speaker.announcementFinder('layer2')
-    const isAnnounced = ({ address, interface: name }: InterfaceVip): boolean =>
-      announcementsOf(address).some(({ status }) => status.via.includes(name))
     const wanted = new Map<string, InterfaceVip>()
-    for (const vip of this.#vips.filter(isAnnounced)) {
+    for (const vip of announced) {
       // The links list only the addresses of other programs, which must be neither replaced nor removed.
       const addresses = speaker.links.find(({ name }) => name === vip.interface)?.addresses ?? []
       if (addresses.some(own => own.address === vip.address)) continue
@@ -94,9 +108,10 @@ export class InterfaceVips implements AsyncDisposable {
   async #pass(): Promise<void> {
     this.#isQueued = false
     this.#cancelRenewal?.()
-    const { clock, kernel, report } = this.#options
+    const { clock, kernel, report, onAdded } = this.#options
     const before = this.#added
-    const wanted = this.#vips.length === 0 ? new Map<string, InterfaceVip>() : this.#wanted()
+    const announced = this.#announced()
+    const wanted = this.#wanted(announced)
     this.#added = wanted
     if ([...wanted.keys()].some(key => !before.has(key))) this.#repeatAfterExpiry()
 
@@ -112,6 +127,10 @@ export class InterfaceVips implements AsyncDisposable {
           refusals.push({ feature: 'onInterface', cause: message, addresses: [vip.address] }),
         )
     report(refusals)
+
+    const hasNew = announced.some(({ address }) => !this.#settled.has(address))
+    this.#settled = new Set(announced.map(({ address }) => address))
+    if (hasNew) onAdded?.()
     if (wanted.size > 0)
       this.#cancelRenewal = clock.after((1000 * interfaceVipSeconds) / 3, () => void this.#renew())
     else this.#cancelRepeat?.()

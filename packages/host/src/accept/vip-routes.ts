@@ -8,6 +8,8 @@ export interface RoutedVip {
   readonly address: string
   /** The VIP's subnet gets a route on `interfaces`, unless the host has an address of its own there. */
   readonly prefixLength?: number | undefined
+  /** Set if the VIP is announced by BGP. */
+  readonly bgp?: object | undefined
   readonly interfaces?: readonly string[] | undefined
   readonly routes?: readonly Omit<VipRoute, 'vip'>[] | undefined
 }
@@ -15,6 +17,8 @@ export interface RoutedVip {
 interface VipRoutesOptions {
   readonly clock: Clock
   readonly delivery: Pick<LocalDelivery, 'isSetUp' | 'events'>
+  /** See `InterfaceVips.isPending`. Call `update` when the result has changed. */
+  readonly awaitsInterface: (address: string) => boolean
   readonly links: () => readonly Link[]
   readonly report: ReportRefusals
 }
@@ -40,17 +44,17 @@ export class VipRoutes implements AsyncDisposable {
 
   constructor(options: VipRoutesOptions) {
     this.#options = options
-    options.delivery.events.on('acceptance:changed', () => this.#queuePass())
+    options.delivery.events.on('acceptance:changed', () => this.update())
   }
 
   set(vips: readonly RoutedVip[]): void {
     this.#vips = vips.filter(
       ({ prefixLength, routes = [] }) => prefixLength !== undefined || routes.length > 0,
     )
-    this.#queuePass()
+    this.update()
   }
 
-  #queuePass(): void {
+  update(): void {
     if (this.#isQueued) return
     this.#isQueued = true
     this.#passes = this.#passes.then(() => this.#pass())
@@ -68,13 +72,23 @@ export class VipRoutes implements AsyncDisposable {
     return links.some(link => link.addresses.some(own => isInside(own.address))) ? undefined : subnet
   }
 
+  #needsRoutes({ address, bgp }: RoutedVip): boolean {
+    const { delivery, awaitsInterface } = this.#options
+    if (!delivery.isSetUp(address)) return false
+    // Every next hop of a routed VIP needs the routes, but only the owner has the VIP on its interface.
+    if (bgp || !awaitsInterface(address)) return true
+    // With earlier routes, `masquerade` and ARP would use the IP of another interface. Existing routes stay
+    // during a handover.
+    return [...this.#added.values()].some(route => route.vip === address)
+  }
+
   async #pass(): Promise<void> {
     this.#isQueued = false
     this.#cancel?.()
-    const { clock, delivery, report } = this.#options
+    const { clock, report } = this.#options
     const refusals: KernelRefusal[] = []
     const wanted = new Map<string, VipRoute>()
-    for (const vip of this.#vips.filter(({ address }) => delivery.isSetUp(address))) {
+    for (const vip of this.#vips.filter(vip => this.#needsRoutes(vip))) {
       const { address, interfaces = [], routes = [] } = vip
       const subnet = this.#missingSubnet(vip)
       if (subnet !== undefined && interfaces.length === 0)
@@ -96,8 +110,7 @@ export class VipRoutes implements AsyncDisposable {
     for (const route of wanted.values())
       await setVipRoute(route, true).catch((error: Error) => refusals.push(refusal(route.vip, error.message)))
     report(refusals)
-    if (this.#vips.length > 0)
-      this.#cancel = clock.after((1000 * vipRouteSeconds) / 3, () => this.#queuePass())
+    if (this.#vips.length > 0) this.#cancel = clock.after((1000 * vipRouteSeconds) / 3, () => this.update())
   }
 
   async [Symbol.asyncDispose](): Promise<void> {
