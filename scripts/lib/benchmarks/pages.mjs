@@ -73,6 +73,7 @@ method and the settings.
 | \`speed\`, \`dsr-rules\` | the throughput of DSR beside kube-proxy, and the cost of updating its rules |
 | \`kubernetes\`, \`api-load\` | 10,000 Services, and the load on the API server with 5,000 Nodes |
 | \`routed\`, \`false-ranks\` | a routed VIP beside BIRD, and \`rankRoutes\` on busy hosts |
+| \`gateway\` | a firewall pair with NAT and one public IP, beside keepalived |
 | \`pgbench\` | a leased VIP under full load |
 | \`simulation\` | gossip among 1,000 simulated members |`,
 }
