@@ -30,11 +30,16 @@ const waitForInitialRoles = (lab: GatewayLab): Promise<readonly (readonly string
     ([preferred]) => preferred?.at(-1) === 'master',
   )
 
-/** Asserts that `owner` alone holds both VIPs throughout the observation. */
-async function expectStableOwner(lab: GatewayLab, owner: Firewall): Promise<void> {
+/**
+ * Asserts that `owner` holds both VIPs throughout the observation, and that its peer does not.
+ *
+ * @param isPeerIsolated an isolated node has a VIP in its kernel while it probes for it, so only `owner` is checked
+ */
+async function expectStableOwner(lab: GatewayLab, owner: Firewall, isPeerIsolated = false): Promise<void> {
+  const holders = isPeerIsolated ? expect.arrayContaining([owner]) : [owner]
   const endAt = Date.now() + observationMs
   while (Date.now() < endAt) {
-    expect(await lab.holders()).toEqual({ lan: [owner], wan: [owner] })
+    expect(await lab.holders()).toEqual({ lan: holders, wan: holders })
     await pause(250)
   }
 }
@@ -66,7 +71,7 @@ describeLab('a gateway pair without WAN IPs of its own', ['curl', 'nft'], () => 
 
         const faultAt = Date.now()
         await lab.setPort('fw-b', port, 'dead')
-        await expectStableOwner(lab, 'fw-a')
+        await expectStableOwner(lab, 'fw-a', port === 'lan')
         await lab.setPort('fw-b', port, 'working')
         await lab.waitForStandby()
         expect(await client.lost(faultAt, Date.now())).toEqual([])
