@@ -61,8 +61,9 @@ export class Situation {
     )
   }
 
-  /** Whether TCP is blocked between two speakers, so that their reports cannot arrive. */
+  /** Whether the reports of a speaker cannot arrive, because its main thread or its TCP to a peer is blocked. */
   get blocksReports(): boolean {
+    if (this.has('blockMainThread')) return true
     return this.alive.some(a => this.alive.some(b => !this.connects(a, b, tcpHeaders)))
   }
 
