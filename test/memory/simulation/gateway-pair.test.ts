@@ -18,7 +18,7 @@ const pair = {
 /** For each VIP, the seconds at which the client's entry changes. The fault never ends. */
 async function movesAfter(
   fault: Pick<Fault, 'kind' | 'node' | 'segment'>,
-  settings: Pick<Scenario, 'vips' | 'refusesFilter'>,
+  settings: Pick<Scenario, 'vips' | 'refusesFilter' | 'bareWan'>,
 ) {
   const faults = [{ ...fault, at: 10, ms: 30_000, isPermanent: true }]
   const { timeline, violations } = await play({ ...pair, ...settings, faults })
@@ -43,13 +43,26 @@ describe.each([
     // A hung host keeps forwarding for the second that its peer waits.
     ['a hang', { kind: 'pause' }, 1.2, 1.2],
     ['SIGKILL', { kind: 'kill' }, 0.5, 0.5],
-    ['a dead LAN port', { kind: 'isolate', segment: 'lan' }, 2, 0.5],
     ['a dead WAN port', { kind: 'isolate', segment: 'wan' }, 12, 12],
   ] as const)('moves once, as a whole, after %s', async (_, fault, wanSeconds, lanSeconds) => {
     expect(await movesAfter({ ...fault, node: 1 }, { vips })).toEqual({
       moves: [[below(wanSeconds)], [below(lanSeconds)]],
       violations: [],
     })
+  })
+
+  it('moves as a whole after a dead LAN port, if the hosts have WAN IPs of their own', async () => {
+    const result = await movesAfter({ kind: 'isolate', node: 1, segment: 'lan' }, { vips, bareWan: false })
+    expect(result).toEqual({ moves: [[below(2)], [below(0.5)]], violations: [] })
+  })
+
+  it('keeps the public VIP on its owner while the LAN drops frames for both hosts', async () => {
+    const cluster = new Cluster({ ...pair, vips, faults: [] }, false)
+    await cluster.form()
+    for (const { machine } of cluster.nodes) machine.isolate('eth0')
+    const accepted = new Set<boolean>()
+    await cluster.site.run(8000, () => void accepted.add(cluster.node('n1').machine.accepts(vips[0])), 100)
+    expect(accepted).toEqual(new Set([true]))
   })
 
   it.each(['lan', 'wan'] as const)("moves nothing if the standby's %s port is dead", async segment => {

@@ -48,12 +48,7 @@ export class LinkProber {
 
   /** The link to an address or prefix. */
   linkTo(target: string): Link | undefined {
-    return this.#subnetLink(target) ?? this.#namedLink(target)
-  }
-
-  /** Whether only its named interface links this node to a VIP, as on a gateway with one public IP. */
-  isLinkedByName(vip: string): boolean {
-    return this.#subnetLink(vip) === undefined && this.#namedLink(vip) !== undefined
+    return this.subnetLink(target) ?? this.#namedLink(target)
   }
 
   /** The interface that a VIP names, if it names exactly one. */
@@ -66,7 +61,7 @@ export class LinkProber {
   }
 
   /** The interface in the subnet of an address or prefix, preferably one with a carrier. */
-  #subnetLink(target: string): Link | undefined {
+  subnetLink(target: string): Link | undefined {
     const [address = ''] = target.split('/')
     const links = this.#context.links().filter(link => localAddressFor(address, [link]))
     return links.find(({ carrier }) => carrier) ?? links[0]
@@ -91,7 +86,7 @@ export class LinkProber {
   uplinkTo(target: string): Uplink | undefined {
     const family = familyOf(target)
     // Not the named interface: `uplinksOf` does not list it, so it would have no result.
-    return this.#uplink(this.#subnetLink(target) ?? this.#defaultLink(family), family)
+    return this.#uplink(this.subnetLink(target) ?? this.#defaultLink(family), family)
   }
 
   /** The uplinks for VIPs of these families, given this node's subnets that contain VIPs. */

@@ -89,19 +89,11 @@ export class LinkStates implements Disposable {
   /** Call with each plan, and the subnets of this node's working links. */
   update(plan: Plan, subnets: ReadonlySet<string> | undefined): void {
     this.#plan = plan
-    const { rejoin, prober } = this.#context
-    if (!rejoin.policy.isIsolated) {
-      this.#released.clear()
-      return
-    }
-    if (!subnets) return
-
-    for (const subnet of subnets) {
-      if (this.#steps.has(subnet) || this.#released.has(subnet)) continue
-      const vip = this.#splitVip(subnet)
-      // The group's other link must work. A link without an IP of this node has no entry in `subnets`.
-      if (vip && (subnets.size > 1 || prober.isLinkedByName(vip))) this.#suspect(subnet)
-    }
+    if (!this.#context.rejoin.policy.isIsolated) this.#released.clear()
+    else if (subnets && subnets.size > 1)
+      for (const subnet of subnets)
+        if (!this.#steps.has(subnet) && !this.#released.has(subnet) && this.#splitVip(subnet))
+          this.#suspect(subnet)
   }
 
   #prove(subnet: string, waitMs: number): void {
@@ -186,7 +178,8 @@ export class LinkStates implements Disposable {
       ([vip, { name, cause }]) =>
         (name === 'active' || cause === 'claimed') &&
         groups.has(groupOf(vip) ?? '') &&
-        ![undefined, prober.linkTo(subnet)].includes(prober.linkTo(vip)),
+        // Not a named interface: the release needs no evidence of a peer, so it would interrupt a healthy public VIP.
+        ![undefined, prober.linkTo(subnet)].includes(prober.subnetLink(vip)),
     )?.[0]
   }
 
