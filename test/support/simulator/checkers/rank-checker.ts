@@ -53,7 +53,7 @@ export function rankChecker(
     if (!isSingle) return
 
     const hasCandidate = eligible.some(node => !node.unhealthy && isConnected(node))
-    // A standby has no route, so `deadHostPreferred` cannot see one that never replaces a dead owner.
+    // A standby has no route, so `deadHostPreferred` misses a standby that never replaces a dead owner.
     const isUnserved = selected.length === 0 || areAllDead
     const mustServe = hasCandidate && !situation.isNoisy
     lasting('ownerWithoutRoute', mustServe && isUnserved, yieldMs + deadlines.boundMs)
