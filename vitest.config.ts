@@ -73,6 +73,7 @@ const slowFiles = [
   'packages/model/src/ownership/plan.test.ts',
   'packages/speaker/src/addresses/compile/list-compiler.test.ts',
   'test/memory/speakers/{exact-health,key-migration,metallb-keys,simulator}.test.ts',
+  'test/memory/rules/*.test.ts',
   'test/repository/checks/{chart,deploy,imports,schemas}.test.ts',
 ]
 /** `vi.mock` replaces only modules that vitest loads itself, so these tests run against the sources. */

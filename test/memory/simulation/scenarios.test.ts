@@ -1,17 +1,8 @@
-import { readdirSync, readFileSync } from 'node:fs'
 import { expect, it } from 'vitest'
+import { testScenariosIn } from '../../support/memory/scenarios.ts'
 import { play } from '../../support/simulator/play.ts'
 
-const folder = new URL('../../support/simulator/scenarios/', import.meta.url)
-
-it.each(readdirSync(folder))(
-  'the scenario %s violates no invariant, and needs no exception that it does not list',
-  async name => {
-    const scenario = JSON.parse(readFileSync(new URL(name, folder), 'utf8'))
-    const { violations, exceptions, timeline } = await play(scenario)
-    expect([...violations, ...exceptions], timeline.join('\n')).toEqual(scenario.needs ?? [])
-  },
-)
+testScenariosIn('.')
 
 it.each([
   {

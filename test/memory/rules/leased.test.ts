@@ -1,11 +1,6 @@
 import { expect, it } from 'vitest'
-import { simulate } from '../../support/memory/simulate.ts'
 import { generateLeased } from '../../support/simulator/generate.ts'
 import { play } from '../../support/simulator/play.ts'
-
-it('a leased VIP is never served outside its term', () => {
-  expect(simulate('1-40', '--leased', '--json', '--jobs=1')).toMatchObject({ stdout: '', status: 0 })
-})
 
 it.each(['kill', 'pause', 'blockMainThread'] as const)(
   'after %s, only the term ends the VIP in time',

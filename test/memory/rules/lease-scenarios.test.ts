@@ -1,0 +1,3 @@
+import { testScenariosIn } from '../../support/memory/scenarios.ts'
+
+testScenariosIn('leases')
