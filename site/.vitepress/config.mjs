@@ -34,6 +34,10 @@ function renderers({ renderer: { rules } }) {
   rules.code_inline = (...args) => inlineCode(...args).replace('<code', '<code v-pre')
 }
 
+/** The pages about the tests use the manual's words, and would displace its answers. */
+const renderForSearch = (source, env, markdown) =>
+  env.relativePath.startsWith('test/') ? '' : markdown.render(source, env)
+
 export default defineConfig({
   title: 'Carillon',
   description: 'Virtual IP failover for Node.js programs, Kubernetes and Linux hosts',
@@ -51,6 +55,6 @@ export default defineConfig({
     ],
     sidebar: sidebar(),
     outline: [2, 3],
-    search: { provider: 'local', options: { detailedView: true } },
+    search: { provider: 'local', options: { detailedView: true, _render: renderForSearch } },
   },
 })

@@ -7,7 +7,7 @@ const prose = (page: string): string =>
 
 /** Terms that readers search for, by the page that must have them in a heading. */
 const terms: Readonly<Record<string, readonly string[]>> = {
-  'kubernetes/pools.md': ['IP address pools', 'allocation', 'shared IP'],
+  'kubernetes/pools.md': ['IP address pools', 'allocation', 'shared IP', 'one node with one IP'],
   'kubernetes/address-sources.md': ['IPAM', 'DHCP'],
   'network/bgp.md': ['BGP', 'FRR', 'BFD', 'graceful restart', 'CNI plugin'],
   'kubernetes/control-plane.md': ['control plane VIP'],
@@ -23,16 +23,17 @@ const terms: Readonly<Record<string, readonly string[]>> = {
     'witness',
   ],
   'hosts/install.md': ['virtual IP'],
+  'hosts/configuration.md': ['HAProxy cannot bind on the standby'],
   'hosts/checks-and-hooks.md': ['health check', 'hooks'],
   'kubernetes/pod-failover.md': ['Pod failover'],
   'kubernetes/ingress.md': ['Ingress', 'Gateway'],
-  'network/layer2.md': ['ARP', 'NDP', 'VRRP', 'client source IP', 'sync group'],
+  'network/layer2.md': ['ARP', 'NDP', 'VRRP', 'client source IP', 'sync group', 'kind on macOS'],
   'library/groups.md': ['leader election', 'sharding', 'quorum', 'fencing token'],
   'migrating/from-metallb.md': ['migrating from MetalLB', 'rollback'],
-  'operations/maintenance.md': ['node maintenance', 'handover'],
+  'operations/maintenance.md': ['node maintenance', 'handover', 'manual failover'],
   'operations/monitoring.md': ['dashboard', 'metrics', 'alerts'],
   'operations/security.md': ['RBAC', 'key rotation'],
-  'operations/troubleshooting.md': ['troubleshooting', 'ineligible'],
+  'operations/troubleshooting.md': ['troubleshooting', 'ineligible', 'EXTERNAL-IP is `<pending>`'],
   'operations/upgrading.md': ['rolling update', 'guarantees'],
 }
 
