@@ -69,12 +69,16 @@ const alias = [{ find: /^carillon\//, replacement: '@carillon/' }]
  * the CPU time that the labs leave, so these tests must not wait in real time.
  */
 const slowFiles = [
-  'packages/model/src/allocation/properties.test.ts',
   'packages/model/src/ownership/plan.test.ts',
-  'packages/speaker/src/addresses/compile/list-compiler.test.ts',
   'test/memory/speakers/{exact-health,key-migration,metallb-keys,simulator}.test.ts',
   'test/memory/rules/*.test.ts',
   'test/repository/checks/{chart,deploy,imports,schemas}.test.ts',
+]
+/** These property tests are too long for the gate, whose example tests and seeds cover the same code. */
+const longFiles = [
+  'packages/model/src/allocation/properties.test.ts',
+  'packages/model/src/ownership/plan-properties.test.ts',
+  'packages/speaker/src/addresses/compile/list-compiler.test.ts',
 ]
 /** `vi.mock` replaces only modules that vitest loads itself, so these tests run against the sources. */
 const mockingFiles = ['packages/cli/src/commands/run.test.ts']
@@ -90,7 +94,7 @@ const projectOf = (name: string, settings: Settings): TestProjectInlineConfigura
 const project = (name: string, settings: Settings, ...folders: string[]): TestProjectInlineConfiguration =>
   projectOf(name, {
     include: folders.map(folder => `${folder}/*.test.ts`),
-    exclude: [...defaultExclude, ...slowFiles, ...mockingFiles],
+    exclude: [...defaultExclude, ...slowFiles, ...longFiles, ...mockingFiles],
     ...settings,
   })
 
@@ -116,7 +120,10 @@ export default defineConfig({
         ssr: { resolve: { conditions } },
         test: { ...longSimulations, name: 'mocking', include: mockingFiles, isolate: true },
       },
-      project('simulated-long', longSimulations, 'test/memory/simulation'),
+      projectOf('simulated-long', {
+        ...longSimulations,
+        include: ['test/memory/simulation/*.test.ts', ...longFiles],
+      }),
       project('lab', shortLab, 'test/namespaces/lab', 'test/namespaces/lab/{bgp,gossip,sockets,tools}'),
       project('lab-apiserver', realApiServer, 'test/namespaces/lab/apiserver'),
       project('hosts', lab, 'test/namespaces/hosts/**'),

@@ -1,6 +1,7 @@
 import type { Family } from '@carillon/runtime'
 import type { Allocation, Assignment } from '../allocation/assignment.ts'
 import type { BgpAd, Config, L2Ad, Peer, Selector } from '../config/config.ts'
+import type { Layer2Announcement, PlannedAnnouncement } from '../ownership/plan.ts'
 import type { PlanInputs } from '../ownership/plan-inputs.ts'
 import type { EndpointSlice } from '../resources/endpoint-slice.ts'
 import type { Node } from '../resources/node.ts'
@@ -234,3 +235,7 @@ export function inputs(world: ClusterSketch = {}): PlanInputs {
     ...(world.nodeAddresses ? { nodeAddresses: new Map(Object.entries(world.nodeAddresses)) } : {}),
   }
 }
+
+export const excludeLabel = 'node.kubernetes.io/exclude-from-external-load-balancers'
+
+export const isLayer2 = (one: PlannedAnnouncement): one is Layer2Announcement => one.protocol === 'layer2'
