@@ -5,7 +5,7 @@ import { ExternalSystem } from './external-system.ts'
 import { deployLeasedHost } from './leased/host.ts'
 import { deployPrimary } from './leased/primary.ts'
 import { sessionAddressOf } from './routing.ts'
-import { nameOf, type Scenario, segmentOf, segmentsOf } from './scenario.ts'
+import { type Fault, nameOf, type Scenario, segmentOf, segmentsOf } from './scenario.ts'
 import type { Client } from './site/client.ts'
 import type { SiteNode } from './site/node.ts'
 import { Provider } from './site/provider.ts'
@@ -119,6 +119,11 @@ export class Cluster {
 
   node(name: string): ClusterNode {
     return this.site.node(name) as ClusterNode
+  }
+
+  /** The time of the clock at which a fault begins. */
+  startOf({ at }: Fault): number {
+    return this.#formedAt + at
   }
 
   onTerm(leader: string): void {

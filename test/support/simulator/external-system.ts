@@ -21,6 +21,8 @@ export class ExternalSystem {
     event: new Map(),
     announcer: new Map(),
   }
+  /** Reports a needless repeat. Once faults begin, the checkers replace it, so that exceptions apply. */
+  onNeedlessRepeat = (message: string): void => this.#trace.violate('needlessRepeat', message)
   /** By writer and address, the nodes that have claimed it and not released it, and the node that wrote last. */
   readonly #histories = new Map<string, { readonly claimants: Set<string>; readonly lastWriter: string }>()
   readonly #trace: Trace
@@ -91,7 +93,7 @@ export class ExternalSystem {
       [...times].some(([other, at]) => other !== node && at > since) ||
       (writer === 'event' && this.#startedAt > since)
     if (isRepeat && !hasReason && !this.#mayLackReport(node))
-      this.#trace.violate('needlessRepeat', `${writer}: ${node} claims ${address} again`)
+      this.onNeedlessRepeat(`${writer}: ${node} claims ${address} again`)
     this.#claimedAt.set(`${writer} ${address}`, times.set(node, this.#clock.now()))
   }
 

@@ -69,8 +69,10 @@ async function runFaults(cluster: Cluster): Promise<Downtime> {
     overwriters = cluster.external.overwriters.join()
     for (const vip of [...vips, ...floating]) vip.check(situation)
     order.check()
+    deadlines.routes.observe(situation)
     for (const vip of routed) vip.check(situation)
-    for (const address of [...routedVipsOf(scenario), extraVip]) checkBlackHoles(cluster, situation, address)
+    for (const address of [...routedVipsOf(scenario), extraVip])
+      checkBlackHoles(cluster, deadlines.routes, situation, address)
   }
 
   function change(fault: Fault, edge: 'BEGIN' | 'END', apply: () => void): void {
@@ -111,10 +113,11 @@ async function runFaults(cluster: Cluster): Promise<Downtime> {
     if (deadlines.isPending) clock.after(3, check)
   }
   prober.onClaim = ({ address, host, isAnnouncement }) => isAnnouncement || checkerOf(address)?.onReply(host)
+  cluster.external.onNeedlessRepeat = message => deadlines.violate('needlessRepeat', message, clock.now())
   cluster.router.onChange = address => {
     routed.find(vip => vip.address === address)?.follow(situation)
     // A wrong order of announcing and accepting may last only until the next packet.
-    checkBlackHoles(cluster, situation, address)
+    checkBlackHoles(cluster, deadlines.routes, situation, address)
   }
   for (const fault of scenario.faults)
     clock.after(fault.at, () =>

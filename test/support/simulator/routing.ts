@@ -6,6 +6,12 @@ import type { Segment } from './site/site.ts'
 /** The restart time that a speaker advertises. */
 export const restartTimeMs = 120_000
 
+/** The time for a healthy node to get its route. It allows for the back-off between connection attempts, and for flap damping. */
+export const reconnectMs = 30_000
+
+/** A host may keep a VIP this much longer than a router could keep its route. */
+export const expiryMarginMs = 10_000
+
 /** The shortest hold time that BGP allows. */
 const minHoldTimeMs = 3000
 

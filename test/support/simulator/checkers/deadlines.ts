@@ -4,6 +4,7 @@ import { vipStateOf } from './exceptions/case.ts'
 import { cases } from './exceptions.ts'
 import { Excuse } from './excuse.ts'
 import { recoveryMs } from './fault-time.ts'
+import { RouteExcuses } from './route-excuses.ts'
 import type { Situation } from './situation.ts'
 
 /** The time after the last start or end of a fault by which all invariants must hold. */
@@ -19,6 +20,7 @@ const boundsMs: Readonly<Record<ProfileName, number>> = {
 /** Turns conditions that outlast their limit into violations. Each start or end of a fault restarts all limits. */
 export class Deadlines {
   readonly boundMs: number
+  readonly routes: RouteExcuses
   changedAt: number
   readonly #cluster: Cluster
   readonly #since = new Map<string, Map<string, number>>()
@@ -30,6 +32,7 @@ export class Deadlines {
   constructor(cluster: Cluster) {
     this.#cluster = cluster
     this.boundMs = boundsMs[cluster.scenario.profile ?? 'fast']
+    this.routes = new RouteExcuses(cluster)
     this.changedAt = cluster.site.clock.now()
     const reactionMs = cluster.scenario.profile ? this.boundMs : recoveryMs
     for (const address of cluster.scenario.vips) {
@@ -79,11 +82,11 @@ export class Deadlines {
     return this.#excuses.get(address) ?? []
   }
 
-  /** The exceptions that would excuse some violation that begins now, for any VIP. */
+  /** The exceptions that would excuse some violation that begins now, for any VIP or route. */
   get excusing(): ReadonlySet<string> {
     const now = this.#cluster.site.clock.now()
     const excuses = [...this.#excuses.values()].flat().filter(each => each.coversAny(now))
-    return new Set(excuses.map(each => each.case.name))
+    return new Set([...excuses.map(each => each.case.name), ...this.routes.excusing])
   }
 
   /** Whether a condition holds that may yet become a violation, or is one. */
@@ -94,10 +97,13 @@ export class Deadlines {
   /**
    * Returns a function that records whether a condition holds for this subject. Invariants with the same `key` share a deadline.
    * `causedAt` is for a condition whose cause is older than the condition itself.
+   *
+   * @param report replaces `violate` for a subject that is no layer 2 VIP
    */
   for(
     subject: string,
     describe: () => string,
+    report?: (invariant: string, message: string) => void,
   ): (invariant: string, isViolated: unknown, limitMs?: number, key?: string, causedAt?: number) => void {
     const { site } = this.#cluster
     const open = new Map<string, number>()
@@ -111,8 +117,11 @@ export class Deadlines {
       }
       const since = open.get(key) ?? now
       open.set(key, since)
-      if (now - Math.max(since, this.changedAt) >= limitMs)
-        this.violate(invariant, `${subject}: ${describe()}`, since, causedAt)
+      if (now - Math.max(since, this.changedAt) < limitMs) return
+
+      const message = `${subject}: ${describe()}`
+      if (report) report(invariant, message)
+      else this.violate(invariant, message, since, causedAt)
     }
   }
 }

@@ -1,7 +1,6 @@
 import type { Cluster, ClusterNode } from '../cluster.ts'
-import { hasSingleOwner } from '../routing.ts'
+import { hasSingleOwner, reconnectMs } from '../routing.ts'
 import type { Deadlines } from './deadlines.ts'
-import { reconnectMs } from './route-checker.ts'
 import type { Situation } from './situation.ts'
 
 /** An owner yields this long after it has lost its session. */
@@ -18,9 +17,11 @@ export function rankChecker(
 ): (situation: Situation) => void {
   const nextHops = (): readonly ClusterNode[] =>
     nodes.filter(node => router.nextHops(address).some(({ peer }) => peer === node.nextHop))
+  let dead: readonly ClusterNode[] = []
   const lasting = deadlines.for(
     `ranks of ${address}`,
     () => `the router has ${nextHops().map(({ name }) => name)}`,
+    (invariant, message) => deadlines.routes.violate(invariant, message, address, dead),
   )
   const isSingle = hasSingleOwner(scenario, address)
   const isOwner = (node: ClusterNode): boolean => node.instance?.owner(address) === node.name
@@ -31,7 +32,7 @@ export function rankChecker(
     for (const node of situation.routed.isolated) if (!situation.reachesRouter(node)) wasCut.add(node)
     const { reachable, eligible } = situation.routed
     const selected = nextHops()
-    const dead = selected.filter(node => !reachable.includes(node))
+    dead = selected.filter(node => !reachable.includes(node))
     const offering = eligible.filter(
       node => !node.unhealthy && isConnected(node) && router.routes(address, node.nextHop),
     )

@@ -1,15 +1,10 @@
 import type { Cluster, ClusterNode } from '../cluster.ts'
-import { hasSingleOwner, restartTimeMs, retentionMs } from '../routing.ts'
+import { expiryMarginMs, hasSingleOwner, reconnectMs, restartTimeMs, retentionMs } from '../routing.ts'
 import { convergenceMs, defaultHoldTimeMs } from '../site/router.ts'
 import type { Deadlines } from './deadlines.ts'
 import { mayChangeRank } from './rank-causes.ts'
 import { type Rank, RouteRank, ranks } from './route-rank.ts'
 import type { Situation } from './situation.ts'
-
-/** Allows for the back-off between connection attempts, and for flap damping. */
-export const reconnectMs = 30_000
-/** A host may keep a VIP this much longer than a router could keep its route. */
-const expiryMarginMs = 10_000
 
 /** Checks the route to one VIP through one node. The simulator's README lists the invariants. */
 export class RouteChecker {
@@ -32,7 +27,15 @@ export class RouteChecker {
     this.#deadlines = deadlines
     this.#address = address
     this.#rank = new RouteRank(cluster, node)
-    this.#lasting = deadlines.for(`${address} through ${node.name}`, () => this.#describe())
+    this.#lasting = deadlines.for(
+      `${address} through ${node.name}`,
+      () => this.#describe(),
+      (invariant, message) => this.#violate(invariant, message),
+    )
+  }
+
+  #violate(invariant: string, message: string): void {
+    this.#deadlines.routes.violate(invariant, message, this.#address, [this.node])
   }
 
   get #isAnycast(): boolean {
@@ -91,7 +94,6 @@ export class RouteChecker {
 
   /** @param bestRank the highest `offeredRank` of all nodes */
   check(situation: Situation, bestRank: number): void {
-    const { trace } = this.#cluster
     const { node } = this
     this.#checkPresence(situation)
 
@@ -102,11 +104,11 @@ export class RouteChecker {
     // The UPDATEs of a new rank arrive one by one, and a restarting speaker sends none.
     const isInterrupted = !this.isSelected && !(this.#mayBeOutranked && this.#hasRoute)
     if (this.#isAnycast && this.#isUndisturbed && isInterrupted)
-      trace.violate('interruptedRoute', `${this.#address} through ${node.name}: ${this.#describe()}`)
+      this.#violate('interruptedRoute', `${this.#address} through ${node.name}: ${this.#describe()}`)
 
     const keepsTooLong = this.#idleMs > retentionMs(this.#cluster.scenario) + expiryMarginMs
     if (keepsTooLong && node.machine.accepts(this.#address))
-      trace.violate('outlivesRoute', `${node.name} accepts ${this.#address} long after its route has ended`)
+      this.#violate('outlivesRoute', `${node.name} accepts ${this.#address} long after its route has ended`)
   }
 
   /** A healthy node must be selected, and a node that cannot serve must lose its route. */

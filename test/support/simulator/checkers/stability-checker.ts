@@ -73,9 +73,13 @@ export class StabilityChecker {
   #observe(situation: Situation, server: ClusterNode | undefined, now: number): void {
     const { cluster, address } = this.#context
     const { isolated, reachable } = situation.from(segmentOf(address))
+    // Neither side of this partition has a client to lose. Only the default profile promises to keep the owner even then.
+    const hasNoClientSide =
+      cluster.scenario.profile !== undefined && situation.has('cutClients') && situation.has('partition')
     for (const node of cluster.nodes) {
       const isDown = node.phase !== 'ready'
-      if (situation.affects(node) || isDown || (cluster.scenario.silent && isolated.includes(node)))
+      const isAffected = situation.affects(node) || hasNoClientSide
+      if (isAffected || isDown || (cluster.scenario.silent && isolated.includes(node)))
         this.#affectedAt.set(node, now)
       if (server && server === this.#incumbent && (isDown || !reachable.includes(node)))
         this.#replacedAt.set(node, now)

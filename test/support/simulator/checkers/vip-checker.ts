@@ -3,6 +3,7 @@ import { isRouted } from '../routing.ts'
 import { type Fault, segmentOf } from '../scenario.ts'
 import type { Segment } from '../site/site.ts'
 import type { Deadlines } from './deadlines.ts'
+import { handoverTimeoutMs } from './exceptions/case.ts'
 import { Outages } from './outages.ts'
 import type { Situation } from './situation.ts'
 import { StabilityChecker } from './stability-checker.ts'
@@ -20,8 +21,6 @@ const replayMs = 5000
 const healthMs = 10_000
 /** For how long the list of a failed node outranks the running nodes. */
 const orphanedListMs = 10_000
-/** The default `timeoutMs` of a custom announcer. */
-const handoverTimeoutMs = 10_000
 
 const names = (nodes: readonly ClusterNode[]): string => nodes.map(({ name }) => name).join() || 'no node'
 

@@ -33,6 +33,8 @@ export class SiteNode<Started extends Instance = Instance> {
   process: MemoryProcess | undefined
   instance: Started | undefined
   phase: 'down' | 'starting' | 'ready' | 'closing' = 'down'
+  /** When the latest process was started. */
+  startedAt = Number.NEGATIVE_INFINITY
   /** Whether the last stop was a planned restart. */
   isRestarting = false
   /** Whether the program is down because it has completed a graceful stop. */
@@ -64,6 +66,7 @@ export class SiteNode<Started extends Instance = Instance> {
     const process = this.machine.spawn()
     this.process = process
     this.phase = 'starting'
+    this.startedAt = this.#clock.now()
     this.hasStopped = false
     const instance = await program({ ...process.options, name: this.name, peers: this.#peers() })
     if (this.process !== process) return

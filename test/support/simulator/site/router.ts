@@ -71,6 +71,11 @@ export class Router {
     return this.#neighbours.get(peer)?.session?.receivedAt
   }
 
+  /** When the peer's established session was opened. */
+  connectedAt(peer: string): number | undefined {
+    return this.#neighbours.get(peer)?.session?.connectedAt
+  }
+
   /** Whether the router has a route to `address` through this peer, even if it is stale or not selected. */
   routes(address: string, peer: string): boolean {
     return this.#neighbours.get(peer)?.pathTo(address) !== undefined

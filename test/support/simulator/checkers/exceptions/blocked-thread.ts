@@ -70,6 +70,31 @@ function reactsLate(vip: VipState): boolean {
 const hasUnreportedOwner = (vip: VipState): boolean =>
   blockedNodes(vip).some(node => node === vip.cached && !vip.holders.includes(node))
 
+/** A blocked owner has lost the VIP's link, and cannot report that to the peers whose verdicts rely on it. */
+function hidesLostLink(vip: VipState): boolean {
+  const { holders, reachable } = vip
+  const isCutOffOwner = (node: ClusterNode): boolean => holders.includes(node) && !reachable.includes(node)
+  return blockedNodes(vip).some(isCutOffOwner) && awaitsBlockedNode(vip)
+}
+
+/**
+ * A member has left after `stallTimeoutMs`, and the owner has lost all its other peers. The member's network
+ * thread ends the owner's isolation, but cannot report whether another node has claimed the VIP meanwhile.
+ */
+function hasOnlyStalledPeer(vip: VipState): boolean {
+  const { situation, scenario, cluster, holders } = vip
+  if (!scenario.stallTimeoutMs) return false
+
+  const stalled = blockedNodes(vip).filter(node => situation.alive.includes(node))
+  const owner = holders.find(node => situation.running.includes(node))
+  if (!owner || !stalled.some(node => situation.gossips(owner, node))) return false
+
+  const others = cluster.nodes.filter(node => node !== owner && !stalled.includes(node))
+  const isLost = (node: ClusterNode): boolean =>
+    !situation.alive.includes(node) || !situation.gossips(owner, node)
+  return others.length > 0 && others.every(isLost)
+}
+
 const name = 'blockedThread'
 
 export const blockedThread: readonly Case[] = [
@@ -77,4 +102,6 @@ export const blockedThread: readonly Case[] = [
   { name, during: [...flapping, 'heldVsWire', 'notSilent'], after: moves, applies: cannotYield },
   { name, after: moves, applies: hasUnreportedOwner },
   { name, atEnd: moves, applies: reactsLate },
+  { name, during: ['deadButServing'], applies: hidesLostLink },
+  { name, during: ['needlessRepeat'], applies: hasOnlyStalledPeer },
 ]

@@ -53,6 +53,9 @@ export const flapping: readonly string[] = ['flapping', 'flappingUnderLoss']
 /** A node needs this long to notice its isolation, and to verify its link. */
 export const verifyMs = 400
 
+/** The default `timeoutMs` of a custom announcer. */
+export const handoverTimeoutMs = 10_000
+
 export const isCutOff = ({ name }: ClusterNode, { node, other = node }: Fault): boolean =>
   name === nameOf(node) || name === nameOf(other)
 
