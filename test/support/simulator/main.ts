@@ -6,6 +6,7 @@ import { parseArgs } from 'node:util'
 import { isMainThread } from 'node:worker_threads'
 import { buildRelease, previousRelease } from '../previous-release.ts'
 import * as faults from './commands.ts'
+import { printFamilies } from './families/commands.ts'
 import { type FaultJob, generators, playFaultSeed } from './job.ts'
 import * as kubernetes from './kubernetes/commands.ts'
 import { generateKubernetes } from './kubernetes/generate.ts'
@@ -27,6 +28,7 @@ const usage = `npm run simulate -- [FIRST-LAST]               run a range of see
 npm run simulate -- replay SCENARIO [--logs]   print a timeline, optionally with the speakers' logs
 npm run simulate -- shrink SCENARIO [INVARIANT]  print the simplest scenario that still fails
 npm run simulate -- compare [FIRST-LAST]       name the routine seeds that are worse than on the previous release
+npm run simulate -- families [FIRST-LAST]      run every family of seeds, and print the table of the guarantees
 
 A SCENARIO is a seed, JSON, or a JSON file. With --leased, seeds describe a group with a leased VIP.
 With --kubernetes, they describe the DaemonSet on nodes that lose the API server or cannot forward.
@@ -55,7 +57,7 @@ function rangeOf(text: string | undefined, { jobs, bgp }: CommandLine['values'])
   const seeds = text ?? '1-300'
   const [first = 0, last = first] = seeds.split('-').map(Number)
   if (!/^\d+(-\d+)?$/.test(seeds) || first > last)
-    throw new TypeError(`${seeds}: expected seeds such as 1-300, replay, shrink or compare`)
+    throw new TypeError(`${seeds}: expected seeds such as 1-300, replay, shrink, compare or families`)
   return { first, last, threads: countOf('--jobs', jobs), isBgpOnly: bgp, entry: new URL(import.meta.url) }
 }
 
@@ -145,6 +147,25 @@ function simulateKubernetes({ values, positionals }: CommandLine): Promise<boole
   return kubernetes.run(rangeOf(command, values), job, values.json)
 }
 
+function simulateFamilies({ values, positionals }: CommandLine): Promise<boolean> {
+  const [, seeds] = positionals
+  const selectors = [
+    'scenario',
+    'bgp',
+    'settings',
+    'ranked',
+    'leased',
+    'kubernetes',
+    'routine',
+    'cluster',
+  ] as const
+  const selector = selectors.find(name => values[name])
+  if (selector) throw new TypeError(`families cannot be combined with --${selector}`)
+
+  const replayEvery = countOf('--replay-every', values['replay-every'])
+  return printFamilies(published => rangeOf(seeds ?? published, values), replayEvery)
+}
+
 async function main(): Promise<boolean> {
   const commandLine = parseArgs(syntax)
   const { values, positionals } = commandLine
@@ -152,6 +173,7 @@ async function main(): Promise<boolean> {
     console.log(usage)
     return true
   }
+  if (positionals[0] === 'families') return simulateFamilies(commandLine)
   if (values.kubernetes) return simulateKubernetes(commandLine)
   if (values.routine || positionals[0] === 'compare') return simulateRoutine(commandLine)
   return simulateFaults(commandLine)

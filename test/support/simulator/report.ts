@@ -26,17 +26,32 @@ function distribution(valuesMs: readonly number[]): string {
   return `${sorted.length} outages, median ${at(0.5)}, p90 ${at(0.9)}, p99 ${at(0.99)}, longest ${at(1)}`
 }
 
+const profileOf = ({ scenario }: Outcome): string => scenario.profile ?? 'fast'
+
+/** Sums a part of the fault time. Only the default profile counts, because the long faults of the others would outweigh it. */
+function sumMs(outcomes: readonly Outcome[], msOf: (time: FaultTime) => number): number {
+  const counted = outcomes.filter(outcome => profileOf(outcome) === 'fast')
+  return counted.reduce((total, { faultTime }) => total + msOf(faultTime), 0)
+}
+
+function percentOf(outcomes: readonly Outcome[], ms: number): string {
+  const totalMs = sumMs(outcomes, time => time.totalMs)
+  return `${((100 * ms) / (totalMs || 1)).toFixed(1)} %`
+}
+
 /** The share of the fault time in which an exception suspends some invariant. */
+export function excusedPercent(outcomes: readonly Outcome[]): string {
+  const excusedMs = sumMs(outcomes, time => time.excusedMs)
+  return percentOf(outcomes, excusedMs)
+}
+
+/** The excused share, in total and by exception. */
 function excusedShare(outcomes: readonly Outcome[]): string {
-  const sum = (msOf: (time: FaultTime) => number): number =>
-    outcomes.reduce((total, { faultTime }) => total + msOf(faultTime), 0)
-  const totalMs = sum(time => time.totalMs)
-  const percent = (ms: number): string => `${((100 * ms) / (totalMs || 1)).toFixed(1)} %`
   const shares = exceptionNames
-    .map(name => ({ name, ms: sum(({ byException }) => byException[name] ?? 0) }))
+    .map(name => ({ name, ms: sumMs(outcomes, ({ byException }) => byException[name] ?? 0) }))
     .sort((a, b) => b.ms - a.ms)
-    .map(({ name, ms }) => `${name} ${percent(ms)}`)
-  return `${percent(sum(time => time.excusedMs))} of the fault time with the default profile: ${shares.join(', ')}`
+    .map(({ name, ms }) => `${name} ${percentOf(outcomes, ms)}`)
+  return `${excusedPercent(outcomes)} of the fault time with the default profile: ${shares.join(', ')}`
 }
 
 /** The seeds that would fail without each exception. */
@@ -51,7 +66,6 @@ function seedsByException(outcomes: readonly Outcome[]): readonly string[] {
 
 /** The summary of a range of seeds. */
 export function report(outcomes: readonly Outcome[], cpuSeconds: number): readonly string[] {
-  const profileOf = ({ scenario }: Outcome): string => scenario.profile ?? 'fast'
   const outagesWith = (profile: string): readonly number[] =>
     outcomes.flatMap(outcome => (profileOf(outcome) === profile ? outcome.outagesMs : []))
   const failed = outcomes.filter(({ violations }) => violations.length > 0)
@@ -66,7 +80,7 @@ export function report(outcomes: readonly Outcome[], cpuSeconds: number): readon
       .sort()
       .map(profile => `Downtime    ${profile}: ${distribution(outagesWith(profile))}`),
     `Downtime    routed: ${distribution(outcomes.flatMap(({ routedOutagesMs }) => routedOutagesMs))}`,
-    `Excused     ${excusedShare(outcomes.filter(outcome => profileOf(outcome) === 'fast'))}`,
+    `Excused     ${excusedShare(outcomes)}`,
     ...seedsByException(outcomes).map(line => `Exception   ${line}`),
     `Violations  ${tally(failed.map(({ violations }) => violations.map(({ invariant }) => invariant)))}`,
     `${failed.length} of ${outcomes.length} seeds failed; ${hours.toFixed(1)} simulated hours, ${(outcomes.length / cpuSeconds).toFixed(1)} seeds per CPU second`,
