@@ -1,62 +1,8 @@
 // `rankRoutes`, judged by the forwarding table of a router with a hold time of 90 s and no BFD.
-import { type AddressEntry, arp, bgp, ndp } from '@carillon/speaker'
 import { describe, expect, it } from 'vitest'
-import { embedded } from '../../support/simulator/site/programs.ts'
-import { Router, routerAs } from '../../support/simulator/site/router.ts'
-import { Site } from '../../support/simulator/site/site.ts'
-
-const vip = '192.0.2.53'
-const names = ['a', 'b', 'c']
-
-async function rack(
-  entry: Partial<AddressEntry> = { layer2: false },
-  { seed = 1, without = [] as string[], asn = 65_001, names = ['a', 'b', 'c'], gracefulRestart = false } = {},
-) {
-  const unranked = new Set(without)
-  const acquired: string[] = []
-  const sick = new Set<string>()
-  const site = new Site(seed, async environment => {
-    const announcers = [
-      arp(),
-      ndp(),
-      bgp({ asn, peers: [{ address: router.address, asn: routerAs, gracefulRestart }] }),
-    ]
-    const instance = await embedded(environment, { announcers, rankRoutes: !unranked.has(environment.name) })
-    instance.speaker.setAddresses([
-      { address: vip, healthCheck: () => !sick.has(environment.name), ...entry },
-    ])
-    instance.speaker.on('acquired', () => acquired.push(environment.name))
-    return instance
-  })
-  const router = new Router(site.addMachine('router'), site.clock, { holdTimeMs: 90_000 })
-  await site.form(names, 5000)
-  const nextHops = () =>
-    names.filter(name => router.nextHops(vip).some(({ peer }) => peer === site.node(name).address))
-  const accepting = () => names.filter(name => site.node(name).machine.accepts(vip))
-  const meds = () => [...new Set(router.nextHops(vip).map(({ attributes }) => attributes.med))]
-  const cut = (name: string) =>
-    site.network.impair({ cut: true }, ({ from, to }) => from === name || to === name)
-  return Object.assign(site, { router, acquired, accepting, unranked, sick, nextHops, meds, cut })
-}
+import { names, rack, vip } from '../../support/memory/ranked-rack.ts'
 
 describe('an anycast VIP', () => {
-  it.each([65_001, routerAs].flatMap(asn => [1, 2, 3].map(seed => ({ asn, seed }))))(
-    'loses the next hops of two crashed hosts within a second each: %j',
-    async options => {
-      const site = await rack(undefined, options)
-      expect(site.nextHops()).toEqual(names)
-      site.crash('a')
-      await site.run(1000)
-      expect(site.nextHops()).toEqual(['b', 'c'])
-      site.crash('b')
-      await site.run(1000)
-      expect(site.nextHops()).toEqual(['c'])
-      for (const name of ['a', 'b']) void site.start(name)
-      await site.run(15_000)
-      expect(site.nextHops()).toEqual(names)
-    },
-  )
-
   it.each([
     ['a paused speaker', (site: Awaited<ReturnType<typeof rack>>) => site.node('a').process?.pause()],
     ['blocked gossip', site => site.network.impair({ cut: true }, ({ port }) => port === 7946)],
@@ -73,16 +19,6 @@ describe('an anycast VIP', () => {
     await site.run(3000)
     site.network.impair({ delayMs: 60 }, ({ from }) => from === 'a')
     await site.run(10_000, () => expect(site.meds()).toEqual([1e9]), 100)
-  })
-
-  it('settles at one rank in a partition between the hosts', async () => {
-    const site = await rack()
-    const isBetweenSides = ({ from, to }: { from: string; to: string }) =>
-      names.includes(from) && names.includes(to) && (from === 'a') !== (to === 'a')
-    site.network.impair({ cut: true }, isBetweenSides)
-    await site.run(1000)
-    await site.run(60_000, () => expect(site.meds()).toEqual([1e9 - 1]), 100)
-    expect(site.nextHops()).toEqual(names)
   })
 
   it('never goes only to a host that returns', async () => {
@@ -142,15 +78,6 @@ describe('an anycast VIP', () => {
     },
   )
 
-  it('warns if the hosts differ in their prepending', async () => {
-    const site = await rack()
-    site.on('b').speaker.setAddresses([{ address: vip, layer2: false, bgp: { asPathPrepend: 2 } }])
-    await site.run(1000)
-    expect(JSON.stringify(site.on('a').speaker.status().problems)).toContain(
-      'b and this node differ in asPathPrepend',
-    )
-  })
-
   it('has a MED only while every member has the option, also after such a member has crashed', async () => {
     const site = await rack(undefined, { without: ['a'] })
     const restart = async () => {
@@ -200,32 +127,6 @@ describe('a VIP with a single owner', () => {
     const site = await rack(entry)
     site.crash('c')
     await site.run(5000, () => expect(site.nextHops()).toEqual(['a']), 5)
-  })
-
-  it('is announced and accepted only by its owner, and has a route throughout a rolling restart', async () => {
-    const site = await rack(entry)
-    const isServed = () => {
-      expect([['a'], ['b']]).toContainEqual(site.nextHops())
-      expect(site.accepting()).toContain(site.nextHops()[0])
-    }
-    for (const name of names) {
-      void site.node(name).stop()
-      await site.run(5000, isServed, 5)
-      void site.start(name)
-      await site.run(5000, isServed, 5)
-    }
-    expect(names.filter(name => site.router.routes(vip, site.node(name).address))).toEqual(['a'])
-    expect(site.accepting()).toEqual(['a'])
-    expect(site.on('c').speaker.state(vip)?.verdict).toMatchObject({ state: 'serving', nodes: ['a'] })
-  })
-
-  it('keeps its route while a stop waits for a busy successor', async () => {
-    const site = await rack(entry)
-    const resume = site.node('b').process?.mainThread.pause()
-    site.clock.after(2500, () => resume?.())
-    void site.node('a').stop()
-    await site.run(6000, () => expect(site.nextHops()).toHaveLength(1), 5)
-    expect(site.nextHops()).toEqual(['b'])
   })
 
   it('keeps its route during the graceful restart of the last speaker', async () => {
@@ -299,5 +200,14 @@ describe('a VIP with a single owner', () => {
       JSON.stringify(site.on(name).speaker.setAddresses([{ address: vip, ...entry, ...more }]))
     expect(problemOn('a', {})).toContain('needs the option rankRoutes')
     expect(problemOn('b', { layer2: false })).toContain('needs the election')
+  })
+
+  it('keeps its route while a stop waits for a busy successor', async () => {
+    const site = await rack(entry)
+    const resume = site.node('b').process?.mainThread.pause()
+    site.clock.after(2500, () => resume?.())
+    void site.node('a').stop()
+    await site.run(6000, () => expect(site.nextHops()).toHaveLength(1), 5)
+    expect(site.nextHops()).toEqual(['b'])
   })
 })
