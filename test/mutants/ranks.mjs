@@ -10,7 +10,7 @@ const routeMeds = 'packages/core/src/speaker/announcers/route-meds.ts'
 /** @type {import('./mutant.mjs').MutantSet} */
 export const ranks = {
   name: 'ranks',
-  tests: ['rules/rank', 'inputs/ranks/'],
+  tests: ['rules/ranked-routes', 'rules/rank-scenarios', 'inputs/ranks/'],
   mutants: [
     {
       id: 'R1',
@@ -84,10 +84,10 @@ export const ranks = {
     },
     {
       id: 'R11',
-      bug: 'a graceful restart changes the rank',
-      file: epochs,
-      from: "state !== 'dead' || ",
-      to: '',
+      bug: 'a standby that has just lost its session is elected',
+      file: routerCoverage,
+      from: '? !isOwner',
+      to: '? false',
     },
     {
       id: 'R12',
@@ -105,10 +105,10 @@ export const ranks = {
     },
     {
       id: 'R14',
-      bug: 'the stale route of a dead member without the option takes all traffic',
-      file: epochs,
-      from: 'now >= until || ',
-      to: 'true || ',
+      bug: 'an owner whose check fails withdraws before its successor has a route',
+      file: rankedRoutes,
+      from: 'if (isHandedOver) continue',
+      to: '',
     },
     {
       id: 'R15',

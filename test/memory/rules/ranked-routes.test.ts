@@ -60,23 +60,14 @@ describe('an anycast VIP', () => {
     await site.run(4000, () => expect(site.nextHops()).toEqual(['b', 'c']), 10)
   })
 
-  it.each([0, 30, 300, 1000, 3000])(
-    'avoids a dead host after the survivors have restarted %i ms apart',
-    async ms => {
-      const site = await rack()
-      const heal = site.cut('a')
-      await site.run(2000)
-      heal()
-      await site.run(10_000)
-      site.crash('a')
-      for (const name of ['b', 'c']) site.node(name).kill()
-      void site.start('b')
-      await site.run(ms)
-      void site.start('c')
-      await site.run(4000)
-      expect(site.nextHops()).toEqual(['b', 'c'])
-    },
-  )
+  it('avoids a host that dies while the other speakers restart', async () => {
+    const site = await rack()
+    site.crash('a')
+    for (const name of ['b', 'c']) site.node(name).kill()
+    for (const name of ['b', 'c']) void site.start(name)
+    await site.run(4000)
+    expect(site.nextHops()).toEqual(['b', 'c'])
+  })
 
   it('has a MED only while every member has the option, also after such a member has crashed', async () => {
     const site = await rack(undefined, { without: ['a'] })
@@ -103,31 +94,6 @@ describe('an anycast VIP', () => {
 
 describe('a VIP with a single owner', () => {
   const entry = { bgp: { singleOwner: true }, preferredNodes: ['a', 'b'] }
-
-  it('follows the election through a failed check, a pause and a crash', async () => {
-    const site = await rack(entry)
-    const expectOwner = async (name: string, ms: number) => {
-      await site.run(ms)
-      expect([site.nextHops(), site.on('c').speaker.state(vip)?.owner]).toEqual([[name], name])
-    }
-    await expectOwner('a', 0)
-    site.sick.add('a')
-    await expectOwner('b', 5000)
-    site.sick.clear()
-    await expectOwner('a', 10_000)
-    const resume = site.node('a').process?.pause()
-    await expectOwner('b', 2000)
-    resume?.()
-    await expectOwner('a', 30_000)
-    site.crash('a')
-    await expectOwner('b', 2000)
-  })
-
-  it('stays on its owner while a standby crashes', async () => {
-    const site = await rack(entry)
-    site.crash('c')
-    await site.run(5000, () => expect(site.nextHops()).toEqual(['a']), 5)
-  })
 
   it('keeps its route during the graceful restart of the last speaker', async () => {
     const site = await rack(entry, { names: ['a', 'b'], gracefulRestart: true })
@@ -202,12 +168,72 @@ describe('a VIP with a single owner', () => {
     expect(problemOn('b', { layer2: false })).toContain('needs the election')
   })
 
-  it('keeps its route while a stop waits for a busy successor', async () => {
+  it('stays on its owner in a partition between the hosts, and after the standby has crashed in it', async () => {
+    const site = await rack(entry, { names: ['a', 'b'] })
+    site.network.impair({ cut: true }, ({ from, to }) => ![from, to].includes('router'))
+    await site.run(3000)
+    expect(site.nextHops()).toEqual(['a'])
+    site.crash('b')
+    await site.run(2000)
+    expect(site.nextHops()).toEqual(['a'])
+  })
+
+  it('goes to the third host if two owners crash within a second', async () => {
     const site = await rack(entry)
-    const resume = site.node('b').process?.mainThread.pause()
-    site.clock.after(2500, () => resume?.())
-    void site.node('a').stop()
-    await site.run(6000, () => expect(site.nextHops()).toHaveLength(1), 5)
+    site.crash('a')
+    await site.run(600)
     expect(site.nextHops()).toEqual(['b'])
+    site.crash('b')
+    await site.run(2000)
+    expect(site.nextHops()).toEqual(['c'])
+  })
+
+  it('stays on its owner beyond the handover until a blocked successor announces it, and no longer', async () => {
+    const site = await rack(entry, { names: ['a', 'b'] })
+    const preferB = (name: string) =>
+      site.on(name).speaker.setAddresses([{ address: vip, ...entry, preferredNodes: ['b'] }])
+    const resume = site.node('b').process?.mainThread.pause()
+    preferB('a')
+    await site.run(5000, () => expect(site.nextHops()).toEqual(['a']), 50)
+    expect(site.on('a').speaker.state(vip)?.owner).toBe('b')
+    resume?.()
+    preferB('b')
+    await site.run(5000)
+    expect([site.nextHops(), site.accepting()]).toEqual([['b'], ['b']])
+  })
+
+  it('keeps its route beyond a short drain until the successor announces it', async () => {
+    const site = await rack(entry, { names: ['a', 'b'], bgpDrainTimeMs: 50 })
+    const resume = site.node('b').process?.mainThread.pause()
+    site.clock.after(150, () => resume?.())
+    void site.node('a').stop()
+    await site.run(2000, () => expect(site.nextHops()).toHaveLength(1), 5)
+    expect(site.nextHops()).toEqual(['b'])
+  })
+
+  it('keeps its route after a failed check until the successor announces it', async () => {
+    const site = await rack(entry, { names: ['a', 'b'] })
+    const resume = site.node('b').process?.mainThread.pause()
+    site.sick.add('a')
+    await site.until('b is elected', 5000, () => site.on('a').speaker.state(vip)?.owner === 'b')
+    site.clock.after(500, () => resume?.())
+    await site.run(2000, () => expect(site.nextHops()).toHaveLength(1), 20)
+    expect(site.nextHops()).toEqual(['b'])
+  })
+
+  it('skips a standby that has just lost its session', async () => {
+    const site = await rack(entry)
+    site.router.shutDown(site.node('b').address)
+    await site.run(1000)
+    site.crash('a')
+    await site.run(2000)
+    expect(site.nextHops()).toEqual(['c'])
+  })
+
+  it('is not taken by a standby in another subnet that loses its gossip', async () => {
+    const site = await rack(entry, { names: ['a', 'b'], routedPorts: true })
+    site.network.impair({ cut: true }, ({ port }) => port === 7946)
+    await site.run(4000, () => expect(site.nextHops()).toEqual(['a']), 20)
+    expect(site.accepting()).toEqual(['a'])
   })
 })

@@ -1,4 +1,4 @@
-// The longer tests of `rankRoutes`. The gate runs those in ../rules, which catch the same mutants.
+// The longer tests of `rankRoutes`. Those that the mutants need are in ../rules, which the gate runs.
 import { describe, expect, it } from 'vitest'
 import { names, rack, vip } from '../../support/memory/ranked-rack.ts'
 import { routerAs } from '../../support/simulator/site/router.ts'
@@ -31,6 +31,24 @@ describe('an anycast VIP', () => {
     expect(site.nextHops()).toEqual(names)
   })
 
+  it.each([0, 30, 300, 1000, 3000])(
+    'avoids a dead host after the survivors have restarted %i ms apart',
+    async ms => {
+      const site = await rack()
+      const heal = site.cut('a')
+      await site.run(2000)
+      heal()
+      await site.run(10_000)
+      site.crash('a')
+      for (const name of ['b', 'c']) site.node(name).kill()
+      void site.start('b')
+      await site.run(ms)
+      void site.start('c')
+      await site.run(4000)
+      expect(site.nextHops()).toEqual(['b', 'c'])
+    },
+  )
+
   it('warns if the hosts differ in their prepending', async () => {
     const site = await rack()
     site.on('b').speaker.setAddresses([{ address: vip, layer2: false, bgp: { asPathPrepend: 2 } }])
@@ -43,6 +61,31 @@ describe('an anycast VIP', () => {
 
 describe('a VIP with a single owner', () => {
   const entry = { bgp: { singleOwner: true }, preferredNodes: ['a', 'b'] }
+
+  it('follows the election through a failed check, a pause and a crash', async () => {
+    const site = await rack(entry)
+    const expectOwner = async (name: string, ms: number) => {
+      await site.run(ms)
+      expect([site.nextHops(), site.on('c').speaker.state(vip)?.owner]).toEqual([[name], name])
+    }
+    await expectOwner('a', 0)
+    site.sick.add('a')
+    await expectOwner('b', 5000)
+    site.sick.clear()
+    await expectOwner('a', 10_000)
+    const resume = site.node('a').process?.pause()
+    await expectOwner('b', 2000)
+    resume?.()
+    await expectOwner('a', 30_000)
+    site.crash('a')
+    await expectOwner('b', 2000)
+  })
+
+  it('stays on its owner while a standby crashes', async () => {
+    const site = await rack(entry)
+    site.crash('c')
+    await site.run(5000, () => expect(site.nextHops()).toEqual(['a']), 5)
+  })
 
   it('is announced and accepted only by its owner, and has a route throughout a rolling restart', async () => {
     const site = await rack(entry)
@@ -59,5 +102,14 @@ describe('a VIP with a single owner', () => {
     expect(names.filter(name => site.router.routes(vip, site.node(name).address))).toEqual(['a'])
     expect(site.accepting()).toEqual(['a'])
     expect(site.on('c').speaker.state(vip)?.verdict).toMatchObject({ state: 'serving', nodes: ['a'] })
+  })
+
+  it('keeps its route while a stop waits for a busy successor', async () => {
+    const site = await rack(entry)
+    const resume = site.node('b').process?.mainThread.pause()
+    site.clock.after(2500, () => resume?.())
+    void site.node('a').stop()
+    await site.run(6000, () => expect(site.nextHops()).toHaveLength(1), 5)
+    expect(site.nextHops()).toEqual(['b'])
   })
 })
