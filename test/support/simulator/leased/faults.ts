@@ -51,6 +51,8 @@ export async function runQuorumLeaseFaults(cluster: Cluster): Promise<readonly n
   const outagesMs: number[] = []
   let lostAt: number | undefined
   let servedAt = clock.now()
+  let entry = client.cache.get(vip)
+  let totalMoves = 0
 
   const { leader: firstLeader, terms: firstTerms } = cluster
   const isUndisturbed = firstLeader !== undefined && mustKeepTerm(scenario, firstLeader)
@@ -73,15 +75,32 @@ export async function runQuorumLeaseFaults(cluster: Cluster): Promise<readonly n
   }
   checkGrace()
 
+  /** For each node whose check declines: the number of terms that had begun when that was first observed. */
+  const termsAtDemotion = new Map<string, number>()
+
+  /** A holder may take a check period to notice its demotion, but no term may begin on an outdated result. */
+  function checkDemotions(): void {
+    for (const { name, unhealthy, machine } of cluster.nodes) {
+      const terms = termsAtDemotion.get(name) ?? cluster.terms
+      if (unhealthy > 0) termsAtDemotion.set(name, terms)
+      else termsAtDemotion.delete(name)
+      if (scenario.primaries && unhealthy > 0 && cluster.terms > terms && machine.accepts(vip))
+        trace.violate('demotedHolder', `${name} serves the VIP in a term that began after its demotion`)
+    }
+  }
+
   function check(): void {
     cluster.checkFences()
     checkGrace()
+    checkDemotions()
     sessions.check()
     if (isUndisturbed && cluster.terms > firstTerms)
       trace.violate(
         'needlessTerm',
         `${firstLeader} has lost its term, although it was healthy and had a majority`,
       )
+    if (client.cache.get(vip) !== entry) totalMoves++
+    entry = client.cache.get(vip)
     const { leader = '' } = cluster
     const isServed = client.cache.get(vip) === leader && cluster.node(leader).machine.accepts(vip)
     if (isServed && lostAt !== undefined) outagesMs.push(clock.now() - lostAt)
@@ -99,9 +118,11 @@ export async function runQuorumLeaseFaults(cluster: Cluster): Promise<readonly n
     clock.after(fault.at, () => {
       trace.add(`BEGIN ${describeFault(fault)}`)
       const end = inject(cluster, fault)
+      checkDemotions()
       clock.after(fault.ms, () => {
         trace.add(`END ${describeFault(fault)}`)
         end?.()
+        checkDemotions()
       })
     })
   const endAt = clock.now() + Math.max(0, ...faults.map(({ at, ms }) => at + ms))
@@ -112,6 +133,10 @@ export async function runQuorumLeaseFaults(cluster: Cluster): Promise<readonly n
   }
   if (lostAt !== undefined)
     trace.violate('neverConverges', `the client has ${client.cache.get(vip)}, and ${cluster.leader} led last`)
+  const { outageMs = Number.POSITIVE_INFINITY, moves = Number.POSITIVE_INFINITY } = scenario.limits ?? {}
+  const longestMs = Math.max(0, ...outagesMs)
+  if (longestMs > outageMs) trace.violate('limits', `${vip}: an outage of ${longestMs} ms`)
+  if (totalMoves > moves) trace.violate('limits', `${vip}: ${totalMoves} moves`)
   await sessions.finish()
   return outagesMs
 }
