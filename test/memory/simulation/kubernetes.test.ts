@@ -1,4 +1,5 @@
 import { expect, it } from 'vitest'
+import { testKubernetesScenariosIn } from '../../support/memory/kubernetes-scenarios.ts'
 import { simulate } from '../../support/memory/simulate.ts'
 
 it('the Kubernetes seeds pass', () => {
@@ -7,3 +8,5 @@ it('the Kubernetes seeds pass', () => {
   expect(stderr).toContain('of 40 seeds')
   expect(stdout).toBe('')
 })
+
+testKubernetesScenariosIn('long-scenarios')
