@@ -1,7 +1,12 @@
 export interface Manifest {
   readonly apiVersion: string
   readonly kind: string
-  readonly metadata: { readonly name: string; readonly namespace?: string; readonly labels?: object }
+  readonly metadata: {
+    readonly name: string
+    readonly namespace?: string
+    readonly labels?: object
+    readonly annotations?: object
+  }
   readonly [field: string]: unknown
 }
 

@@ -2,7 +2,7 @@ import { keepAliveMs } from './api-transport.ts'
 import type { Cluster } from './cluster.ts'
 import type { Fitness } from './fitness.ts'
 import type { KubernetesNode } from './node.ts'
-import { type Service, vipOf } from './scenario.ts'
+import { nodeName, type Service, vipOf } from './scenario.ts'
 
 /** The time for a failover, including a BGP session's start and the router's convergence. */
 const failoverMs = 5000
@@ -40,6 +40,7 @@ export class Judge {
     this.#receivers = receivers
 
     const fit = nodes.filter(node => this.#fitness.isFit(node, this.service))
+    this.#checkExpected()
     this.#checkAbandoned()
     if (this.#duration('unannounced', receivers.length === 0 && fit.length > 0) >= failoverMs)
       this.#violate('unannounced', `no node announces it, although ${namesOf(fit)} could serve it`)
@@ -47,6 +48,17 @@ export class Judge {
     for (const node of nodes) this.#checkStale(node, joined.includes(node), fit)
     if (this.service.bgp) this.#checkOtherProxy(fit)
     else this.#checkSingleOwner()
+  }
+
+  #checkExpected(): void {
+    const { site, formedAt } = this.#cluster
+    const now = site.clock.now() - formedAt
+    const expected = this.service.expected?.find(({ from, until }) => from <= now && now < until)
+    if (!expected) return
+
+    const wanted = expected.nodes.map(nodeName).join(', ') || 'no node'
+    const actual = namesOf(this.#receivers) || 'no node'
+    if (actual !== wanted) this.#violate('unexpectedNodes', `it is at ${actual}, instead of ${wanted}`)
   }
 
   /** A node that knows itself to be stale must follow a peer with current data. */

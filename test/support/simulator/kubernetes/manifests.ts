@@ -24,10 +24,11 @@ export function bgpManifests(peerAddress: string): readonly Manifest[] {
 
 /** A LoadBalancer Service with its assigned VIP. With `isRemoved`, it has another type and no VIP. */
 export function serviceManifest(service: Service, isRemoved: boolean): Manifest {
+  const annotations = service.syncGroup ? { 'carillon.io/sync-group': service.syncGroup } : {}
   return {
     apiVersion: 'v1',
     kind: 'Service',
-    metadata: { name: `web-${service.id}`, namespace: 'default' },
+    metadata: { name: `web-${service.id}`, namespace: 'default', annotations },
     spec: {
       type: isRemoved ? 'ClusterIP' : 'LoadBalancer',
       externalTrafficPolicy: service.policy,

@@ -9,6 +9,18 @@ export interface Service {
   readonly bgp?: boolean
   /** Its Pods have the addresses of their nodes, so they need no Pod routes. No seed draws this. */
   readonly hostNetwork?: boolean
+  /** The name of its sync group. No seed draws this. */
+  readonly syncGroup?: string
+  /** Stricter than the invariants, for a scenario about one rule. No seed draws this. */
+  readonly expected?: readonly Expectation[]
+}
+
+/** The nodes that must get the requests for a VIP in a period, in milliseconds after the cluster has formed. */
+export interface Expectation {
+  readonly from: number
+  readonly until: number
+  /** In ascending order. If empty, no node may announce the VIP. */
+  readonly nodes: readonly number[]
 }
 
 export type FaultKind =
@@ -61,4 +73,6 @@ export const vipOf = ({ id, bgp }: Service): string => (bgp ? `10.7.0.${id}` : `
 
 /** Omits the options that are off. */
 export const toJson = (scenario: KubernetesScenario): string =>
-  JSON.stringify(scenario, (key, value) => (value || key === 'at' || key === 'seed' ? value : undefined))
+  JSON.stringify(scenario, (key, value) =>
+    value || ['at', 'from', 'seed'].includes(key) ? value : undefined,
+  )
