@@ -1,6 +1,205 @@
+const monitor = 'packages/kubernetes/src/forwarding/forwarding-monitor.ts'
+const history = 'packages/kubernetes/src/forwarding/kube-proxy-history.ts'
+const owners = 'packages/kubernetes/src/forwarding/reported-owners.ts'
+const advice = 'packages/kubernetes/src/forwarding/advice.ts'
+const peerAdvice = 'packages/kubernetes/src/forwarding/peer-advice.ts'
+const localHealth = 'packages/core/src/speaker/inputs/eligibility/local-health.ts'
+const verdict = 'packages/core/src/speaker/reports/verdicts/vip-verdict.ts'
+const failures = 'packages/model/src/ownership/bgp/health-check-failures.ts'
+
 /** @type {import('./mutant.mjs').MutantSet} */
 export const signs = {
   name: 'signs',
-  tests: ['kubernetes/src/forwarding/', 'rules/kubernetes'],
-  mutants: [],
+  tests: ['kubernetes/src/forwarding/', 'rules/kubernetes', 'verdicts/vip-verdict'],
+  mutants: [
+    {
+      id: 'S1',
+      bug: 'a dead kube-proxy moves no VIP',
+      file: monitor,
+      from: "this.#observe('kubeProxy', worksElsewhere === true)",
+      to: "this.#observe('kubeProxy', false)",
+    },
+    {
+      id: 'S2',
+      bug: 'an outage of the API server moves VIPs',
+      file: monitor,
+      from: "this.#observe('apiServer', worksElsewhere === true)",
+      to: "this.#observe('apiServer', true)",
+    },
+    {
+      id: 'S3',
+      bug: 'a rebooted node takes VIPs before it has Pod routes',
+      file: monitor,
+      from: 'hostUptimeMs < bootMs',
+      to: 'false',
+    },
+    {
+      id: 'S4',
+      bug: 'a node with a sign drops a VIP that no peer announces',
+      file: owners,
+      from: 'if (!mayKeep) return owners',
+      to: 'return owners',
+    },
+    {
+      id: 'S5',
+      bug: 'the only replica is unreachable once its node has lost the API server',
+      file: advice,
+      from: 'mayServe.has(key)',
+      to: 'false',
+    },
+    {
+      id: 'S6',
+      bug: 'a restart of kube-proxy or of a kubelet moves VIPs',
+      file: monitor,
+      from: 'now - since >= graceMs[sign]',
+      to: 'true',
+    },
+    {
+      id: 'S7',
+      bug: 'VIPs return before kube-proxy has reconnected',
+      file: monitor,
+      from: 'now < this.#caughtUpAt',
+      to: 'false',
+    },
+    {
+      id: 'S8',
+      bug: 'VIPs move while no Node is Ready',
+      file: monitor,
+      from: "this.#observe('notReady', this.#hasReadyPeer())",
+      to: "this.#observe('notReady', true)",
+    },
+    {
+      id: 'S9',
+      bug: 'a node that never ran kube-proxy yields',
+      file: monitor,
+      from: 'answers || !this.#kubeProxy?.hasRun',
+      to: 'answers',
+    },
+    {
+      id: 'S10',
+      bug: 'a restarted speaker takes VIPs back despite its dead kube-proxy',
+      file: history,
+      from: 'this.#options.recalled()',
+      to: '',
+    },
+    {
+      id: 'S11',
+      bug: 'a remembered sign leaves VIPs on peers that are no better',
+      file: monitor,
+      from: '!this.#kubeProxy.hasAnswered && this.#options.arePeersSuspect()',
+      to: 'false',
+    },
+    {
+      id: 'S12',
+      bug: 'the first node to boot withholds its routes',
+      file: monitor,
+      from: '!isAlone() && ',
+      to: '',
+    },
+    {
+      id: 'S13',
+      bug: 'a node keeps its sign after the cluster has removed kube-proxy',
+      file: monitor,
+      from: 'worksElsewhere === false',
+      to: 'false',
+    },
+    {
+      id: 'S14',
+      bug: 'a stale node keeps a VIP that a healthy peer announces',
+      file: owners,
+      from: 'isStale ? healthy.find(',
+      to: 'false ? healthy.find(',
+    },
+    {
+      id: 'S15',
+      bug: 'two nodes with a sign both announce a VIP, or neither does',
+      file: owners,
+      from: 'healthy.length === 0 && mayKeep',
+      to: 'false',
+    },
+    {
+      id: 'S16',
+      bug: 'a node with a sign withdraws its route for a peer that has a sign too',
+      file: owners,
+      from: ' && isHealthy(peer, vip))',
+      to: ')',
+    },
+    {
+      id: 'S17',
+      bug: 'a node with a sign splits a sync group',
+      file: owners,
+      from: 'takenGroups.has(service.syncGroup)',
+      to: 'false',
+    },
+    {
+      id: 'S18',
+      bug: 'a stale node keeps the VIP of a removed Service',
+      file: advice,
+      from: "isExcluded) return 'release'",
+      to: "isExcluded) return isExcluded ? 'release' : 'keep'",
+    },
+    {
+      id: 'S19',
+      bug: 'a stale node announces a Service without Pods',
+      file: advice,
+      from: "? 'announce' : 'release'",
+      to: "? 'announce' : 'announce'",
+    },
+    {
+      id: 'S20',
+      bug: 'a stale node ignores its exclusion label',
+      file: advice,
+      from: ' || isExcluded',
+      to: '',
+    },
+    {
+      id: 'S21',
+      bug: 'a stale node does not announce a route that only it can serve',
+      file: advice,
+      from: "service.verdict(stale, 'bgp').speak",
+      to: 'false',
+    },
+    {
+      id: 'S22',
+      bug: 'a stale node does not take a layer 2 VIP that its peers elect it for',
+      file: advice,
+      from: 'plan.addresses.get(address)?.node === stale',
+      to: 'false',
+    },
+    {
+      id: 'S23',
+      bug: 'a stale node advises its peers from outdated data',
+      file: peerAdvice,
+      from: ' || source.status().failingSince !== undefined',
+      to: '',
+    },
+    {
+      id: 'S24',
+      bug: 'a stale node waits for the advice of a peer that does not respond',
+      file: peerAdvice,
+      from: '!last.isAnswered',
+      to: 'false',
+    },
+    {
+      id: 'S25',
+      bug: 'peers leave a new Service to a stale node, which does not know it',
+      file: localHealth,
+      from: 'staleReason === undefined ? exact',
+      to: 'true ? exact',
+    },
+    {
+      id: 'S26',
+      bug: 'a node with a sign withdraws its route before a peer has one',
+      file: failures,
+      from: 'owner && !owner.isStrict',
+      to: 'false',
+    },
+    {
+      id: 'S27',
+      bug: 'a VIP that a node with a sign serves has the verdict `down`',
+      file: verdict,
+      from: ' && !isForwardingSign(failingCheck)',
+      to: '',
+    },
+  ],
 }
