@@ -1,6 +1,12 @@
-import { type CreateSpeakerOptions, defineAnnouncer, type VirtualAddress } from '@carillon/speaker'
+import type { AnnouncerFactory } from '@carillon/core'
+import { sleep } from '@carillon/runtime/unstable'
+import { arp, bgp, type CreateSpeakerOptions, defineAnnouncer, type VirtualAddress } from '@carillon/speaker'
 import { describe, expect, it } from 'vitest'
+import { resource, service } from '../../support/memory/resource.ts'
+import { daemons } from '../../support/memory/sites.ts'
+import { routedVip } from '../../support/simulator/scenario.ts'
 import { embedded } from '../../support/simulator/site/programs.ts'
+import { Router, routerAs } from '../../support/simulator/site/router.ts'
 import { Site } from '../../support/simulator/site/site.ts'
 
 const vip = '10.9.1.1'
@@ -15,14 +21,15 @@ async function siteWith(
     instance.speaker.setAddresses([{ address: vip, preferredNodes: names, ...entry(environment.name) }])
     return instance
   })
+  const client = site.addClient([vip])
   await site.form(names, 8000)
   /** Runs until a call has resolved, and returns its duration. */
-  const time = (call: Promise<void>) => {
+  const time = (call: Promise<unknown>) => {
     let isDone = false
     void call.then(() => (isDone = true))
     return site.until('the call resolves', 30_000, () => isDone)
   }
-  return { site, time, accepts: (name: string) => site.node(name).machine.accepts(vip) }
+  return { site, client, time, accepts: (name: string) => site.node(name).machine.accepts(vip) }
 }
 
 describe('with a custom announcer', () => {
@@ -139,6 +146,59 @@ describe('with a custom announcer', () => {
   })
 })
 
+describe('with a provider that is slow', () => {
+  /** Each claim takes `claimMs`, also if it only refreshes the route. */
+  function slowProvider(claimMs: (node: string) => number, timeoutMs = 10_000) {
+    const route: { node?: string; claims: number } = { claims: 0 }
+    const provider: AnnouncerFactory = context =>
+      defineAnnouncer({
+        name: 'provider',
+        timeoutMs,
+        refreshMs: 2000,
+        async claim(_, { node }) {
+          route.claims++
+          await sleep(context.clock, claimMs(node))
+          route.claims--
+          route.node = node
+        },
+        release: (_, { node }) => route.node === node && delete route.node,
+      })(context)
+    return { provider, route }
+  }
+
+  it('a drain serves for the `timeoutMs` of the slowest announcer', async () => {
+    const { provider, route } = slowProvider(node => (node === 'b' ? 12_000 : 0), 15_000)
+    const dns = defineAnnouncer({ name: 'dns', timeoutMs: 2000, claim() {} })
+    const { site, accepts } = await siteWith(['a', 'b'], { announcers: [dns, provider] })
+    void site.on('a').speaker.drain()
+    await site.run(13_000, () => expect(route.node !== undefined && accepts(route.node)).toBe(true), 100)
+    expect([route.node, accepts('a')]).toEqual(['b', false])
+  })
+
+  it('a stop during a refresh ends with the claim of the successor', async () => {
+    const { provider, route } = slowProvider(() => 500)
+    const { site, time } = await siteWith(['a', 'b'], { announcers: [provider] })
+    await site.until('the owner refreshes its claim', 3000, () => route.claims > 0)
+    expect(await time(site.on('a').speaker.close())).toBeLessThan(1500)
+    expect(route.node).toBe('b')
+  })
+
+  it('a stop in a cluster that is too large for reports is prompt, but outlasts a claim of 50 ms', async () => {
+    const { provider, route } = slowProvider(() => 50)
+    const manifests = [
+      resource('metallb.io/v1beta1', 'IPAddressPool', 'pool', { addresses: [`${vip}/32`] }),
+      resource('metallb.io/v1beta1', 'L2Advertisement', 'all', {}),
+      service(vip),
+    ]
+    const hosts = daemons(1, manifests, { announcers: [provider], maxReportingMembers: 1 })
+    await hosts.form(['a', 'b'], 8000)
+    const owner = hosts.node(route.node ?? expect.unreachable())
+    void owner.stop()
+    await hosts.run(1000, () => expect(route.node).toBeDefined())
+    expect([owner.hasStopped, [route.node]]).toEqual([true, hosts.running])
+  })
+})
+
 describe('with a provider that locks the IP for 5 s per action', () => {
   it.each(['abc', 'cba', 'bac'])(
     'a rolling restart without pauses, in the order %s, causes no downtime',
@@ -191,5 +251,54 @@ describe('with ARP', () => {
     void site.on('a').speaker.close()
     const servedMs = await site.until('the VIP has left', 5000, () => !accepts('a'))
     expect(Math.abs(servedMs - stopMs)).toBeLessThanOrEqual(100)
+  })
+
+  it('a drain serves the client, and does not resolve, until a busy successor has announced', async () => {
+    const { site, client, time, accepts } = await siteWith(['a', 'b'])
+    site.clock.after(2000, site.node('b').process?.mainThread.pause() ?? expect.unreachable())
+    const drained = site
+      .on('a')
+      .speaker.drain()
+      .then(() => client.cache.get(vip))
+    await site.run(2500, () => expect(accepts(client.cache.get(vip) ?? expect.unreachable())).toBe(true))
+    expect(await time(drained)).toBeLessThan(100)
+    expect(await drained).toBe('b')
+  })
+
+  it('a stop does not wait for a peer that stops at the same time', async () => {
+    const { site, time } = await siteWith(['a', 'b'])
+    void site.on('b').speaker.close()
+    expect(await time(site.on('a').speaker.close())).toBeLessThan(1000)
+  })
+
+  it('a stop does not wait for a VIP that no peer can take', async () => {
+    const { site, time } = await siteWith(['a', 'b'], {}, () => ({ nodes: ['a'] }))
+    expect(await time(site.on('a').speaker.close())).toBeLessThan(1000)
+  })
+})
+
+describe('with a single owner in BGP', () => {
+  it('a drain keeps the route beyond the drain time, until a busy successor has announced its own', async () => {
+    const site = new Site(1, async environment => {
+      const announcers = [arp(), bgp({ asn: 65_001, peers: [{ address: router.address, asn: routerAs }] })]
+      const instance = await embedded(environment, { announcers, rankRoutes: true, bgpDrainTimeMs: 100 })
+      instance.speaker.setAddresses([
+        { address: routedVip, preferredNodes: ['a'], bgp: { singleOwner: true } },
+      ])
+      return instance
+    })
+    const router = new Router(site.addMachine('router'), site.clock)
+    await site.form(['a', 'b'], 5000)
+    const serving = () =>
+      [...site.nodes.values()]
+        .filter(({ address }) => router.nextHops(routedVip).some(({ peer }) => peer === address))
+        .filter(({ machine }) => machine.accepts(routedVip))
+        .map(({ name }) => name)
+    expect(serving()).toEqual(['a'])
+
+    site.clock.after(400, site.node('b').process?.mainThread.pause() ?? expect.unreachable())
+    void site.on('a').speaker.drain()
+    await site.run(1500, () => expect(serving()).toHaveLength(1), 20)
+    expect(serving()).toEqual(['b'])
   })
 })
