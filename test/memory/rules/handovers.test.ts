@@ -278,7 +278,7 @@ describe('with ARP', () => {
 })
 
 describe('with a single owner in BGP', () => {
-  it('a drain keeps the route beyond the drain time, until a busy successor has announced its own', async () => {
+  it.each(['drain', 'close'] as const)('%s keeps the route until a busy successor has its own', async step => {
     const site = new Site(1, async environment => {
       const announcers = [arp(), bgp({ asn: 65_001, peers: [{ address: router.address, asn: routerAs }] })]
       const instance = await embedded(environment, { announcers, rankRoutes: true, bgpDrainTimeMs: 100 })
@@ -297,7 +297,7 @@ describe('with a single owner in BGP', () => {
     expect(serving()).toEqual(['a'])
 
     site.clock.after(400, site.node('b').process?.mainThread.pause() ?? expect.unreachable())
-    void site.on('a').speaker.drain()
+    void site.on('a').speaker[step]()
     await site.run(1500, () => expect(serving()).toHaveLength(1), 20)
     expect(serving()).toEqual(['b'])
   })
