@@ -1,3 +1,13 @@
+const rules = 'packages/core/src/speaker/announcers/handovers.ts'
+const defined = 'packages/core/src/speaker/announcers/define-announcer.ts'
+const announcerSet = 'packages/core/src/speaker/announcers/announcer-set.ts'
+const rankedRoutes = 'packages/core/src/speaker/announcers/ranked-routes.ts'
+const stop = 'packages/speaker/src/node/hand-over.ts'
+const embedded = 'packages/speaker/src/embedded-speaker.ts'
+const observer = 'packages/speaker/src/states/observer.ts'
+const ownership = 'packages/speaker/src/ownership.ts'
+const delivery = 'packages/host/src/accept/address-reconciler.ts'
+
 /** @type {import('./mutant.mjs').MutantSet} */
 export const handovers = {
   name: 'handovers',
@@ -6,9 +16,213 @@ export const handovers = {
     {
       id: 'H1',
       bug: 'any report ends a handover',
-      file: 'packages/core/src/speaker/announcers/handovers.ts',
+      file: rules,
       from: "state === 'announced'",
       to: 'state !== undefined',
+    },
+    {
+      id: 'H2',
+      bug: 'a node that cannot announce still waits for its successor',
+      file: rules,
+      from: "verdict.because === 'cannotAnnounce'",
+      to: 'false',
+    },
+    {
+      id: 'H3',
+      bug: 'a stop does not wait for a slow successor',
+      file: stop,
+      from: 'if (hasPeers)',
+      to: 'if (false)',
+    },
+    {
+      id: 'H4',
+      bug: 'the old owner releases before the successor has claimed',
+      file: defined,
+      from: 'this.isReleasePostponed(entry.status.address)',
+      to: 'false',
+    },
+    {
+      id: 'H5',
+      bug: 'the old owner stops accepting before the successor has claimed',
+      file: rules,
+      from: '!this.areSlow || this.isIdle',
+      to: 'true',
+    },
+    {
+      id: 'H6',
+      bug: '`released` precedes the claim of the successor',
+      file: observer,
+      from: 'handovers?.areSlow === true',
+      to: 'false',
+    },
+    {
+      id: 'H7',
+      bug: 'a stop does not wait for custom announcers',
+      file: stop,
+      from: '!handovers?.areSlow',
+      to: 'true',
+    },
+    {
+      id: 'H8',
+      bug: 'a drained node does not wait for its successor',
+      file: rules,
+      from: '?.inability?.drained) return owner',
+      to: '?.inability?.drained) return undefined',
+    },
+    {
+      id: 'H9',
+      bug: 'with ARP, the old owner stops accepting before a slow successor announces',
+      file: delivery,
+      from: '? handoverLingerMs :',
+      to: '? lingerMs :',
+    },
+    {
+      id: 'H10',
+      bug: 'with ARP, `drain()` resolves before the successor announces',
+      file: embedded,
+      from: ' || !handoversBySpeaker.get(speaker)?.isIdle',
+      to: '',
+    },
+    {
+      id: 'H11',
+      bug: 'a single owner drops its route when a handover begins',
+      file: rankedRoutes,
+      from: 'if (isHandedOver) continue',
+      to: '',
+    },
+    {
+      id: 'H12',
+      bug: 'a single owner withdraws after the drain time, although its successor has no route',
+      file: rankedRoutes,
+      from: 'this.#context.handovers.has(vipOf(route))',
+      to: 'false',
+    },
+    {
+      id: 'H13',
+      bug: 'a failed claim of the successor causes no release',
+      file: rules,
+      from: '?.hasFailed === false',
+      to: '!== undefined',
+    },
+    {
+      id: 'H14',
+      bug: 'a postponed release never runs',
+      file: announcerSet,
+      from: 'this.handovers.releaseDue()',
+      to: '',
+    },
+    {
+      id: 'H15',
+      bug: 'a handover has no deadline',
+      file: rules,
+      from: 'clock.now() + awaitedClaims * this.timeoutMs',
+      to: 'clock.now() + 3_600_000',
+    },
+    {
+      id: 'H16',
+      bug: 'a handover ignores `timeoutMs`',
+      file: rules,
+      from: '? each.timeoutMs :',
+      to: '? defaultCallTimeoutMs :',
+    },
+    {
+      id: 'H17',
+      bug: 'the fastest announcer limits a handover',
+      file: rules,
+      from: 'Math.max(...timeouts)',
+      to: 'Math.min(...timeouts)',
+    },
+    {
+      id: 'H18',
+      bug: 'a handover outlasts its successor',
+      file: rules,
+      from: '!successor || ',
+      to: '',
+    },
+    {
+      id: 'H19',
+      bug: 'a node waits for a successor that stops too',
+      file: rules,
+      from: ' && !this.#plan?.nodes.get(node)?.inability?.stopping',
+      to: '',
+    },
+    {
+      id: 'H20',
+      bug: 'a report ends a handover, although an interrupted claim may still take effect',
+      file: rules,
+      from: 'handover.wasClaiming ? undefined : reported',
+      to: 'reported',
+    },
+    {
+      id: 'H21',
+      bug: 'the deadline covers only one of two competing claims',
+      file: rules,
+      from: 'wasClaiming ? 2 : 1',
+      to: '1',
+    },
+    {
+      id: 'H22',
+      bug: 'a refresh counts as an interrupted claim',
+      file: defined,
+      from: " && entry.status.state !== 'announced'",
+      to: '',
+    },
+    {
+      id: 'H23',
+      bug: 'a VIP that returns during its handover is reported as released',
+      file: ownership,
+      from: '!returned.has(address)',
+      to: 'true',
+    },
+    {
+      id: 'H24',
+      bug: 'the old owner repeats `acquired` during a handover',
+      file: ownership,
+      from: ' && !this.#leaving.has(event.address)',
+      to: '',
+      survives: 'only an older peer that reports no claims causes a repeat for a VIP that this node has left',
+    },
+    {
+      id: 'H25',
+      bug: 'a stop ends before its handovers have begun',
+      file: stop,
+      from: ' && !handovers.hasSuccessors',
+      to: '',
+    },
+    {
+      id: 'H26',
+      bug: 'a node waits for reports in a cluster that exchanges none',
+      file: rules,
+      from: '!own.hasLegacyRank && this.#context.reports().areExchanged',
+      to: 'true',
+    },
+    {
+      id: 'H27',
+      bug: 'a stop has no minimum time for the successor',
+      file: stop,
+      from: 'await sleep(clock, handOverMs)',
+      to: '',
+    },
+    {
+      id: 'H28',
+      bug: 'a stop waits for peers that have left too',
+      file: stop,
+      from: 'if (hasPeers)',
+      to: 'if (true)',
+    },
+    {
+      id: 'H29',
+      bug: 'a stop waits for a VIP that no peer can take',
+      file: stop,
+      from: 'plan && successorOf(plan, address)',
+      to: 'true',
+    },
+    {
+      id: 'H30',
+      bug: 'a stopping node does not freeze its plan before it leaves',
+      file: stop,
+      from: 'speaker.prepareShutdown()',
+      to: '',
     },
   ],
 }

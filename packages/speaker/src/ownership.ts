@@ -109,7 +109,7 @@ export class Ownership {
     this.#apply(Array.from(this.#held.keys(), address => [address, none]))
   }
 
-  /** Emits `acquired` again for these held addresses, or for all. */
+  /** Emits `acquired` again for these held addresses, or for all. A VIP in a handover is skipped, so that the next owner writes last. */
   repeat(addresses: ReadonlySet<string> | undefined): void {
     for (const event of this.held)
       if (addresses?.has(event.address) !== false && !this.#leaving.has(event.address))
