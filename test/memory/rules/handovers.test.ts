@@ -278,27 +278,30 @@ describe('with ARP', () => {
 })
 
 describe('with a single owner in BGP', () => {
-  it.each(['drain', 'close'] as const)('%s keeps the route until a busy successor has its own', async step => {
-    const site = new Site(1, async environment => {
-      const announcers = [arp(), bgp({ asn: 65_001, peers: [{ address: router.address, asn: routerAs }] })]
-      const instance = await embedded(environment, { announcers, rankRoutes: true, bgpDrainTimeMs: 100 })
-      instance.speaker.setAddresses([
-        { address: routedVip, preferredNodes: ['a'], bgp: { singleOwner: true } },
-      ])
-      return instance
-    })
-    const router = new Router(site.addMachine('router'), site.clock)
-    await site.form(['a', 'b'], 5000)
-    const serving = () =>
-      [...site.nodes.values()]
-        .filter(({ address }) => router.nextHops(routedVip).some(({ peer }) => peer === address))
-        .filter(({ machine }) => machine.accepts(routedVip))
-        .map(({ name }) => name)
-    expect(serving()).toEqual(['a'])
+  it.each(['drain', 'close'] as const)(
+    '%s keeps the route until a busy successor has its own',
+    async step => {
+      const site = new Site(1, async environment => {
+        const announcers = [arp(), bgp({ asn: 65_001, peers: [{ address: router.address, asn: routerAs }] })]
+        const instance = await embedded(environment, { announcers, rankRoutes: true, bgpDrainTimeMs: 100 })
+        instance.speaker.setAddresses([
+          { address: routedVip, preferredNodes: ['a'], bgp: { singleOwner: true } },
+        ])
+        return instance
+      })
+      const router = new Router(site.addMachine('router'), site.clock)
+      await site.form(['a', 'b'], 5000)
+      const serving = () =>
+        [...site.nodes.values()]
+          .filter(({ address }) => router.nextHops(routedVip).some(({ peer }) => peer === address))
+          .filter(({ machine }) => machine.accepts(routedVip))
+          .map(({ name }) => name)
+      expect(serving()).toEqual(['a'])
 
-    site.clock.after(400, site.node('b').process?.mainThread.pause() ?? expect.unreachable())
-    void site.on('a').speaker[step]()
-    await site.run(1500, () => expect(serving()).toHaveLength(1), 20)
-    expect(serving()).toEqual(['b'])
-  })
+      site.clock.after(400, site.node('b').process?.mainThread.pause() ?? expect.unreachable())
+      void site.on('a').speaker[step]()
+      await site.run(1500, () => expect(serving()).toHaveLength(1), 20)
+      expect(serving()).toEqual(['b'])
+    },
+  )
 })
