@@ -13,7 +13,7 @@ import { ControlPlane } from './control-plane.ts'
 import { Machine } from './machine.ts'
 import { KubernetesNode, type ProxyMode } from './node.ts'
 import { ScenarioCluster } from './scenario-cluster.ts'
-import { addressesOf, clusterCidr, connectNodes, podNetwork } from './segment.ts'
+import { addressesOf, clusterCidr, connectNodes, podNetwork, routePodNetworks } from './segment.ts'
 
 /** Clears the kernel state that a reboot would: nftables rules, conntrack entries, and all interfaces except lo and eth0. */
 const emptyKernel = `nft flush ruleset; conntrack -F
@@ -78,6 +78,7 @@ export class KubernetesCluster extends ScenarioCluster implements AsyncDisposabl
     const logs = join(this.#folder, 'logs')
     mkdirSync(logs, { recursive: true })
     await connectNodes(this.#lab, this.nodes)
+    await routePodNetworks(this.#lab, this.nodes)
     for (const name of this.nodes) await this.#boot(name)
     const first = this.#machine('n1')
     this.#plane.startServer(first, this.#programs, logs)

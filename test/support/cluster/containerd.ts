@@ -1,12 +1,18 @@
 import { mkdirSync, writeFileSync } from 'node:fs'
-import { join } from 'node:path'
+import { dirname, join } from 'node:path'
 import type { Machine } from './machine.ts'
 
 /** The socket of the containerd that has its files in this folder. */
 export const containerdSocket = (folder: string): string => join(folder, 'containerd.sock')
 
-/** The CNI plugin of a node: a shared bridge, or a point-to-point link per Pod with masquerading. */
-export type PodNetworking = 'bridge' | 'ptp'
+/** The CNI configuration of the containerd that has its files in this folder. containerd reloads the file when it changes. */
+export const cniConfigFile = (folder: string): string => join(folder, 'cni', '10-pods.conflist')
+
+/**
+ * The CNI plugin of a node: a shared bridge, or a point-to-point link per Pod with masquerading. With `none`, the node is not
+ * Ready until the caller writes `cniConfigFile`.
+ */
+export type PodNetworking = 'bridge' | 'ptp' | 'none'
 
 /** Starts containerd with a Pod network and imports the image archives. */
 export async function startContainerd(
@@ -22,7 +28,7 @@ export async function startContainerd(
   },
   images: readonly string[],
 ): Promise<void> {
-  const cni = join(folder, 'cni')
+  const cni = dirname(cniConfigFile(folder))
   mkdirSync(cni, { recursive: true })
   const ipam = {
     type: 'host-local',
@@ -36,10 +42,11 @@ export async function startContainerd(
   }
   /** For the `hostPort` of a Pod. */
   const ports = { type: 'portmap', capabilities: { portMappings: true } }
-  writeFileSync(
-    join(cni, '10-pods.conflist'),
-    JSON.stringify({ cniVersion: '0.4.0', name: 'pods', plugins: [plugins[networking], ports] }),
-  )
+  if (networking !== 'none')
+    writeFileSync(
+      cniConfigFile(folder),
+      JSON.stringify({ cniVersion: '0.4.0', name: 'pods', plugins: [plugins[networking], ports] }),
+    )
   const socket = containerdSocket(folder)
   const config = join(folder, 'containerd.toml')
   // restrict_oom_score_adj: without it, no container starts on hosts where runc may not lower the score.

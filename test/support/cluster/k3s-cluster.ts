@@ -3,6 +3,7 @@ import { join } from 'node:path'
 import { execute, type LabNet, type Outcome } from '@carillon/cli/unstable'
 import { eventually } from '../../support/eventually.ts'
 import { k3sManifests, k3sProgram } from '../../support/k3s.ts'
+import { installFlannelCni } from './flannel.ts'
 import { KubeadmHosts } from './kubeadm.ts'
 import { ScenarioCluster } from './scenario-cluster.ts'
 import { addressesOf, clusterCidr } from './segment.ts'
@@ -18,17 +19,25 @@ const pidFile = '/run/k3s.pid'
 /** Emulates the systemd unit, which restarts K3s. K3s exits when it loses a leader election, for example on an isolated host. */
 const service = `echo $$ >${pidFile}; while :; do "$@"; sleep 5; done`
 
-/** K3s on hosts that have containerd and a network for Pods; n1 is the first server. */
+/**
+ * The Pod network: the lab's static routes, or the default of K3s, which is flannel with VXLAN and the NetworkPolicy
+ * controller.
+ */
+export type K3sNetwork = 'routed' | 'flannel'
+
+/** K3s on hosts that have containerd; n1 is the first server. */
 export class K3sCluster extends ScenarioCluster implements AsyncDisposable {
   readonly hosts: KubeadmHosts
   readonly nodes: readonly string[]
   readonly #program: string
+  readonly #network: K3sNetwork
 
-  private constructor(hosts: KubeadmHosts, nodes: readonly string[], program: string) {
+  private constructor(hosts: KubeadmHosts, nodes: readonly string[], program: string, network: K3sNetwork) {
     super()
     this.hosts = hosts
     this.nodes = nodes
     this.#program = program
+    this.#network = network
   }
 
   /**
@@ -36,9 +45,13 @@ export class K3sCluster extends ScenarioCluster implements AsyncDisposable {
    *
    * @param nodes the hosts on which Pods run
    */
-  static async on(names: readonly string[], nodes: readonly string[] = names): Promise<K3sCluster> {
+  static async on(
+    names: readonly string[],
+    nodes: readonly string[] = names,
+    network: K3sNetwork = 'routed',
+  ): Promise<K3sCluster> {
     const program = k3sProgram()
-    const hosts = await KubeadmHosts.start(names)
+    const hosts = await KubeadmHosts.start(names, network === 'flannel' ? 'none' : 'bridge')
     for (const name of names) {
       const folder = `${agentFolder}/etc/kubelet.conf.d`
       await hosts.run(name, 'mkdir', ['-p', folder, `${agentFolder}/pod-manifests`])
@@ -50,7 +63,7 @@ export class K3sCluster extends ScenarioCluster implements AsyncDisposable {
       hosts.write(first, `${roles}/${file}`, readFileSync(join(k3sManifests(), file), 'utf8'))
     // K3s acts as kubectl when it is invoked by that name.
     await hosts.run(first, 'ln', ['--symbolic', program, kubectl])
-    return new K3sCluster(hosts, nodes, program)
+    return new K3sCluster(hosts, nodes, program, network)
   }
 
   get net(): LabNet {
@@ -79,10 +92,9 @@ export class K3sCluster extends ScenarioCluster implements AsyncDisposable {
     await this.#start(name, 'server', [
       `--cluster-cidr=${clusterCidr}`,
       '--service-cidr=10.43.0.0/16,fd43::/112',
-      // These hosts already have a Pod network, and have no add-on images.
+      // These hosts have no add-on images.
       '--disable=coredns,local-storage,metrics-server,traefik',
-      '--flannel-backend=none',
-      '--disable-network-policy',
+      ...(this.#network === 'flannel' ? [] : ['--flannel-backend=none', '--disable-network-policy']),
       '--disable-helm-controller',
       ...options,
     ])
@@ -97,8 +109,9 @@ export class K3sCluster extends ScenarioCluster implements AsyncDisposable {
   }
 
   /** Waits until the node is Ready and initialized by the cloud controller; K3s schedules no Pods there before. */
-  #joins(name: string): Promise<true> {
-    return eventually(`${name} to join`, async () => {
+  async #joins(name: string): Promise<void> {
+    if (this.#network === 'flannel') await installFlannelCni(this.hosts, name, agentFolder)
+    await eventually(`${name} to join`, async () => {
       const path = 'jsonpath={.spec.providerID} {.status.conditions[?(@.type=="Ready")].status}'
       const { stdout } = await this.runKubectl(['get', 'node', name, '-o', path])
       return stdout === `k3s://${name} True` || undefined
@@ -113,7 +126,9 @@ export class K3sCluster extends ScenarioCluster implements AsyncDisposable {
       '--token=secret',
       `--container-runtime-endpoint=${containerRuntimeEndpoint}`,
     ]
-    const inBackground = 'setsid sh -c "$0" sh "$@" >>/var/lib/rancher/k3s/log 2>&1 </dev/null &'
+    // With flannel, K3s requires the CNI plugins on its PATH.
+    const inBackground =
+      'PATH=$PATH:/usr/lib/cni setsid sh -c "$0" sh "$@" >>/var/lib/rancher/k3s/log 2>&1 </dev/null &'
     const words = [this.#program, role, ...own, ...options]
     await this.hosts.run(name, 'sh', ['-c', inBackground, service, ...words])
   }

@@ -6,12 +6,12 @@ import { execute } from '@carillon/cli/unstable'
 import { eventually } from '../../support/eventually.ts'
 import { kubernetesPrograms } from '../../support/kubernetes-programs.ts'
 import { Lab, setUp } from '../lab/lab.ts'
-import { containerdSocket, importImages } from './containerd.ts'
+import { cniConfigFile, containerdSocket, importImages, type PodNetworking } from './containerd.ts'
 import { addControlGroup, removeControlGroups, systemGroup } from './control-groups.ts'
 import { writeImages } from './image.ts'
 import { Machine } from './machine.ts'
 import { type KubeletSettings, KubernetesNode, type NodeOptions } from './node.ts'
-import { addressesOf, clusterCidr, connectNodes, podNetwork } from './segment.ts'
+import { addressesOf, clusterCidr, connectNodes, podNetwork, routePodNetworks } from './segment.ts'
 
 const adminConfig = '/etc/kubernetes/admin.conf'
 const repository = 'localhost'
@@ -31,15 +31,17 @@ export class KubeadmHosts implements AsyncDisposable {
   readonly #machines = new Map<string, Machine>()
   readonly #nodes = new Map<string, KubernetesNode>()
   readonly #programs = kubernetesPrograms()
+  readonly #networking: PodNetworking
 
-  private constructor(names: readonly string[]) {
+  private constructor(names: readonly string[], networking: PodNetworking) {
     this.names = names
+    this.#networking = networking
     // A tmpfs makes start-up and teardown faster.
     execFileSync('mount', ['-t', 'tmpfs', 'tmpfs', this.#folder])
   }
 
-  static async start(names: readonly string[]): Promise<KubeadmHosts> {
-    return setUp(new KubeadmHosts(names), hosts => hosts.#start())
+  static async start(names: readonly string[], networking: PodNetworking = 'bridge'): Promise<KubeadmHosts> {
+    return setUp(new KubeadmHosts(names, networking), hosts => hosts.#start())
   }
 
   addressOf(name: string): string {
@@ -49,6 +51,7 @@ export class KubeadmHosts implements AsyncDisposable {
   async #start(): Promise<void> {
     const images = [...(env.CARILLON_E2E_IMAGES?.split(delimiter) ?? []), await this.#images()]
     await connectNodes(this.#lab, this.names)
+    if (this.#networking !== 'none') await routePodNetworks(this.#lab, this.names)
     await Promise.all(this.names.map(name => this.#startHost(name, images)))
   }
 
@@ -86,6 +89,7 @@ export class KubeadmHosts implements AsyncDisposable {
       podCidrs: podNetwork(this.names.indexOf(name) + 1),
       clusterCidr,
       proxyMode: 'nftables',
+      networking: this.#networking,
       folder,
       controlGroup: group,
     }
@@ -121,6 +125,11 @@ export class KubeadmHosts implements AsyncDisposable {
   /** Writes a file of a host. */
   write(name: string, path: string, content: string): void {
     writeFileSync(this.path(name, path), content)
+  }
+
+  /** Sets the CNI configuration of a host's containerd. */
+  writeCniConfig(name: string, config: object): void {
+    writeFileSync(cniConfigFile(join(this.#folder, name)), JSON.stringify(config))
   }
 
   #machine(name: string): Machine {

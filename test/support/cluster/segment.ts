@@ -12,7 +12,7 @@ export const podNetwork = (index: number): readonly [string, string] => [
   `fd44:0:0:${index}::/64`,
 ]
 
-/** Connects the nodes, a client and a router to one segment, and adds routes between the nodes' Pod CIDRs. */
+/** Connects the nodes, a client and a router to one segment. */
 export async function connectNodes(lab: Lab, nodes: readonly string[]): Promise<void> {
   const { net } = lab
   const hosts = [
@@ -25,6 +25,10 @@ export async function connectNodes(lab: Lab, nodes: readonly string[]): Promise<
     if (name !== 'router') await net.ipIn(name, 'route', 'add', 'default', 'via', routerAddresses[0])
     await net.sysctl(name, { 'net.ipv4.ip_forward': 1, 'net.ipv6.conf.all.forwarding': 1 })
   }
+}
+
+/** Adds routes between the nodes' Pod CIDRs. */
+export async function routePodNetworks({ net }: Lab, nodes: readonly string[]): Promise<void> {
   for (const name of nodes)
     for (const [index, other] of nodes.entries())
       if (other !== name)
