@@ -96,7 +96,7 @@ const anyAd = fc
 const anyAssignment: fc.Arbitrary<Assignment> = fc.oneof(
   {
     weight: 4,
-    arbitrary: fc.shuffledSubarray(vips, { minLength: 1, maxLength: 4 }).map(list => assigned(...list)),
+    arbitrary: fc.shuffledSubarray([...vips], { minLength: 1, maxLength: 4 }).map(list => assigned(...list)),
   },
   fc.constant<Assignment>({ state: 'pending', addresses: [], publish: 'nothing' }),
 )
