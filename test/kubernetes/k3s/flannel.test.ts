@@ -29,6 +29,8 @@ const transferBytes = 2_000_000
 const fullDatagram = [1472, 1452] as const
 /** The limit for a failover, far below the 40 s after which Kubernetes marks a node NotReady. */
 const failoverMs = 2000
+/** Tunnelled replies resume only after an update of each node's rules. This allows for TCP's retransmission after 3 s. */
+const tunnelledSilenceMs = 3500
 
 describeLab('K3s with flannel and VXLAN', programs, () => {
   let cluster: K3sCluster
@@ -205,37 +207,44 @@ describeLab('K3s with flannel and VXLAN', programs, () => {
     return { result, counts }
   }
 
-  it('keeps DSR connections to the Pods of other nodes open through a failover', async () => {
-    await cluster.waitForHoldDown()
-    // A speaker probes its return path only with a gateway that is in the neighbour table, and these nodes have no other
-    // traffic to the gateway.
-    for (const node of nodes) await cluster.net.exec(node, 'ping', ['-c', '1', routerAddresses[0]])
-    await cluster.apply(streamService(withDsr))
-    const [to = ''] = await cluster.addressesOfService('stream')
-    const target = { to, port: streamPort }
-    await eventually(
-      'the client to reach all Pods by DSR',
-      () => streamsWhile(cluster.net, target, async () => {}),
-      seen =>
-        seen.every(({ client }) => client === clientAddresses[0]) &&
-        new Set(seen.flatMap(({ servers }) => servers)).size === nodes.length,
-    )
-    const owner = await cluster.ownerOfService('stream')
-    // Until a node has probed its return path for a new VIP, the node tunnels its replies through the owner.
-    for (const node of nodes.filter(name => name !== owner))
+  it.each(['tunnelled', 'direct'])(
+    "keeps DSR connections to other nodes' Pods open through a failover, with %s replies",
+    async replies => {
+      const isDirect = replies === 'direct'
+      await cluster.waitForHoldDown()
+      // A gateway that ignores pings keeps replies on the tunnel.
+      await cluster.net.sysctl('router', { 'net.ipv4.icmp_echo_ignore_all': isDirect ? 0 : 1 })
+      // A speaker probes its return path only with a gateway that is in the neighbour table, and these nodes have no other
+      // traffic to the gateway.
+      for (const node of nodes)
+        await cluster.net.exec(node, 'ping', ['-c', '1', '-W', '1', routerAddresses[0]])
+      await cluster.apply(streamService(withDsr))
+      const [to = ''] = await cluster.addressesOfService('stream')
+      const target = { to, port: streamPort }
       await eventually(
-        `${node} to reply directly from ${to}`,
-        () => cluster.net.exec(node, 'nft', ['list set ip carillon-direct proven']),
-        ({ stdout }) => stdout.includes(`${to} `),
-        { withinMs: 30_000 },
+        'the client to reach all Pods by DSR',
+        () => streamsWhile(cluster.net, target, async () => {}),
+        seen =>
+          seen.every(({ client }) => client === clientAddresses[0]) &&
+          new Set(seen.flatMap(({ servers }) => servers)).size === nodes.length,
       )
-    const streams = await streamsWhile(cluster.net, target, async () => {
-      await cluster.cut(owner, true)
-      await pause(3000)
-    })
-    await cluster.cut(owner, false)
-    const elsewhere = streams.filter(({ servers }) => !servers.includes(owner))
-    expect(elsewhere).not.toEqual([])
-    expect(broken(elsewhere)).toEqual([])
-  })
+      const owner = await cluster.ownerOfService('stream')
+      // Until a node has probed its return path for a new VIP, the node tunnels its replies through the owner.
+      for (const node of nodes.filter(name => name !== owner))
+        await eventually(
+          `${node} to send ${replies} replies from ${to}`,
+          () => cluster.net.exec(node, 'nft', ['list set ip carillon-direct proven']),
+          ({ stdout }) => stdout.includes(`${to} `) === isDirect,
+          { withinMs: 70_000 },
+        )
+      const streams = await streamsWhile(cluster.net, target, async () => {
+        await cluster.cut(owner, true)
+        await pause(3000)
+      })
+      await cluster.cut(owner, false)
+      const elsewhere = streams.filter(({ servers }) => !servers.includes(owner))
+      expect(elsewhere).not.toEqual([])
+      expect(broken(elsewhere, isDirect ? undefined : tunnelledSilenceMs)).toEqual([])
+    },
+  )
 })
