@@ -51,7 +51,7 @@ async function withMarker(
   isMarked: boolean,
   hold: boolean,
   status: () => object,
-  ifSafe = false,
+  { ifSafe = false, dryRun = false } = {},
 ): Promise<{ readonly outcome: unknown; readonly isMarked: boolean }> {
   const folder = mkdtempSync(join(tmpdir(), 'carillon-'))
   const marker = join(folder, 'a.drained')
@@ -64,7 +64,7 @@ async function withMarker(
     return { node: 'a', sessions: [], services: [], ...status() } as unknown as SpeakerStatus
   }
   const terminal = new Printer({ print: () => {}, warn: () => {}, colour: false })
-  const flags = { json: false, recursive: false, standalone: false, ignoreExcludeLb: false, dryRun: false }
+  const flags = { json: false, recursive: false, standalone: false, ignoreExcludeLb: false, dryRun }
   const outcome = await drain(
     'a',
     { ...flags, getStatus, onHost: true, hold, ifSafe, release: !hold },
@@ -90,7 +90,7 @@ it.each([
     lastNode: { node: 'a', why: '' },
   } as const
   const services = [service('web', '192.0.2.1', { verdicts: [{ address: '192.0.2.1', ...verdict }] })]
-  expect(await withMarker(false, true, () => ({ members: drainedMembers, services }), ifSafe)).toEqual(
+  expect(await withMarker(false, true, () => ({ members: drainedMembers, services }), { ifSafe })).toEqual(
     expected,
   )
 })
@@ -104,6 +104,14 @@ it.each([
     outcome: expect.stringContaining('did not react'),
     isMarked,
   })
+})
+
+it.each([
+  { isMarked: false, hold: true, outcome: 1 },
+  { isMarked: true, hold: false, outcome: 0 },
+])('changes nothing with --dry-run: %j', async ({ isMarked, hold, outcome }) => {
+  const status = { members: [{ name: 'a', liveness: 'alive' }], services: [service('web', '192.0.2.1', {})] }
+  expect(await withMarker(isMarked, hold, () => status, { dryRun: true })).toEqual({ outcome, isMarked })
 })
 
 it('does not report a host as drained while a BGP peer has its routes', async () => {

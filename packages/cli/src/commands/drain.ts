@@ -39,10 +39,14 @@ export async function drain(
 ): Promise<number> {
   const { manifests, onHost } = options
   if (options.ifSafe && !options.hold) throw new CarillonError('USAGE', '--if-safe needs --hold')
-  if (options.hold || options.release) {
-    if (!onHost)
-      throw new CarillonError('USAGE', `--hold and --release only work on the host itself: ${howToDrain}`)
-    return holdOrRelease(node, options, terminal)
+  const needsHost = options.hold || options.release
+  if (needsHost && !onHost)
+    throw new CarillonError('USAGE', `--hold and --release only work on the host itself: ${howToDrain}`)
+  if (needsHost && !options.dryRun) return holdOrRelease(node, options, terminal)
+  if (options.release) {
+    await localStatus(node, options.getStatus)
+    terminal.print(isDrained(node) ? `${node} would be eligible again` : `${node} is not drained`)
+    return 0
   }
   const drained =
     manifests === undefined
@@ -57,6 +61,13 @@ export async function drain(
   return document.orphans.length === 0 && !document.outages ? 0 : 1
 }
 
+/** The status of the speaker on this host, which must be `node`. */
+async function localStatus(node: string, getStatus: GetStatus): Promise<SpeakerStatus> {
+  const status = await getStatus()
+  if (status.node === node) return status
+  throw new CarillonError('USAGE', `the speaker on this host is ${status.node}: run this on ${node}`)
+}
+
 /** Timeout for the speaker to apply the drain marker, in milliseconds. */
 const applyTimeoutMs = 5000
 
@@ -66,9 +77,7 @@ async function holdOrRelease(
   { getStatus, hold = false, ifSafe = false }: DrainOptions,
   terminal: Printer,
 ): Promise<number> {
-  const status = await getStatus()
-  if (status.node !== node)
-    throw new CarillonError('USAGE', `the speaker on this host is ${status.node}: run this on ${node}`)
+  const status = await localStatus(node, getStatus)
   const outages = hold ? outagesWithout(node, status.services) : []
   if (outages.length > 0 && !(await mayCause(outages, ifSafe, terminal))) {
     terminal.warn(`${node} is not drained`)

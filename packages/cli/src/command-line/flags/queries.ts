@@ -10,7 +10,7 @@ export const checkFlag = {
   check: { description: 'exit with 1 if a VIP is down or degraded, or this node is cut off', default: false },
 } as const
 const ownDrainFlags = {
-  dryRun: { description: 'omit the reminder that nothing was changed', default: false },
+  dryRun: { description: 'only preview, also with --hold or --release', default: false },
   hold: {
     description: 'drain the speaker on this host: hand its IPs over to other nodes until --release',
   },
