@@ -1,3 +1,4 @@
+import { CarillonError } from '@carillon/runtime'
 import type { Command as Parser } from 'commander'
 import { speakerAt } from './client.ts'
 import { type Action, addCommands, type Command } from './command-line/command.ts'
@@ -23,10 +24,23 @@ import { eventsAt } from './follow-events.ts'
 import { localHttpAddress } from './local-speaker/http-address.ts'
 import { Printer, type Terminal } from './terminal.ts'
 
+/** Rethrows an error. If no speaker answers and its service has failed, starting another speaker is the wrong advice. */
+async function explainAbsence(error: unknown): Promise<never> {
+  if (!(error instanceof CarillonError) || error.code !== 'NO_SPEAKER') throw error
+  const { journalAdvice, serviceFailure } = await import('./local-speaker/service-unit.ts')
+  const failure = await serviceFailure()
+  if (!failure) throw error
+  const message = `no speaker answers at ${error.details.address}; on this host, ${failure}: ${journalAdvice}`
+  throw new CarillonError('NO_SPEAKER', message, error.details, { cause: error })
+}
+
 const queries = queryCommands({
   flags: speakerHttpFlag,
   locate: async ({ http }, origins) => ({ http: origins.has('http') ? http : await localHttpAddress(http) }),
-  getStatus: ({ http }) => speakerAt(http),
+  getStatus:
+    ({ http }) =>
+    of =>
+      speakerAt(http)(of).catch(explainAbsence),
   listen: ({ http }) => eventsAt(http),
   onHost: true,
 })

@@ -29,5 +29,9 @@ export { describeFailure } from './speaker/reports/owner-failure.ts'
 export { type NodeReport, peerAddress, type SessionReport } from './speaker/reports/peer-report.ts'
 export { PoolGauges } from './speaker/reports/pool-gauges.ts'
 export { witnessDetail } from './speaker/reports/status.ts'
-export { findServiceMistakes, type ServiceMistake } from './speaker/reports/verdicts/service-mistakes.ts'
+export {
+  findServiceMistakes,
+  type ServiceMistake,
+  subnetsIn,
+} from './speaker/reports/verdicts/service-mistakes.ts'
 export { verdictSeverity, worstVerdict } from './speaker/reports/verdicts/vip-verdict.ts'

@@ -43,6 +43,7 @@ import { type DoctorSettings, doctorSettings } from '../doctor/settings.ts'
 import { checkSpeaker } from '../doctor/speaker.ts'
 import { checkStrictArp } from '../doctor/strict-arp.ts'
 import { readAsSpeaker } from '../local-speaker/file.ts'
+import { serviceFailure } from '../local-speaker/service-unit.ts'
 import { type Printer, paint } from '../terminal.ts'
 import { problemLines } from './problems.ts'
 
@@ -104,7 +105,7 @@ export async function doctor(
         probeGateways({ ...common, links: all, forMs: arpMs }),
       ])
     const findings = [
-      ...checkSpeaker(status),
+      ...checkSpeaker(status, status ? undefined : await serviceFailure()),
       ...checkPrivileges(await effectiveCapabilities()),
       checkRealTime(realTime),
       ...checkKernel(kernel),
@@ -112,7 +113,10 @@ export async function doctor(
       ...checkSavedRuleset(env.KUBERNETES_SERVICE_HOST ? undefined : await probeSavedRuleset()),
       ...checkReplyFilter(status),
       checkRoutes(await probeRoutes(all)),
-      ...checkGateways(gateways),
+      ...checkGateways(
+        gateways,
+        context.known.map(({ address }) => address),
+      ),
       // In Kubernetes, no VIP is an address of the host.
       ...(env.KUBERNETES_SERVICE_HOST ? [] : checkBareInterfaces(status, all)),
       ...(keyWarning === undefined ? [] : [findingsOf('gossip')('key', 'warning', keyWarning)]),
@@ -143,7 +147,7 @@ export async function doctor(
     if (options.json) terminal.json({ node: context.node, findings })
     else {
       terminal.print([`${paint(terminal, 'bold', context.node)}  ${headline(settings)}`, ''])
-      printReport(findings, options.all, terminal)
+      printReport(findings, options.all, terminal, absenceOf(settings))
     }
     return failed ? 1 : 0
   } finally {
@@ -156,6 +160,11 @@ const skipped = (check: string, why: string): Finding => findingsOf(check)('', '
 function headline({ status, hasProcess }: DoctorSettings): string {
   if (status) return `a speaker runs here, carillon ${status.version}`
   return hasProcess ? 'a speaker runs here, but does not answer over HTTP' : 'no speaker runs here'
+}
+
+function absenceOf({ status, hasProcess }: DoctorSettings): string | undefined {
+  if (status) return undefined
+  return hasProcess ? 'The speaker does not answer' : 'No speaker runs'
 }
 
 async function keysOf(

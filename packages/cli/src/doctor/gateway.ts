@@ -1,3 +1,4 @@
+import { familyOf } from '@carillon/runtime'
 import { type Finding, findingsOf } from './finding.ts'
 
 const finding = findingsOf('gateway')
@@ -10,8 +11,22 @@ export interface GatewayFacts {
   readonly answers: boolean | undefined
 }
 
-/** Whether this host has a default gateway, with which an isolated node tests its own link. */
-export function checkGateways(gateways: readonly GatewayFacts[]): readonly Finding[] {
+const missingIpv6 = finding(
+  '',
+  'warning',
+  'no IPv6 default gateway: for its IPv6 VIPs, this host cannot tell a failed peer from a failure of its own link',
+  'add a default route on the link of the VIPs: ip -6 route add default via ROUTER',
+)
+
+/**
+ * Whether this host has a default gateway, with which an isolated node tests its own link.
+ *
+ * @param vips the layer 2 VIPs
+ */
+export function checkGateways(
+  gateways: readonly GatewayFacts[],
+  vips: readonly string[] = [],
+): readonly Finding[] {
   if (gateways.length === 0)
     return [
       finding(
@@ -21,7 +36,7 @@ export function checkGateways(gateways: readonly GatewayFacts[]): readonly Findi
         'add a default route on the link of the VIPs: ip route add default via ROUTER',
       ),
     ]
-  return gateways.map(({ address, link, answers }) => {
+  const results = gateways.map(({ address, link, answers }) => {
     if (answers === undefined)
       return finding(address, 'skipped', `the default gateway on ${link} was not probed`)
     if (answers) return finding(address, 'ok', `the default gateway answers on ${link}`)
@@ -32,4 +47,7 @@ export function checkGateways(gateways: readonly GatewayFacts[]): readonly Findi
       `check the router, the cable and switch port of ${link}, and the address in the default route`,
     )
   })
+  const needsIpv6 = vips.some(vip => familyOf(vip) === 6)
+  const hasIpv6 = gateways.some(({ address }) => familyOf(address) === 6)
+  return needsIpv6 && !hasIpv6 ? [...results, missingIpv6] : results
 }

@@ -12,9 +12,14 @@ const healthy = [
   findingsOf('bgp')('', 'skipped', 'no peers'),
 ]
 
-function report(findings: readonly Finding[], all = false): string {
+function report(findings: readonly Finding[], all = false, absence?: string): string {
   const lines: string[] = []
-  printReport(findings, all, new Printer({ print: text => lines.push(text), warn() {}, colour: false }))
+  printReport(
+    findings,
+    all,
+    new Printer({ print: text => lines.push(text), warn() {}, colour: false }),
+    absence,
+  )
   return lines.join('\n').replace(/ +/g, ' ')
 }
 
@@ -38,6 +43,27 @@ it('counts problems, and names Docker Swarm on the gossip port', () => {
   )
   expect(text).toContain('Found 1 error and 1 warning; 2 checks passed')
 })
+
+it('does not call a host without a speaker healthy', () => {
+  const text = report(checkSpeaker(undefined), false, 'No speaker runs')
+  expect(text).toContain('No speaker runs, so its VIPs, health checks and hooks were not checked.')
+  expect(text).not.toContain('no problems')
+})
+
+it.each([
+  [['192.0.2.1'], ['192.0.2.9'], 0],
+  [['192.0.2.1'], ['192.0.2.9', '2001:db8::9'], 1],
+  [['192.0.2.1', 'fe80::1'], ['2001:db8::9'], 0],
+])(
+  'with the gateways %j and the VIPs %j, warns %i times of a missing IPv6 gateway',
+  (addresses, vips, times) => {
+    const gateways = addresses.map(address => ({ address, link: 'eth0', answers: true }))
+    const warnings = checkGateways(gateways, vips).filter(({ result }) => result === 'warning')
+    expect(warnings.map(({ message }) => message.split(':')[0])).toEqual(
+      Array(times).fill('no IPv6 default gateway'),
+    )
+  },
+)
 
 it('prints the hint of a check that passes', () => {
   const text = report([...healthy, findingsOf('bgp')('tor', 'ok', 'has a session', 'set a policy')])

@@ -2,8 +2,9 @@ import type { IneligibleReason, SpeakerStatus } from '@carillon/core'
 import { oftenRemoved } from '@carillon/host/unstable'
 import { SegmentIndex } from '@carillon/model/unstable'
 import { expectedReasons } from '../eligibility-lines.ts'
+import { journalAdvice } from '../local-speaker/service-unit.ts'
 import { apiOutage, apiOutageAdvice } from '../source-failure.ts'
-import { type ProblemGroup, problemGroups, verdictsIn } from '../verdict-lines.ts'
+import { hintLines, type ProblemGroup, problemGroups, verdictsIn } from '../verdict-lines.ts'
 import { type Finding, findingsOf, type Result } from './finding.ts'
 
 const finding = findingsOf('speaker')
@@ -34,8 +35,11 @@ function checkFailoverTime(status: SpeakerStatus & { readonly ranksRoutes?: bool
 /**
  * Findings from the running speaker, which may have fewer privileges than this process: why it is ineligible,
  * hook, egress and DSR failures, and kernel state that the kernel refuses or other programs keep removing.
+ *
+ * @param serviceFailure see `serviceFailure`; it counts only if no speaker answers
  */
-export function checkSpeaker(status: SpeakerStatus | undefined): readonly Finding[] {
+export function checkSpeaker(status: SpeakerStatus | undefined, serviceFailure?: string): readonly Finding[] {
+  if (!status && serviceFailure) return [finding('', 'error', serviceFailure, journalAdvice)]
   if (!status) return [finding('', 'skipped', 'no speaker is reachable at --http')]
   const { obstacles = [] } = status.members.find(({ name }) => name === status.node) ?? {}
   const { egress = [], directReturn = [], restored = [], faults = [] } = status
@@ -63,6 +67,7 @@ export function checkSpeaker(status: SpeakerStatus | undefined): readonly Findin
         cause === 'isolated' ? 'correct the gossip errors of this host, or ask another node' : advice,
       )
     }),
+    ...hintLines(status.services).map(line => finding('', 'warning', line)),
     ...(obstacles.length === 0 ? [finding('', 'ok', 'eligible for all of its roles')] : []),
     ...obstacles
       .filter(obstacle => !problems.some(problem => isCauseOf(problem, obstacle)))

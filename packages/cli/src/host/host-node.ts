@@ -31,6 +31,7 @@ import type { RunSettings } from './run-settings.ts'
 import { RunningSettings } from './running-settings.ts'
 import { nameOf } from './settings.ts'
 import { withObjects } from './source.ts'
+import { withSubnetHints } from './subnet-hints.ts'
 import type { joinVoters } from './voter.ts'
 
 /** The running node of `carillon run`. */
@@ -182,6 +183,7 @@ async function announce(
       losses: local.reconciler.losses(),
       onInterface: running.settings.vips?.flatMap(vip => (vip.onInterface ? vip.address : [])) ?? [],
       replyFilterFailure: running.replyFilterFailure,
+      withHints: services => withSubnetHints(services, speaker.plan, running.settings.hooks),
       ...(dhcp && { leases: dhcp.status() }),
       ...(direct && { directReturn: direct.status() }),
     }))

@@ -1,4 +1,4 @@
-import type { DirectReturnStatus, EgressStatus, LeaseStatus, Speaker } from '@carillon/core'
+import type { DirectReturnStatus, EgressStatus, LeaseStatus, ServiceStatus, Speaker } from '@carillon/core'
 import type { Drift } from '@carillon/host'
 import { systemClock } from '@carillon/runtime'
 import type { RouteFailures } from '@carillon/speaker/unstable'
@@ -43,6 +43,8 @@ export interface HostStatus {
   readonly replyFilterFailure?: string | undefined
   /** DHCP leases. */
   readonly leases?: readonly LeaseStatus[]
+  /** Adds the hints that depend on the host's settings. */
+  readonly withHints?: (services: readonly ServiceStatus[]) => readonly ServiceStatus[]
   /** An outage of the API server. */
   readonly sourceFailure?: SourceFailure | undefined
 }
@@ -80,10 +82,13 @@ export function servedBy(
         replyFilterFailure,
         sourceFailure,
         settings,
+        withHints,
       } = host()
       const restored = losses.map(({ at, ...loss }) => ({ ...loss, at: dateOf(at) }))
+      const own = speaker.status(of)
       const status = {
-        ...speaker.status(of),
+        ...own,
+        ...(withHints && { services: withHints(own.services) }),
         ...(speaker.ranksRoutes && { ranksRoutes: true }),
         ...(egress.length > 0 && { egress }),
         ...(directReturn.length > 0 && { directReturn }),

@@ -51,8 +51,8 @@ function unknownTargetPort({ spec }: Service, slices: readonly EndpointSlice[]):
   }
 }
 
-/** Undefined if some speaker does not publish its subnets. */
-function subnetsIn({ nodes }: Plan): SegmentIndex | undefined {
+/** The subnets of the live nodes. Undefined if some speaker does not publish its subnets. */
+export function subnetsIn({ nodes }: Plan): SegmentIndex | undefined {
   const subnets = new Set<string>()
   for (const { alive, inability } of nodes.values()) {
     if (!alive) continue
