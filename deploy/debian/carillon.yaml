@@ -1,7 +1,7 @@
 # yaml-language-server: $schema=/usr/share/carillon/carillon.schema.json
 #
-# The same file works on every host. To use it, remove the "#" before the lines that you need, and enable CAP_NET_ADMIN in
-# service.conf. "carillon validate /etc/carillon/carillon.yaml" checks it, and "systemctl reload carillon" applies a change.
+# The same file works on every host. To use it, remove the "#" before the lines that you need.
+# "carillon validate /etc/carillon/carillon.yaml" checks it, and "systemctl reload carillon" applies a change.
 
 #peers: [192.168.1.1, 192.168.1.2]          # all hosts
 #keyFile: /etc/carillon/gossip.key          # openssl rand -base64 32

@@ -24,15 +24,18 @@ import { run, Stop } from './run.mjs'
  */
 const architectures = { x64: 'amd64', arm64: 'arm64' }
 
-/** Install paths of the files in deploy/debian. Files in /etc are conffiles, so dpkg preserves local edits. */
+/**
+ * Install paths of the files in deploy/debian. `postinst` copies the defaults to /etc/carillon once. As conffiles,
+ * they would stop an upgrade at a question whenever both the user and the package have changed one.
+ */
 const installed = {
   carillon: 'usr/bin/carillon',
   'carillon.service': 'usr/lib/systemd/system/carillon.service',
-  'service.conf': 'etc/carillon/service.conf',
-  'carillon.yaml': 'etc/carillon/carillon.yaml',
+  'service.conf': 'usr/share/carillon/defaults/service.conf',
+  'carillon.yaml': 'usr/share/carillon/defaults/carillon.yaml',
   'carillon.schema.json': 'usr/share/carillon/carillon.schema.json',
   'root-scripts.conf': 'usr/share/carillon/root-scripts.conf',
-  'example.yaml': 'etc/carillon/manifests/example.yaml',
+  'example.yaml': 'usr/share/carillon/defaults/manifests/example.yaml',
 }
 const programs = ['carillon', 'postinst', 'prerm', 'postrm']
 
@@ -173,8 +176,7 @@ export async function debianPackage({
   // Host-specific unit overrides live next to the manifests, linked as a systemd drop-in.
   mkdirSync(join(root, 'usr/lib/systemd/system/carillon.service.d'))
   symlinkSync('/etc/carillon/service.conf', join(root, 'usr/lib/systemd/system/carillon.service.d/host.conf'))
-  const conffiles = Object.values(installed).filter(path => path.startsWith('etc/'))
-  writeFileSync(join(root, 'DEBIAN/conffiles'), conffiles.map(path => `/${path}\n`).join(''))
+  mkdirSync(join(root, 'etc/carillon/manifests'), { recursive: true })
   version ??= await debianVersionOfBuild()
   const binaries = [join(program, 'node'), ...addon]
   mkdirSync(join(root, 'usr/share/doc/carillon'), { recursive: true })

@@ -9,7 +9,7 @@ import { promisify } from 'node:util'
 const commit = '8763a1d0'
 const repository = fileURLToPath(new URL('../../', import.meta.url))
 /** Outside the repository, where the checkout could resolve the current packages. Later runs reuse the build. */
-const folderOf = (release: string): string => join(tmpdir(), `carillon-release-${release}`)
+export const folderOf = (release: string): string => join(tmpdir(), `carillon-release-${release}`)
 const folder = folderOf(commit)
 const archiveOf = (release: string): string => join(folderOf(release), '.git', 'image.tar')
 
