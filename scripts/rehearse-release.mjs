@@ -1,16 +1,18 @@
 // Dry run of an npm release: bumps the version in a clone of this repository, packs it as `npm run release`
-// does, publishes the tarballs to a mock registry in this process, and verifies them. Nothing is published
-// externally. Requires a build of a committed tree.
+// does, publishes the tarballs to a mock registry in this process, and installs `carillon` from there.
+// Nothing is published externally. Requires a build of a committed tree.
 //
 //   node scripts/rehearse-release.mjs
 import './lib/node-version.mjs'
-import { cpSync, mkdtempSync, rmSync, symlinkSync } from 'node:fs'
+import { cpSync, mkdtempSync, rmSync, symlinkSync, writeFileSync } from 'node:fs'
 import { createServer } from 'node:http'
 import { tmpdir } from 'node:os'
 import { basename, join } from 'node:path'
+import { json } from 'node:stream/consumers'
 import { pathToFileURL } from 'node:url'
 import { published } from './lib/pack.mjs'
 import { at, manifest, readJson } from './lib/project.mjs'
+import { npmRegistry } from './lib/registry.mjs'
 import { main, run, Stop } from './lib/run.mjs'
 
 /** @import { IncomingMessage, ServerResponse } from 'node:http' */
@@ -22,14 +24,19 @@ import { main, run, Stop } from './lib/run.mjs'
  *   access: string,
  *   'dist-tags': { latest: string },
  *   versions: Record<string, Partial<Record<'dependencies' | 'optionalDependencies', Record<string, string>>>>,
- *   _attachments: Record<string, { length: number }>,
+ *   _attachments: Record<string, { length: number, data: string }>,
  * }} Publication
  */
 
 await main(async () => {
   const clone = mkdtempSync(join(tmpdir(), 'carillon-release-'))
   const publications = new Map()
-  const server = createServer((request, response) => receive(request, response, publications))
+  const upstream = await npmRegistry()
+  const server = createServer((request, response) =>
+    request.method === 'PUT'
+      ? receive(request, response, publications)
+      : serve(request, response, publications, upstream),
+  )
   await new Promise(resolve => server.listen(0, '127.0.0.1', () => resolve(undefined)))
   const registry = `127.0.0.1:${/** @type {import('node:net').AddressInfo} */ (server.address()).port}`
   try {
@@ -40,7 +47,9 @@ await main(async () => {
     console.log(`lerna version: ${manifest.version} -> ${version}`)
 
     const { packPackages } = await import(pathToFileURL(join(clone, 'scripts/lib/pack.mjs')).href)
-    const tarballs = await packPackages(join(clone, 'release'))
+    const { packJoined } = await import(pathToFileURL(join(clone, 'scripts/lib/pack-joined.mjs')).href)
+    const folder = join(clone, 'release')
+    const tarballs = { ...(await packPackages(folder)), [manifest.name]: await packJoined(folder) }
     const env = { [`npm_config_//${registry}/:_authToken`]: 'rehearsal' }
     for (const tarball of Object.values(tarballs))
       await must('npm', ['publish', '--registry', `http://${registry}/`, tarball], { cwd: clone, env })
@@ -48,6 +57,8 @@ await main(async () => {
     console.log(
       `npm publish: ${publications.size} packages published, none with a workspace range in its dependencies`,
     )
+    await checkInstall(registry)
+    console.log(`npm install: ${manifest.name} installs by name, and imports`)
   } finally {
     server.close()
     rmSync(clone, { recursive: true, force: true })
@@ -89,26 +100,62 @@ async function checkVersion(clone, version) {
   await must('npx', args, { cwd: clone, env: { CI: 'true' } })
   rmSync(join(clone, 'node_modules'), { recursive: true, force: true })
   symlinkSync(at('node_modules'), join(clone, 'node_modules'))
+  // The package `carillon` is bundled with these tools and dependencies.
+  for (const folder of ['test', ...published().map(pkg => join('packages', basename(pkg.folder)))])
+    cpSync(at(folder, 'node_modules'), join(clone, folder, 'node_modules'), {
+      recursive: true,
+      verbatimSymlinks: true,
+    })
 }
 
 /**
- * Mock registry handler: records every PUT and responds 404 to all other requests.
+ * Installs the package `carillon` by name into an empty project, and imports it.
+ *
+ * @param {string} registry
+ */
+async function checkInstall(registry) {
+  const cwd = mkdtempSync(join(tmpdir(), 'carillon-user-'))
+  try {
+    writeFileSync(join(cwd, 'package.json'), '{ "private": true }\n')
+    await must('npm', ['install', '--registry', `http://${registry}/`, '--no-audit', manifest.name], { cwd })
+    const program = `import { createSpeaker } from '${manifest.name}'`
+    await must(process.execPath, ['--input-type=module', '--eval', program], { cwd })
+  } finally {
+    rmSync(cwd, { recursive: true })
+  }
+}
+
+/**
+ * The mock registry records a publication.
  *
  * @param {IncomingMessage} request
  * @param {ServerResponse} response
  * @param {Map<string, Publication>} publications
  */
-function receive(request, response, publications) {
-  /** @type {Buffer[]} */
-  const chunks = []
-  request.on('data', chunk => chunks.push(chunk))
-  request.on('end', () => {
-    response.setHeader('content-type', 'application/json')
-    if (request.method !== 'PUT') return response.writeHead(404).end('{"error":"not found"}')
-    const body = JSON.parse(Buffer.concat(chunks).toString())
-    publications.set(body.name, body)
-    response.writeHead(201).end('{"ok":true}')
-  })
+async function receive(request, response, publications) {
+  const body = /** @type {Publication & { name: string }} */ (await json(request))
+  publications.set(body.name, body)
+  response.writeHead(201, { 'content-type': 'application/json' }).end('{"ok":true}')
+}
+
+/**
+ * The mock registry serves a published package or its tarball, and redirects to the real registry for third-party packages.
+ *
+ * @param {IncomingMessage} request
+ * @param {ServerResponse} response
+ * @param {Map<string, Publication>} publications
+ * @param {string} upstream
+ */
+function serve({ url = '' }, response, publications, upstream) {
+  const [name, tarball] = decodeURIComponent(url.slice(1)).split('/-/')
+  const isOurs = name === manifest.name || name.startsWith('@carillon/')
+  if (!isOurs) return response.writeHead(307, { location: `${upstream}${url}` }).end()
+
+  const publication = publications.get(name)
+  if (!publication) return response.writeHead(404).end('{"error":"not found"}')
+  const { _attachments, ...metadata } = publication
+  if (tarball) return response.end(Buffer.from(Object.values(_attachments)[0].data, 'base64'))
+  response.writeHead(200, { 'content-type': 'application/json' }).end(JSON.stringify(metadata))
 }
 
 /**
@@ -144,7 +191,9 @@ function check(name, version, publications) {
   if (!released)
     throw new Stop(`${name} was published as ${Object.keys(body.versions).join(', ')}, not ${version}.`)
   if (body['dist-tags'].latest !== version) throw new Stop(`${name} ${version} is not tagged latest.`)
-  if (body.access !== 'public') throw new Stop(`${name} is published with the access ${body.access}.`)
+  // Only a scoped package is restricted by default.
+  if (name.startsWith('@') && body.access !== 'public')
+    throw new Stop(`${name} is published with the access ${body.access}.`)
   const needed = { ...released.dependencies, ...released.optionalDependencies }
   for (const [dependency, range] of Object.entries(needed))
     if (!/^\^?\d/.test(range) || (dependency.startsWith('@carillon/') && range !== `^${version}`))

@@ -16,6 +16,9 @@ jobs:
       options: --privileged
     steps:
       - uses: actions/checkout@v4
+        with: { fetch-depth: 0 }
+      # The checkout belongs to another user, and the rehearsal clones it.
+      - run: git config --global --add safe.directory '*'
       # Debian's Go is too old for etcd, Kubernetes and K3s.
       - uses: actions/setup-go@v5
         with:
@@ -38,12 +41,16 @@ jobs:
     steps:
       - uses: actions/checkout@v4
         with: { fetch-depth: 0 }
-      - run: git config --global --add safe.directory "$PWD"
+      # The checkout belongs to another user, and the upgrade tests clone it.
+      - run: git config --global --add safe.directory '*'
       # Debian's Go is too old for etcd, Kubernetes and K3s.
       - uses: actions/setup-go@v5
         with:
           go-version-file: test/support/kubernetes/go.mod
           cache-dependency-path: test/support/*/go.sum
+      # Installs Kubernetes from conda-forge.
+      - uses: mamba-org/setup-micromamba@v2
+        with: { init-shell: none }
       # Provenance needs a current npm.
       - run: npm install --global npm@11
       - run: npm run release
@@ -53,7 +60,7 @@ jobs:
           registry=$(npm config get registry)
           npm config set "${registry#https:}:_authToken" "$NPM_TOKEN"
           if grep -q '"repository"' packages/core/package.json; then export NPM_CONFIG_PROVENANCE=true; fi
-          for file in release/npm/*.tgz; do npm publish "$file"; done
+          for file in ./release/npm/*.tgz ./release/carillon-*.tgz; do npm publish "$file"; done
         env:
           NPM_TOKEN: ${{ secrets.NPM_TOKEN }}
       - uses: softprops/action-gh-release@v2

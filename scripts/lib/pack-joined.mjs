@@ -26,6 +26,7 @@ export async function packJoined(folder) {
 
 /**
  * Packs a copy of the package. The scripts work only in a clone, and npm would ask users to approve `prepare`.
+ * `private` keeps only the clone from being published.
  *
  * @param {string} folder
  */
@@ -36,7 +37,7 @@ async function packWithoutScripts(folder) {
       cpSync(at(path), join(copy, path), { recursive: true })
     writeFileSync(
       join(copy, 'package.json'),
-      `${JSON.stringify({ ...manifest, scripts: undefined }, undefined, 2)}\n`,
+      `${JSON.stringify({ ...manifest, scripts: undefined, private: undefined }, undefined, 2)}\n`,
     )
     const { code, output } = await run('npm', ['pack', '--pack-destination', folder], {
       cwd: copy,

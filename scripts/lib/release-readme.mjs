@@ -20,7 +20,7 @@ To check all files: \`sha256sum --check SHA256SUMS\`
 | \`chart/carillon-${version}.tgz\` | Kubernetes, with Helm | \`helm install carillon chart/carillon-${version}.tgz --namespace metallb-system\` |
 | \`apt\` | Debian and Ubuntu | \`sudo apt install ./apt/carillon_VERSION_ARCH.deb\`, or put the folder on a web server: it is a repository |
 | \`npm\` | an npm registry | \`npm publish\` each |
-| \`carillon-${version}.tgz\` | TypeScript | \`npm install ./carillon-${version}.tgz\`: all packages in one tarball |
+| \`carillon-${version}.tgz\` | TypeScript | \`npm install ./carillon-${version}.tgz\`: all packages in one tarball; \`npm publish\` it too |
 | \`manual\` | everyone | serve this folder, for example with \`python3 -m http.server\`, and open \`/manual/\` |
 | \`carillon-${version}.cdx.json\` | scanners | the SBOM of all artifacts, in CycloneDX format |
 `,
