@@ -26,7 +26,7 @@ describeLab('doctor and status on a host with the Debian package', ['dpkg-deb', 
     const others = '192.168.1.240, 198.51.100.11%eth0, { address: 198.51.100.12, onMove: /bin/true }'
     await restartWith(`addresses: [198.51.100.10, ${others}]`)
     const hints = async (command: string) =>
-      (await host.must(`carillon ${command}`)).match(/(?<=hint: ).*(?=: no host is in the subnet)/g)
+      (await host.must(`carillon ${command}`)).match(/(?<=hint: ).*(?=: no live host is in the subnet)/g)
     await expect.poll(() => hints('status')).toEqual(['198.51.100.10'])
     expect(await hints('doctor')).toEqual(['198.51.100.10'])
   })

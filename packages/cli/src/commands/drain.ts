@@ -43,8 +43,9 @@ export async function drain(
   if (needsHost && !onHost)
     throw new CarillonError('USAGE', `--hold and --release only work on the host itself: ${howToDrain}`)
   if (needsHost && !options.dryRun) return holdOrRelease(node, options, terminal)
-  if (options.release) {
-    await localStatus(node, options.getStatus)
+  // A preview refuses what the command itself would refuse.
+  if (needsHost) await localStatus(node, options.getStatus)
+  if (options.release && !options.hold) {
     terminal.print(isDrained(node) ? `${node} would be eligible again` : `${node} is not drained`)
     return 0
   }
