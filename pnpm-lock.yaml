@@ -20,14 +20,14 @@ importers:
         specifier: 5.0.4
         version: 5.0.4
       fastify:
-        specifier: 5.12.8
-        version: 5.12.8
+        specifier: 5.12.10
+        version: 5.12.10
       ip-address:
-        specifier: 10.7.6
-        version: 10.7.6
+        specifier: 10.7.8
+        version: 10.7.8
       js-yaml:
-        specifier: 5.6.0
-        version: 5.6.0
+        specifier: 5.7.0
+        version: 5.7.0
       light-my-request:
         specifier: 6.6.0
         version: 6.6.0
@@ -192,11 +192,11 @@ importers:
         specifier: 5.0.4
         version: 5.0.4
       fastify:
-        specifier: 5.12.8
-        version: 5.12.8
+        specifier: 5.12.10
+        version: 5.12.10
       js-yaml:
-        specifier: 5.6.0
-        version: 5.6.0
+        specifier: 5.7.0
+        version: 5.7.0
       light-my-request:
         specifier: 6.6.0
         version: 6.6.0
@@ -229,8 +229,8 @@ importers:
         specifier: 5.0.4
         version: 5.0.4
       js-yaml:
-        specifier: 5.6.0
-        version: 5.6.0
+        specifier: 5.7.0
+        version: 5.7.0
 
   packages/dhcp:
     dependencies:
@@ -310,8 +310,8 @@ importers:
         specifier: 5.0.4
         version: 5.0.4
       js-yaml:
-        specifier: 5.6.0
-        version: 5.6.0
+        specifier: 5.7.0
+        version: 5.7.0
     devDependencies:
       '@carillon/test-apiserver':
         specifier: ^0.5.0
@@ -357,8 +357,8 @@ importers:
         specifier: 5.0.4
         version: 5.0.4
       ip-address:
-        specifier: 10.7.6
-        version: 10.7.6
+        specifier: 10.7.8
+        version: 10.7.8
 
   packages/sockets:
     dependencies:
@@ -409,8 +409,8 @@ importers:
         specifier: ^0.5.0
         version: link:../runtime
       js-yaml:
-        specifier: 5.6.0
-        version: 5.6.0
+        specifier: 5.7.0
+        version: 5.7.0
 
   packages/vrrp:
     dependencies:
@@ -470,8 +470,8 @@ importers:
         specifier: 4.10.2
         version: 4.10.2
       ip-address:
-        specifier: 10.7.6
-        version: 10.7.6
+        specifier: 10.7.8
+        version: 10.7.8
       kubernetes-models:
         specifier: 4.5.1
         version: 4.5.1
@@ -1489,8 +1489,8 @@ packages:
   fast-uri@4.2.3:
     resolution: {integrity: sha512-I1PXwP5eAhlNlcdpjt9CgB59op2ZvZfxw+BkqGFVIUOgNpCVTcTqp3HhTX7brxj5vsip+nSY4nTvff+eIA76hg==}
 
-  fastify@5.12.8:
-    resolution: {integrity: sha512-moP8exb2sCHLUbJkwp+I6C0padhy4D8lp0SdmzY7HhSdZuqm7O/u3o2aq7u8okaQ//33QDzj3G/u+FsSdB8Qzw==}
+  fastify@5.12.10:
+    resolution: {integrity: sha512-ieKIElsU4FcDj/7IQ9y3WivB9MKY7z5c7g3MkKysqb+kW2aG5cQ9SPTY8DD7sM8uqWq1/PidFT/6GczhUZaaMg==}
 
   fastq@1.20.3:
     resolution: {integrity: sha512-XKv5nnLs6nLF71NgiKJLIZFLkPyIEuOselLG7ujZnGrRfQK8HpvY+WqKhAJUAdLomwVHErVS4LfxFlPq0/FTAw==}
@@ -1573,8 +1573,8 @@ packages:
     resolution: {integrity: sha512-rKtvo6a868b5Hu3heneU+L4yEQ4jYKLtjpnPeUdK7h0yzXGmyBTypknlkCvHFBqfX9YlorEiMM6Dnq/5atfHkw==}
     engines: {node: '>=8'}
 
-  ip-address@10.7.6:
-    resolution: {integrity: sha512-00LYkM6byILa9eQIx6qoaXCM40xTLd56AZ4vyaPW3YTyb49VZYPo5xsiAq4tuQ54GH4R7gVdYScJ1B7B77PuTg==}
+  ip-address@10.7.8:
+    resolution: {integrity: sha512-+8FnKCMojco38ZaIPeXH3tuGvPugGeu9qn3047/yst8m7wfd4B9H4rXTi9rD3hRTIQqYEj8EAea0MpBHR0m6Lg==}
     engines: {node: '>= 12'}
 
   ip-regex@4.3.0:
@@ -1616,8 +1616,8 @@ packages:
     resolution: {integrity: sha512-SFNOvSJ+Dgf/9An904Yx+CgSlIPCkIpao4qo51lpee25TIRejdH3rhR4EZMGoNx3/TP3O+wzWuiTFl4sqbltzA==}
     hasBin: true
 
-  js-yaml@5.6.0:
-    resolution: {integrity: sha512-fF1WnlbTX3gxmLf3gjj8qXnXFVMA1E7UcYQeUhI+FwyvAVE5kxaGqJWBIqBVyyxItIGfo3wU3xRzBJxR6iSG1g==}
+  js-yaml@5.7.0:
+    resolution: {integrity: sha512-CA3rknHSGShsUUTKqxYOFiED5LyEVufr5trNeTW7N3Ex+blpzZ4q7z0Ltqal0mZBoJYpWr++A89Rz6JSTPTaEg==}
     hasBin: true
 
   jsep@1.6.0:
@@ -3084,7 +3084,7 @@ snapshots:
 
   fast-uri@4.2.3: {}
 
-  fastify@5.12.8:
+  fastify@5.12.10:
     dependencies:
       '@fastify/ajv-compiler': 4.0.7
       '@fastify/error': 4.2.1
@@ -3182,7 +3182,7 @@ snapshots:
 
   import-lazy@4.0.0: {}
 
-  ip-address@10.7.6: {}
+  ip-address@10.7.8: {}
 
   ip-regex@4.3.0: {}
 
@@ -3212,7 +3212,7 @@ snapshots:
     dependencies:
       argparse: 2.0.1
 
-  js-yaml@5.6.0:
+  js-yaml@5.7.0:
     dependencies:
       argparse: 3.0.5
 
@@ -3562,7 +3562,7 @@ snapshots:
 
   socks@2.8.11:
     dependencies:
-      ip-address: 10.7.6
+      ip-address: 10.7.8
       smart-buffer: 4.2.0
 
   sonic-boom@4.2.1:
