@@ -154,6 +154,12 @@ export const programs = [
     why: 'installs firewall rules that forwarding must coexist with',
   },
   {
+    command: 'docker-compose',
+    debian: 'docker-compose',
+    for: ['debian'],
+    why: "runs the Compose file of the hosts' guide",
+  },
+  {
     command: 'haproxy',
     debian: 'haproxy',
     for: ['debian'],

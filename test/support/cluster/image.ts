@@ -25,11 +25,17 @@ export const script = (path: string): URL => new URL(`../../../scripts/${path}`,
 const { unpackDebian } = (await import(script('image/debian.mjs').href)) as Debian
 const { writeArchive } = (await import(script('image/archive.mjs').href)) as Archives
 
-/** Builds archives for `ctr images import`: Carillon's image, built without a container engine, and a pause image. */
-export async function buildImages(folder: string): Promise<readonly string[]> {
-  const carillon = join(folder, 'carillon.tar')
-  const words = [script('image.mjs').pathname, '--with', 'none', '--save', carillon]
+/** Builds Carillon's image without a container engine, and returns the path of its archive in `folder`. */
+export async function buildCarillonImage(folder: string): Promise<string> {
+  const file = join(folder, 'carillon.tar')
+  const words = [script('image.mjs').pathname, '--with', 'none', '--save', file]
   await promisify(execFile)(execPath, words, { timeout: buildMs, maxBuffer: 1 << 26 })
+  return file
+}
+
+/** Builds archives for `ctr images import`: Carillon's image and a pause image. */
+export async function buildImages(folder: string): Promise<readonly string[]> {
+  const carillon = await buildCarillonImage(folder)
   const root = join(folder, 'pause')
   mkdirSync(root)
   return [
