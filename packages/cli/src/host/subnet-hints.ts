@@ -23,9 +23,9 @@ export function withSubnetHints(
     const isOutside = service.announcements.some(announcement => {
       if (announcement.protocol !== 'layer2' || announcement.interfaces !== 'all') return false
       const { address } = announcement
+      if (subnets.containing(address).length > 0) return false
       // A hook may route the IP through a provider's API.
-      const hasHook = hooks.some(({ selector = {} }) => selects(selector, { address, services: [key] }))
-      return !hasHook && subnets.containing(address).length === 0
+      return !hooks.some(({ selector = {} }) => selects(selector, { address, services: [key] }))
     })
     return isOutside ? { ...service, hint } : service
   })
