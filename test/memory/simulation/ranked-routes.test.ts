@@ -1,4 +1,4 @@
-// The longer tests of `rankRoutes`. Those that the mutants need are in ../rules, which the gate runs.
+// The longer tests of `rankRoutes`. The gate runs the tests in ../rules, which catch the mutants.
 import { describe, expect, it } from 'vitest'
 import { names, rack, vip } from '../../support/memory/ranked-rack.ts'
 import { routerAs } from '../../support/simulator/site/router.ts'
