@@ -1,0 +1,52 @@
+import { randomBytes } from 'node:crypto'
+import { elect } from '@carillon/core'
+import { expect, it } from 'vitest'
+import { snippets } from '../../repository/docs/support/snippets.ts'
+import { eventually } from '../../support/eventually.ts'
+import { Lab } from '../../support/lab/lab.ts'
+import { describeLab } from '../../support/lab/needs.ts'
+import { SteadyClients } from '../../support/lab/steady-clients.ts'
+
+const vip = '10.0.0.100'
+const owner = elect(vip, [{ node: 'node-a' }, { node: 'node-b' }]) ?? ''
+const standby = owner === 'node-a' ? 'node-b' : 'node-a'
+const library = new URL('../../../packages/library/dist/index.js', import.meta.url)
+
+/** Leaves a request incomplete, because `server.close()` itself ends idle connections. */
+const slowRequest = `exec 3<>/dev/tcp/${vip}/8080; printf 'GET / HTTP/1.1\\r\\n' >&3; echo sent; exec sleep infinity`
+
+describeLab("the guide's shutdown of an HTTP server", ['unshare', 'ss'], () => {
+  it('fails no new connection, and exits although a connection is open', async () => {
+    await using lab = new Lab('shutdown')
+    const [example = ''] = snippets('docs/library/speaker.md', 'Drain and shut down', 'ts')
+    await lab.file('server.mjs', example.replace("'carillon'", `'${library}'`))
+    await lab.file('gossip.key', randomBytes(32).toString('base64'))
+    await lab.addHost('client', ['10.0.0.1/24'])
+    const start = async (name: string, address: string) => {
+      await lab.addHost(name, [address])
+      await lab.net.ipIn(name, 'route', 'add', 'default', 'via', '10.0.0.1')
+      const script = `hostname ${name}; exec ${process.execPath} server.mjs`
+      lab.launch(name, ['unshare', '--uts', 'sh', '-ec', script], { cwd: lab.folder })
+    }
+    const hasVip = async (name: string) => (await lab.net.ipIn(name, 'address', 'show', 'lo')).includes(vip)
+
+    // The elected node starts last, so the VIP's move proves that the nodes have joined.
+    await start(standby, '10.0.0.2/24')
+    await eventually('the first node to take the VIP', async () => (await hasVip(standby)) || undefined)
+    await start(owner, '10.0.0.3/24')
+    await eventually('the VIP to move', async () => !(await hasVip(standby)) || undefined)
+
+    lab.launch('client', ['bash', '--norc', '-c', slowRequest])
+    await eventually('the request to start', () => lab.log('client').includes('sent') || undefined)
+    expect(await lab.run(owner, 'ss', '-Htn', 'state', 'established', 'sport', '8080')).toContain(vip)
+    using clients = await SteadyClients.start(lab.net, { client: vip }, 8080)
+
+    lab.signal(owner, 'SIGTERM')
+    // Node.js itself would end the incomplete request after a minute.
+    await eventually('the owner to exit', () => !lab.isRunning(owner) || undefined, { withinMs: 15_000 })
+    expect(await lab.exited(owner)).toBe(0)
+    await clients.waitForRetransmissions()
+    await clients.expectNoLoss('the shutdown')
+    expect(await hasVip(standby)).toBe(true)
+  })
+})
