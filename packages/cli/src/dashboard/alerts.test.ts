@@ -118,17 +118,17 @@ it('reports nodes, errors first', () => {
       ],
     }),
   ).toEqual([
-    ['error', 'dead is down'],
-    ['error', 'alone is isolated'],
     ['error', 'broken has failed announcements'],
+    ['warning', 'dead is down'],
     ['warning', 'suspect is not responding'],
     ['warning', 'deaf has degraded gossip health'],
+    ['warning', 'alone is isolated'],
     ['warning', 'stale rejects invalid configuration objects'],
     ['warning', 'absent has no speaker'],
   ])
 })
 
-it('reports dead VIPs first, and then the API server, problems, sessions and full pools', () => {
+it('reports dead VIPs first, and then problems, the API server, sessions and full pools', () => {
   const verdict = { state: 'down', cause: 'healthCheck', message: 'x', advice: 'y', nodes: [] } as const
   const deadVip = { verdict, addresses: ['10.0.0.9'], subject: '10.0.0.9 is down' }
   const session = {
@@ -159,13 +159,23 @@ it('reports dead VIPs first, and then the API server, problems, sessions and ful
     }),
   ).toEqual([
     ['error', '10.0.0.9 is down'],
-    ['error', 'The API server is unreachable'],
     ['error', 'IPAddressPool p'],
-    ['error', '2 sessions with tor-1 are down'],
+    ['warning', 'The API server is unreachable'],
     ['warning', 'BGPPeer q'],
+    ['warning', '2 sessions with tor-1 are down'],
     ['warning', 'Pool full is full'],
     ['warning', 'Pool tight is nearly full'],
   ])
+})
+
+it.each([
+  ['down', 'error'],
+  ['degraded', 'warning'],
+  ['unknown', 'warning'],
+] as const)('gives the verdict %s the severity %s, as status does', (state, severity) => {
+  const verdict = { state, cause: 'notReported', message: 'x', advice: 'y', nodes: [] } as const
+  const problem = { verdict, addresses: ['10.0.0.9'], subject: '10.0.0.9' }
+  expect(found({ vipProblems: [problem] })).toEqual([[severity, '10.0.0.9']])
 })
 
 it('groups the addresses that a node does not answer for, and reports a conflict once', () => {
@@ -197,7 +207,7 @@ it('names the root cause first in a two-node cluster: a failed peer, or a local 
   const obstacles = [{ because: 'cannotAnnounce', duty: 'ipv4', message, advice: 'plug it in' }] as const
   const cut = node('a', { report: isolated, obstacles })
   expect(found({ nodes: [dead, cut] }).slice(0, 2)).toEqual([
-    ['error', 'a is disconnected'],
+    ['warning', 'a is disconnected'],
     ['warning', 'b is unreachable'],
   ])
 })
@@ -208,9 +218,9 @@ it('does not warn about a full pool without autoAssign', () => {
   expect(found({ pools: [{ ...full, autoAssign: false }] })).toEqual([])
 })
 
-it('returns one error for a node whose health checks fail', () => {
+it('returns one warning for a node whose health checks fail', () => {
   const failing = { because: 'cannotAnnounce', healthCheck: '', message: '', advice: '' } as const
   expect(found({ nodes: [node('b', { obstacles: [failing, failing] })] })).toEqual([
-    ['error', 'Health check failed on b'],
+    ['warning', 'Health check failed on b'],
   ])
 })

@@ -61,7 +61,7 @@ function* verdictAlerts({ vipProblems = [], faults = [] }: AlertContext): Iterab
     if (cause === 'noEligibleNode' || reported.has(message)) continue
     yield {
       id: `verdict ${state} ${message}`,
-      severity: state === 'degraded' ? 'warning' : 'error',
+      severity: state === 'down' ? 'error' : 'warning',
       title: subject,
       detail: message,
       advice,
@@ -75,7 +75,7 @@ function* sourceAlerts({ source }: AlertContext): Iterable<Alert> {
   if (!source) return
   yield single({
     id: 'source',
-    severity: 'error',
+    severity: 'warning',
     title: 'The API server is unreachable',
     detail: `since ${source.since}: ${source.message}`,
     advice:
@@ -106,14 +106,14 @@ function isolationCause({ node, nodes }: AlertContext): IneligibleReason | undef
   return own.obstacles?.find(({ because, duty }) => because === 'cannotAnnounce' && duty !== undefined)
 }
 
-/** Listed first as the root cause: on a host whose link is down, the other nodes only appear to be dead. */
+/** The first warning, as the root cause: on a host whose link is down, the other nodes only appear to be dead. */
 function* isolationAlerts(context: AlertContext): Iterable<Alert> {
   const why = isolationCause(context)
   if (!why) return
   const { node } = context
   yield single({
     id: `cut off ${node}`,
-    severity: 'error',
+    severity: 'warning',
     title: `${node} is disconnected`,
     detail: `it ${why.message}`,
     advice: why.advice,
@@ -146,7 +146,7 @@ function unreachableAlert(name: string, isDead: boolean, context: AlertContext):
     : 'its addresses failed over to other nodes'
   return single({
     id: `dead ${name}`,
-    severity: 'error',
+    severity: 'warning',
     title: `${name} is down`,
     detail,
     advice,
@@ -181,7 +181,7 @@ function* nodeAlerts(context: AlertContext): Iterable<Alert> {
     if (standing !== 'confirmed' && !(standing === 'isolated' && name === node && isExplained)) {
       yield single({
         id: `standing ${name}`,
-        severity: 'error',
+        severity: 'warning',
         title: standing === 'paused' ? `${name} was paused` : `${name} is isolated`,
         detail:
           standing === 'paused'
@@ -236,7 +236,7 @@ function* healthCheckAlerts({ nodes, vipProblems = [] }: AlertContext): Iterable
     if (!first || liveness === 'left') continue
     yield {
       id: `health check ${name}`,
-      severity: 'error',
+      severity: 'warning',
       title: isForwardingSign(first.healthCheck) ? `${name} is unhealthy` : `Health check failed on ${name}`,
       detail: `it ${abbreviate(
         failing.map(({ message }) => message),
@@ -330,7 +330,7 @@ function* sessionAlerts({ sessions }: AlertContext): Iterable<Alert> {
       const nodes = group.map(({ node }) => node)
       return {
         id: `session ${peer} ${state} ${trouble ?? ''}`,
-        severity: 'error',
+        severity: 'warning',
         title: `${group.length === 1 ? 'A session' : `${group.length} sessions`} with ${peer} ${group.length === 1 ? 'is' : 'are'} down`,
         detail: `${names(nodes)}: ${state}${trouble === undefined ? '' : `, ${trouble}`}`,
         advice: 'Check the router, the AS numbers and password on both sides, and that TCP port 179 is open.',
@@ -400,7 +400,10 @@ function* faultAlerts({ faults = [] }: AlertContext): Iterable<Alert> {
   )
 }
 
-/** Everything that needs attention: errors first, and among them the VIPs that serve no client. */
+/**
+ * Everything that needs attention: errors first, and among them the VIPs that serve no client.
+ * As in `carillon status`, only a VIP that is down, a fault and an invalid configuration are errors.
+ */
 export function findAlerts(context: AlertContext): readonly Alert[] {
   const all = [
     isolationAlerts,
