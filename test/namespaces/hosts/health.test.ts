@@ -93,7 +93,7 @@ describeLab('health checks of a web server behind a VIP', ['nginx', 'curl', 'nft
         .flatMap(({ name, obstacles = [] }) => obstacles.map(obstacle => `${name} ${obstacle.message}`))
         .toSorted()
     }
-    // For a moment after the failover, the second host still calls itself the last healthy owner.
+    // For a moment after the failover, the second host still reports that it was the last to pass the check.
     await expect
       .poll(reasons)
       .toEqual(

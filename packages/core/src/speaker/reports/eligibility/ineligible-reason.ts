@@ -112,7 +112,7 @@ function* conditionReasons({
     if (sign && (why === '' || isForwardingSign(why))) continue
     const ordinary = deprioritized?.has(addresses)
       ? 'has the lowest priority for'
-      : 'is the last healthy owner of'
+      : 'is unhealthy, but was the last to pass the check of'
     const effect = conditions.strict?.has(addresses) ? 'cannot be elected for' : ordinary
     yield {
       because: 'cannotAnnounce',
