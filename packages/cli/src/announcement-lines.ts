@@ -1,4 +1,5 @@
 import type { BgpAnnouncement, PlannedAnnouncement } from '@carillon/model'
+import { groupBy } from './group-by.ts'
 
 /** Lists the first names and counts the rest: `a, b, c and 7 more`. */
 export function abbreviate(names: readonly string[], max = 4): string {
@@ -16,28 +17,19 @@ export interface RouteGroup {
   readonly asPathPrepend?: number
 }
 
-function groupBy<Item>(items: readonly Item[], keyOf: (item: Item) => unknown): readonly [Item, ...Item[]][] {
-  const groups = new Map<string, [Item, ...Item[]]>()
-  for (const item of items) {
-    const key = JSON.stringify(keyOf(item))
-    const group = groups.get(key)
-    if (group) group.push(item)
-    else groups.set(key, [item])
-  }
-  return [...groups.values()]
-}
-
 /** The BGP announcements, grouped by nodes and peers with equal routes. */
 export function groupRoutes(announcements: readonly PlannedAnnouncement[]): readonly RouteGroup[] {
   const routes = announcements.filter(
     (announcement): announcement is BgpAnnouncement => announcement.protocol === 'bgp',
   )
   if (routes.length === 0) return []
-  const byPeer = groupBy(routes, ({ node: _, ...rest }) => rest).map(group => {
+  const sameExceptNode = groupBy(routes, ({ node: _, ...rest }) => JSON.stringify(rest))
+  const byPeer = Array.from(sameExceptNode.values(), group => {
     const [{ protocol: __, node: ___, ...rest }] = group
     return { ...rest, nodes: group.map(({ node }) => node) }
   })
-  return groupBy(byPeer, ({ peer: _, ...rest }) => rest).map(group => {
+  const sameExceptPeer = groupBy(byPeer, ({ peer: _, ...rest }) => JSON.stringify(rest))
+  return Array.from(sameExceptPeer.values(), group => {
     const [{ peer: __, ...rest }] = group
     return { ...rest, peers: group.map(({ peer }) => peer) }
   })

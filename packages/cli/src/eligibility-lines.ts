@@ -1,5 +1,6 @@
 import type { IneligibleReason, SpeakerStatus } from '@carillon/core'
 import { abbreviate } from './announcement-lines.ts'
+import { groupBy } from './group-by.ts'
 import { type Printer, paint } from './terminal.ts'
 import { unreportedReasons } from './unreported-reasons.ts'
 import { maxProblemLines, problemGroups, verdictsIn } from './verdict-lines.ts'
@@ -14,13 +15,7 @@ export const expectedReasons: ReadonlySet<string> = new Set([
 
 /** Merges the reasons of one node that have the same check result, such as those of an IPv4 and an IPv6 VIP. */
 export function mergedByResult(reasons: readonly IneligibleReason[]): readonly IneligibleReason[] {
-  const groups = new Map<unknown, [IneligibleReason, ...IneligibleReason[]]>()
-  for (const reason of reasons) {
-    const key = reason.healthCheck || reason
-    const group = groups.get(key)
-    if (group) group.push(reason)
-    else groups.set(key, [reason])
-  }
+  const groups = groupBy(reasons, reason => reason.healthCheck || reason)
   return Array.from(groups.values(), group => {
     const [first] = group
     if (group.length === 1) return first

@@ -1,10 +1,10 @@
-import type { SpeakerStatus, VipVerdict } from '@carillon/core'
+import type { ServiceStatus, SpeakerStatus, VipVerdict } from '@carillon/core'
 import { verdictSeverity, worstVerdict } from '@carillon/core/unstable'
 import { abbreviate } from './announcement-lines.ts'
+import { groupBy } from './group-by.ts'
 import { displayName } from './service-name.ts'
 import { type Printer, paint } from './terminal.ts'
 
-type ServiceStatus = SpeakerStatus['services'][number]
 export type AddressVerdict = NonNullable<ServiceStatus['verdicts']>[number]
 
 /** Each VIP once, although Services may share it; and the verdicts that concern only one of those Services. */
@@ -76,17 +76,15 @@ export interface ProblemGroup {
 
 /** The problems, worst first. Messages that differ only in the VIP count as the same. */
 export function problemGroups(verdicts: Iterable<AddressVerdict>): readonly ProblemGroup[] {
-  const groups = new Map<string, { readonly verdict: AddressVerdict; readonly addresses: string[] }>()
-  for (const verdict of verdicts) {
-    if (!isProblem(verdict)) continue
-    const key = `${verdict.service} ${verdict.state} ${verdict.message.replaceAll(verdict.address, '')}`
-    const group = groups.get(key) ?? { verdict, addresses: [] }
-    group.addresses.push(verdict.address)
-    groups.set(key, group)
-  }
+  const groups = groupBy(
+    [...verdicts].filter(isProblem),
+    ({ service, state, message, address }) => `${service} ${state} ${message.replaceAll(address, '')}`,
+  )
   return [...groups.values()]
-    .sort((a, b) => verdictSeverity[b.verdict.state] - verdictSeverity[a.verdict.state])
-    .map(({ verdict, addresses }) => {
+    .sort(([a], [b]) => verdictSeverity[b.state] - verdictSeverity[a.state])
+    .map(group => {
+      const [verdict] = group
+      const addresses = group.map(({ address }) => address)
       const verb = verdict.service || addresses.length === 1 ? 'is' : 'are'
       const state = verdict.state === 'unknown' ? 'in an unknown state' : verdict.state
       return { verdict, addresses, subject: `${verdict.service ?? abbreviate(addresses)} ${verb} ${state}` }
@@ -117,13 +115,7 @@ export function verdictLines(
 
 /** One line for each hint, with the Services that it applies to. */
 export function hintLines(services: readonly ServiceStatus[]): readonly string[] {
-  const byHint = new Map<string, string[]>()
-  for (const service of services) {
-    const { hint } = service
-    if (hint === undefined) continue
-    const names = byHint.get(hint) ?? []
-    names.push(displayName(service))
-    byHint.set(hint, names)
-  }
-  return Array.from(byHint, ([hint, names]) => `hint: ${abbreviate(names)}: ${hint}`)
+  const hinted = services.filter(({ hint }) => hint !== undefined)
+  const byHint = groupBy(hinted, ({ hint }) => hint)
+  return Array.from(byHint, ([hint, group]) => `hint: ${abbreviate(group.map(displayName))}: ${hint}`)
 }

@@ -3,6 +3,7 @@ import { isForwardingSign } from '@carillon/core/unstable'
 import { type Problem, reasonText } from '@carillon/model'
 import type { Alert, NodeRow, PoolRow, SessionRow } from '@carillon/web'
 import { abbreviate } from '../announcement-lines.ts'
+import { groupBy } from '../group-by.ts'
 import type { SourceFailure } from '../source-failure.ts'
 import { unreportedReasons } from '../unreported-reasons.ts'
 import type { ProblemGroup } from '../verdict-lines.ts'
@@ -34,22 +35,6 @@ const normalHealthScore = 2
 const fullThreshold = 0.9
 
 const single = (fields: Omit<Alert, 'count'>): Alert => ({ ...fields, count: 1 })
-
-/** Groups items by key; `describe` makes one entry for each group. */
-function grouped<Item>(
-  items: readonly Item[],
-  keyOf: (item: Item) => string,
-  describe: (group: readonly [Item, ...Item[]], key: string) => Alert,
-): readonly Alert[] {
-  const groups = new Map<string, [Item, ...Item[]]>()
-  for (const item of items) {
-    const key = keyOf(item)
-    const group = groups.get(key)
-    if (group) group.push(item)
-    else groups.set(key, [item])
-  }
-  return [...groups].map(([key, group]) => describe(group, key))
-}
 
 const names = (all: readonly string[]): string => abbreviate(all, 8)
 
@@ -131,27 +116,15 @@ function unreachableAlert(name: string, isDead: boolean, context: AlertContext):
     const title = `${name} is not responding`
     return single({ id: `suspect ${name}`, severity: 'warning', title, detail, advice, search: name })
   }
+  const id = `dead ${name}`
   if (context.isCutOff || isolationCause(context)) {
     const detail = `${node} is isolated; the other nodes may be up and hold its addresses`
-    return single({
-      id: `dead ${name}`,
-      severity: 'warning',
-      title: `${name} is unreachable`,
-      detail,
-      search: name,
-    })
+    return single({ id, severity: 'warning', title: `${name} is unreachable`, detail, search: name })
   }
   const detail = isIsolated
     ? `no other node is left to take over from ${node}`
     : 'its addresses failed over to other nodes'
-  return single({
-    id: `dead ${name}`,
-    severity: 'warning',
-    title: `${name} is down`,
-    detail,
-    advice,
-    search: name,
-  })
+  return single({ id, severity: 'warning', title: `${name} is down`, detail, advice, search: name })
 }
 
 function* nodeAlerts(context: AlertContext): Iterable<Alert> {
@@ -271,21 +244,18 @@ function* missingSpeakerAlerts({ nodes }: AlertContext): Iterable<Alert> {
 
 function* serviceAlerts({ unserved }: AlertContext): Iterable<Alert> {
   const pending = unserved.filter(({ reason }) => reason !== undefined)
-  const groups = grouped(
-    pending,
-    ({ reason }) => `${reason?.code} ${reason?.message}`,
-    (group, key) => {
-      const [{ service, reason }] = group
-      const many = group.length > 1
-      return {
-        id: `pending ${many ? key : service}`,
-        severity: 'warning',
-        title: many ? `${group.length} Services have no address` : `${service} has no address`,
-        detail: `${many ? `${names(group.map(item => item.service))}. ` : ''}${reason?.code}: ${reason?.message}`,
-        count: group.length,
-      }
-    },
-  )
+  const byReason = groupBy(pending, ({ reason }) => `${reason?.code} ${reason?.message}`)
+  const groups = Array.from(byReason, ([key, group]): Alert => {
+    const [{ service, reason }] = group
+    const many = group.length > 1
+    return {
+      id: `pending ${many ? key : service}`,
+      severity: 'warning',
+      title: many ? `${group.length} Services have no address` : `${service} has no address`,
+      detail: `${many ? `${names(group.map(item => item.service))}. ` : ''}${reason?.code}: ${reason?.message}`,
+      count: group.length,
+    }
+  })
   yield* groups.slice(0, maxListed)
   const more = groups.slice(maxListed).reduce((sum, { count }) => sum + count, 0)
   if (more > 0) {
@@ -298,47 +268,40 @@ function* serviceAlerts({ unserved }: AlertContext): Iterable<Alert> {
     }
   }
   const silent = unserved.filter(({ reason }) => reason === undefined)
-  yield* grouped(
-    silent,
-    ({ because }) => because ?? '',
-    (group, key) => {
-      const [{ because, service }] = group
-      const meaning = because && reasonText(because, 'layer2')
-      const many = group.length > 1
-      return {
-        id: `silent ${key}`,
-        severity: 'error',
-        title: many ? `${group.length} Services are not announced` : `${service} is not announced`,
-        detail: `${meaning ? meaning.sentence : 'no advertisement selects the pool'}${many ? `: ${names(group.map(item => item.service))}` : ''}`,
-        advice: meaning
-          ? meaning.advice
-          : 'Create an L2Advertisement or a BGPAdvertisement, or add the pool to one.',
-        search: service,
-        count: group.length,
-      }
-    },
-  )
+  for (const [key, group] of groupBy(silent, ({ because }) => because ?? '')) {
+    const [{ because, service }] = group
+    const meaning = because && reasonText(because, 'layer2')
+    const many = group.length > 1
+    yield {
+      id: `silent ${key}`,
+      severity: 'error',
+      title: many ? `${group.length} Services are not announced` : `${service} is not announced`,
+      detail: `${meaning ? meaning.sentence : 'no advertisement selects the pool'}${many ? `: ${names(group.map(item => item.service))}` : ''}`,
+      advice: meaning
+        ? meaning.advice
+        : 'Create an L2Advertisement or a BGPAdvertisement, or add the pool to one.',
+      search: service,
+      count: group.length,
+    }
+  }
 }
 
 function* sessionAlerts({ sessions }: AlertContext): Iterable<Alert> {
   const down = sessions.filter(({ state }) => state !== 'Established')
-  yield* grouped(
-    down,
-    ({ peer, state, trouble }) => `${peer} ${state} ${trouble ?? ''}`,
-    group => {
-      const [{ peer, state, trouble }] = group
-      const nodes = group.map(({ node }) => node)
-      return {
-        id: `session ${peer} ${state} ${trouble ?? ''}`,
-        severity: 'warning',
-        title: `${group.length === 1 ? 'A session' : `${group.length} sessions`} with ${peer} ${group.length === 1 ? 'is' : 'are'} down`,
-        detail: `${names(nodes)}: ${state}${trouble === undefined ? '' : `, ${trouble}`}`,
-        advice: 'Check the router, the AS numbers and password on both sides, and that TCP port 179 is open.',
-        search: peer,
-        count: group.length,
-      }
-    },
-  )
+  const byCause = groupBy(down, ({ peer, state, trouble }) => `${peer} ${state} ${trouble ?? ''}`)
+  for (const [key, group] of byCause) {
+    const [{ peer, state, trouble }] = group
+    const nodes = group.map(({ node }) => node)
+    yield {
+      id: `session ${key}`,
+      severity: 'warning',
+      title: `${group.length === 1 ? 'A session' : `${group.length} sessions`} with ${peer} ${group.length === 1 ? 'is' : 'are'} down`,
+      detail: `${names(nodes)}: ${state}${trouble === undefined ? '' : `, ${trouble}`}`,
+      advice: 'Check the router, the AS numbers and password on both sides, and that TCP port 179 is open.',
+      search: peer,
+      count: group.length,
+    }
+  }
 }
 
 function* poolAlerts({ pools }: AlertContext): Iterable<Alert> {
@@ -378,26 +341,23 @@ const faultTitles: Readonly<Record<AddressFault['code'], (node: string, addresse
 
 /** Unannounced addresses are skipped: `serviceAlerts` reports them. */
 function* faultAlerts({ faults = [] }: AlertContext): Iterable<Alert> {
-  yield* grouped(
-    faults.filter(({ code }) => code !== 'unannounced'),
-    ({ code, node }) => `${code} ${node}`,
-    (group, key) => {
-      const [{ address, code, node = 'a node', on, message, advice }] = group
-      const many = group.length > 1
-      return {
-        id: `fault ${key}`,
-        severity: 'error',
-        title:
-          on === undefined
-            ? faultTitles[code](node, many ? `${group.length} addresses` : address)
-            : `${node} and ${on} both have ${many ? `${group.length} addresses` : address}`,
-        detail: `${many ? `${names(group.map(fault => fault.address))}. ` : ''}${message}`,
-        advice,
-        search: many ? node : address,
-        count: group.length,
-      }
-    },
-  )
+  const reported = faults.filter(({ code }) => code !== 'unannounced')
+  for (const [key, group] of groupBy(reported, ({ code, node }) => `${code} ${node}`)) {
+    const [{ address, code, node = 'a node', on, message, advice }] = group
+    const many = group.length > 1
+    yield {
+      id: `fault ${key}`,
+      severity: 'error',
+      title:
+        on === undefined
+          ? faultTitles[code](node, many ? `${group.length} addresses` : address)
+          : `${node} and ${on} both have ${many ? `${group.length} addresses` : address}`,
+      detail: `${many ? `${names(group.map(fault => fault.address))}. ` : ''}${message}`,
+      advice,
+      search: many ? node : address,
+      count: group.length,
+    }
+  }
 }
 
 /**
