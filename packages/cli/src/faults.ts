@@ -1,4 +1,4 @@
-import type { AddressFault, SpeakerStatus } from '@carillon/core'
+import type { AddressFault, ServiceStatus, SpeakerStatus } from '@carillon/core'
 import { type Printer, paint } from './terminal.ts'
 
 /** Why clients may not reach an address, and what to do about it. */
@@ -6,7 +6,7 @@ export const faultText = ({ message, advice }: AddressFault): string => `${messa
 
 /** The node or MAC address that keeps an address because its elected owner is isolated and defers to it. */
 export const leftTo = (
-  { addresses, owner }: Pick<SpeakerStatus['services'][number], 'addresses' | 'owner'>,
+  { addresses, owner }: Pick<ServiceStatus, 'addresses' | 'owner'>,
   faults: readonly AddressFault[] = [],
 ): string | undefined =>
   faults.find(({ address, node }) => node === owner && addresses.includes(address))?.leftTo

@@ -1,6 +1,4 @@
-import type { SpeakerStatus } from '@carillon/core'
-
-type ServiceStatus = SpeakerStatus['services'][number]
+import type { ServiceStatus } from '@carillon/core'
 
 /** Splits a Service into one entry per placement, as its addresses may have different owners. */
 export const byOwner = (service: ServiceStatus): readonly ServiceStatus[] =>

@@ -1,16 +1,13 @@
+import type { NamespacedName } from '@carillon/runtime/unstable'
+
 /** Guesses whether a pool of a speaker's status stands for the VIPs of a host. The status has no origin. */
 export const isGeneratedPool = (pool: string | null): boolean => /^host-addresses(-|$)/.test(pool ?? '')
 
 /** `namespace/name`, or the key of an embedded speaker's address, which has no namespace. */
-export const serviceName = ({
-  namespace,
-  name,
-}: {
-  readonly namespace: string
-  readonly name: string
-}): string => (namespace === '' ? name : `${namespace}/${name}`)
+export const serviceName = ({ namespace, name }: NamespacedName): string =>
+  namespace === '' ? name : `${namespace}/${name}`
 
-type Named = Parameters<typeof serviceName>[0] & {
+interface Named extends NamespacedName {
   readonly pool: string | null
   readonly addresses: readonly string[]
   readonly refusedVip?: string

@@ -1,4 +1,4 @@
-import type { EgressStatus, SpeakerStatus } from '@carillon/core'
+import type { EgressStatus, ServiceStatus } from '@carillon/core'
 import { witnessDetail } from '@carillon/core/unstable'
 import { rangesHave } from '@carillon/model'
 import { rewordedReason, segmentsOf } from '@carillon/model/unstable'
@@ -114,7 +114,7 @@ export async function explain(what: string, options: QueryOptions, terminal: Pri
 }
 
 /** Explains why the owner was elected. */
-function reasonOf(part: SpeakerStatus['services'][number]): string {
+function reasonOf(part: ServiceStatus): string {
   const [first] = part.addresses
   const { decision, silent, electedBy = first, succession, placements } = part
   const hasOtherSubnets = silent.some(({ because }) => because === 'otherSubnet')
@@ -148,12 +148,7 @@ function egressText({ pods, because }: EgressStatus): string {
 }
 
 /** One line for each reason why nodes do not announce the Service, with the nodes and the advice. */
-function* silentLines({
-  silent,
-  announcements,
-  addresses,
-  pool,
-}: SpeakerStatus['services'][number]): Iterable<string> {
+function* silentLines({ silent, announcements, addresses, pool }: ServiceStatus): Iterable<string> {
   const nodes = new Map<string, string[]>()
   for (const { node, protocol, because, detail } of silent) {
     if (detail === witnessDetail) continue

@@ -1,4 +1,4 @@
-import type { SpeakerStatus } from '@carillon/core'
+import type { ServiceStatus, SpeakerStatus } from '@carillon/core'
 import { abbreviate, groupRoutes } from '../announcement-lines.ts'
 import type { QueryOptions } from '../command-line/flags/queries.ts'
 import { dhcpLeaseLines } from '../dhcp-lease-lines.ts'
@@ -104,12 +104,12 @@ function show(current: SpeakerStatus, terminal: Printer): void {
   for (const line of failing) terminal.print(paint(terminal, 'red', line))
 }
 
-function verdictCell(service: SpeakerStatus['services'][number], terminal: Printer): string {
+function verdictCell(service: ServiceStatus, terminal: Printer): string {
   const verdict = verdictOf(service)
   return verdict ? paintedVerdict(verdict, terminal) : '-'
 }
 
-function reasonCell(service: SpeakerStatus['services'][number]): string {
+function reasonCell(service: ServiceStatus): string {
   if (service.reason) return `${service.reason.code}: ${service.reason.message}`
   const verdict = verdictOf(service)
   return verdict ? shortReason(verdict) : ''
@@ -117,7 +117,7 @@ function reasonCell(service: SpeakerStatus['services'][number]): string {
 
 /** The layer 2 owner and the nodes that announce by BGP, as far as the status lists them. */
 function announcersOf(
-  { owner, announcements, verdicts = [] }: SpeakerStatus['services'][number],
+  { owner, announcements, verdicts = [] }: ServiceStatus,
   self: string,
   terminal: Printer,
 ): string {

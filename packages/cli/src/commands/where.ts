@@ -1,4 +1,4 @@
-import type { SpeakerStatus } from '@carillon/core'
+import type { ServiceStatus, SpeakerStatus } from '@carillon/core'
 import { missing } from '@carillon/model/unstable'
 import { CarillonError, canonicalAddress } from '@carillon/runtime'
 import { abbreviate, groupRoutes } from '../announcement-lines.ts'
@@ -10,8 +10,6 @@ import { displayName, serviceName } from '../service-name.ts'
 import type { Printer } from '../terminal.ts'
 import { ago } from '../time.ts'
 import { verdictLines, verdictName, verdictsIn } from '../verdict-lines.ts'
-
-type ServiceStatus = SpeakerStatus['services'][number]
 
 /** A speaker's status and the Services in it that match the query. */
 interface Found {

@@ -1,6 +1,6 @@
 import { lookup } from 'node:dns/promises'
 import { hostname } from 'node:os'
-import { manifestsOnDisk, type SpeakerStatus } from '@carillon/core'
+import { manifestsOnDisk, type ServiceStatus, type SpeakerStatus } from '@carillon/core'
 import {
   type Config,
   matchesAny,
@@ -110,9 +110,7 @@ async function snapshotOf(
   return (await readManifests({ manifests, bgpPasswordFile, standalone: true }, terminal, files)).snapshot
 }
 
-const addressesOf = (
-  services: SpeakerStatus['services'] | readonly Pick<SpeakerStatus['services'][number], 'announcements'>[],
-): readonly KnownAddress[] =>
+const addressesOf = (services: readonly Pick<ServiceStatus, 'announcements'>[]): readonly KnownAddress[] =>
   services.flatMap(({ announcements }) =>
     announcements.flatMap(announcement =>
       announcement.protocol === 'layer2' ? { address: announcement.address, owner: announcement.node } : [],

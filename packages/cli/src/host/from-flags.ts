@@ -5,20 +5,7 @@ import { flagFields } from '../config/flag-fields.ts'
 import type { HostVip, PartialSettings } from './settings.ts'
 import { canonical, parseVip } from './vip-text.ts'
 
-/** The flags `--address`, `--interface`, `--prefer` and `--sync-group`. */
-interface HostAddresses {
-  /**
-   * `192.168.1.240`, optionally with a prefix length and an interface: `192.168.1.240/24%eth0`. `dhcp` or `dhcp:web` leases
-   * an IPv4 address, and `dhcp6` or `dhcp6:web` an IPv6 address.
-   */
-  readonly address?: readonly string[]
-  /** Interfaces to announce on; absent for all. */
-  readonly interface?: readonly string[]
-  /** `192.168.1.240=node-a`: the preferred hosts for an address, highest priority first. */
-  readonly prefer?: readonly string[]
-  /** `192.168.1.1,203.0.113.2`: addresses that have one owner. */
-  readonly syncGroup?: readonly string[]
-}
+type HostAddresses = Pick<RunOptions, 'address' | 'interface' | 'prefer' | 'syncGroup'>
 
 /** The preferred hosts by address. */
 function preferences(

@@ -58,8 +58,6 @@ export interface DrainDocument {
   readonly outages?: readonly Outage[]
 }
 
-const keyOf = serviceName
-
 /** The announced address or prefix. */
 const subjectOf = (announcement: PlannedAnnouncement): string =>
   announcement.protocol === 'bgp' ? announcement.prefix : announcement.address
@@ -82,7 +80,7 @@ export function outagesWithout(node: string, services: readonly Drained['service
   const outages: Outage[] = []
   for (const service of services)
     for (const { address, lastNode, neededVoters } of service.verdicts ?? []) {
-      const vip = { service: keyOf(service), address }
+      const vip = { service: serviceName(service), address }
       if (lastNode?.node === node) outages.push({ ...vip, message: lastNode.why })
       else if (neededVoters?.includes(node))
         outages.push({
@@ -99,7 +97,7 @@ export function describeDrain(node: string, drained: readonly Drained[]): DrainD
   const routes = new Map<string, RouteLoss>()
   const orphans: Orphan[] = []
   for (const { service, after } of drained) {
-    const key = keyOf(service)
+    const key = serviceName(service)
     const withService = (known: { readonly services: readonly string[] } | undefined): readonly string[] =>
       [...new Set([...(known?.services ?? []), key])].sort(compareText)
     for (const announcement of service.announcements) {
