@@ -17,6 +17,13 @@ export interface Demo<Report> {
   summary(report: Report): string
 }
 
+/** A failure that a demonstration injects. */
+export interface Fault {
+  readonly title: string
+  readonly inject: () => Promise<void> | void
+  readonly repair: () => Promise<void> | void
+}
+
 /** Runs a demonstration until it ends or Ctrl-C is pressed. Returns the exit code. */
 export async function runDemo<Report>(
   demo: Demo<Report>,

@@ -1,15 +1,15 @@
 import { mkdtemp } from 'node:fs/promises'
+import { setTimeout as pause } from 'node:timers/promises'
 import { CarillonError } from '@carillon/runtime'
 import { sessionLine } from '../sessions.ts'
 import { type Printer, paint } from '../terminal.ts'
 import { type Answer, sumUp } from './answers.ts'
-import { type Demo, type DemoOptions, runDemo } from './demo.ts'
+import { type Demo, type DemoOptions, type Fault, runDemo } from './demo.ts'
 import { LabClient } from './lab-client.ts'
 import { LabNet, type LabPort } from './lab-net.ts'
 import { LabSpeakers } from './lab-speakers.ts'
 import { bgpManifests } from './manifests.ts'
 import { nextHops } from './next-hops.ts'
-import { pause } from './pause.ts'
 import { findRouter, type RouterName } from './router.ts'
 import type { RouterProgram } from './router-program.ts'
 
@@ -197,8 +197,8 @@ async function run(
   print(`  the client's connections were answered by ${shares.join(', ')}`)
 
   const losses: BgpLabReport['losses'][number][] = []
-  for (const { what, node, inject, repair } of faults(lab)) {
-    print(`\n${paint(terminal, 'bold', what)}`)
+  for (const { title, node, inject, repair } of faults(lab)) {
+    print(`\n${paint(terminal, 'bold', title)}`)
     const start = Math.max(0, lab.answers.length - 1)
     await inject()
     const goneMs = await lab.until(`the router to drop ${node}`, hops => !hops.includes(node))
@@ -210,7 +210,7 @@ async function run(
     await repair()
     const backMs = await lab.until(`${node} to be a next hop again`, everyNode)
     print(`  and when ${node} is back, it is a next hop again after ${Math.round(backMs)} ms`)
-    losses.push({ what, node, goneMs, gapMs, backMs })
+    losses.push({ what: title, node, goneMs, gapMs, backMs })
   }
   return { router: name, address, nextHops: await lab.hops(), answers, losses }
 }
@@ -219,31 +219,24 @@ async function show(lab: RoutedLab, print: (text: string) => void, of: string): 
   print(`  the router sends ${of} to ${(await lab.hops(of)).join(', ') || 'no node'}`)
 }
 
-interface Fault {
-  readonly what: string
-  readonly node: string
-  readonly inject: () => Promise<void> | void
-  readonly repair: () => Promise<void> | void
-}
-
 /** Ways for a node to fail. */
-function faults(lab: RoutedLab): readonly Fault[] {
+function faults(lab: RoutedLab): readonly (Fault & { readonly node: string })[] {
   const { speakers } = lab
   return [
     {
-      what: 'kill -9 of the speaker on node-a',
+      title: 'kill -9 of the speaker on node-a',
       node: 'node-a',
       inject: () => speakers.signal('node-a', 'SIGKILL'),
       repair: () => speakers.restart('node-a'),
     },
     {
-      what: 'The link of node-b is cut: without BFD, the others outrank its route',
+      title: 'The link of node-b is cut: without BFD, the others outrank its route',
       node: 'node-b',
       inject: () => lab.cut('node-b', true),
       repair: () => lab.cut('node-b', false),
     },
     {
-      what: 'The speaker on node-c is stopped (SIGTERM)',
+      title: 'The speaker on node-c is stopped (SIGTERM)',
       node: 'node-c',
       inject: () => speakers.signal('node-c', 'SIGTERM'),
       repair: () => speakers.restart('node-c'),

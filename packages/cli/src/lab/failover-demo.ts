@@ -1,7 +1,7 @@
 import { CarillonError } from '@carillon/runtime'
 import { type Printer, paint, table } from '../terminal.ts'
 import { type Seen, sumUp } from './answers.ts'
-import { type Demo, type DemoOptions, runDemo } from './demo.ts'
+import { type Demo, type DemoOptions, type Fault, runDemo } from './demo.ts'
 import { type FailoverLab, labAddresses } from './failover-lab.ts'
 
 const [address] = labAddresses
@@ -82,12 +82,6 @@ async function run(lab: FailoverLab, terminal: Printer, print: (text: string) =>
   print(`\n${paint(terminal, 'bold', title)}`)
   await watch(title, 'meanwhile', () => killAndRestart(lab, other), back, stays)
   return { address, owner: victim, moves, stays }
-}
-
-interface Fault {
-  readonly title: string
-  readonly inject: () => Promise<void> | void
-  readonly repair: () => Promise<void> | void
 }
 
 /** Ways for a node to lose its address. Its web server stays reachable unless the link is cut. */

@@ -1,7 +1,8 @@
-import { access, chown, writeFile } from 'node:fs/promises'
+import { existsSync } from 'node:fs'
+import { chown, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
+import { setTimeout as pause } from 'node:timers/promises'
 import { execute } from './lab-net.ts'
-import { pause } from './pause.ts'
 import type { RouterProgram, RouterTask } from './router-program.ts'
 
 const daemon = (name: string): string => `/usr/lib/frr/${name}`
@@ -46,11 +47,7 @@ exit
 async function appears(file: string): Promise<void> {
   const end = performance.now() + 5000
   while (performance.now() < end) {
-    const there = await access(file).then(
-      () => true,
-      () => false,
-    )
-    if (there) return
+    if (existsSync(file)) return
     await pause(20)
   }
 }

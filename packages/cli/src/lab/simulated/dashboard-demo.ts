@@ -1,6 +1,6 @@
+import { setTimeout as pause } from 'node:timers/promises'
 import { stopSignal } from '../../shutdown/stop.ts'
 import type { Printer } from '../../terminal.ts'
-import { pause } from '../pause.ts'
 import { serveDemo } from './demo-server.ts'
 import { liveSpanMs } from './request-strip.ts'
 import { SimulatedLab } from './simulated-lab.ts'
