@@ -2,6 +2,7 @@ import type { SpeakerStatus } from '@carillon/core'
 import { witnessDetail } from '@carillon/core/unstable'
 import { explain, type Placement, type Plan, type SilenceReason } from '@carillon/model'
 import { explainRanking } from '@carillon/model/unstable'
+import { definedFields } from '@carillon/runtime/unstable'
 import type { AddressRow, ExplanationResponse, NotAnnouncedReason } from '@carillon/web'
 
 /** Maximum length of a failover order, including the owner. */
@@ -52,12 +53,7 @@ export function explanation(
     row,
     ...(planned?.decidedBy === undefined ? {} : { decidedBy: planned.decidedBy }),
     candidates: explainRanking(placementOf(plan, service.key, address)?.standings() ?? []).map(
-      ({ node, score, digest, aheadBy }) => ({
-        node,
-        score,
-        digest,
-        ...(aheadBy === undefined ? {} : { aheadBy }),
-      }),
+      ({ node, score, digest, aheadBy }) => ({ node, score, digest, ...definedFields({ aheadBy }) }),
     ),
     announcements: service.announcements,
     silent: [...silent.values()],

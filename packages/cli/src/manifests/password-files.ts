@@ -2,7 +2,7 @@ import { readFile } from 'node:fs/promises'
 import type { Problem } from '@carillon/model'
 import { type PasswordText, readPassword } from '@carillon/model/unstable'
 import type { CarillonError } from '@carillon/runtime'
-import { definedFields, whyUnreadable } from '@carillon/runtime/unstable'
+import { definedFields, sameMap, whyUnreadable } from '@carillon/runtime/unstable'
 import { conflictError } from '../setting-error.ts'
 
 export interface PasswordFile {
@@ -86,8 +86,7 @@ export class PasswordFiles {
           code: 'unreadableFile',
         })
     }
-    const same = [...passwords].every(([peer, password]) => last.passwords.get(peer) === password)
-    const kept = same && passwords.size === last.passwords.size
+    const kept = sameMap(passwords, last.passwords)
     const sameProblems = JSON.stringify(problems) === JSON.stringify(last.problems)
     if (!kept || !sameProblems)
       this.#last = {

@@ -1,6 +1,7 @@
 import { probePeer } from '@carillon/bgp'
 import type { Peer, SessionDocument } from '@carillon/model'
 import { type Clock, formatEndpoint, type Network } from '@carillon/runtime'
+import { definedFields } from '@carillon/runtime/unstable'
 import { checkPeer, checkSession, skippedPeer } from '../bgp.ts'
 import type { Finding } from '../finding.ts'
 
@@ -34,7 +35,7 @@ export async function probeBgp({ network, clock, peers, sessions }: BgpProbe): P
       network,
       clock,
       to: { address, port },
-      ...(outgoing === undefined ? {} : { device: outgoing }),
+      ...definedFields({ device: outgoing }),
     })
     const finding = checkPeer({
       peer,
@@ -64,8 +65,7 @@ async function probePeerOf(peer: Peer, network: Network, clock: Clock): Promise<
     clock,
     to: { address, port },
     ttl,
-    ...(password === undefined ? {} : { password }),
-    ...(device === undefined ? {} : { device }),
+    ...definedFields({ password, device }),
     ...(peer.sourceAddress === undefined ? {} : { from: { address: peer.sourceAddress } }),
   })
   return checkPeer({
