@@ -7,7 +7,7 @@ import {
   type OwnerReference,
   resourceTypes,
 } from '@carillon/kubernetes'
-import { systemClock } from '@carillon/runtime'
+import { type Logger, systemClock } from '@carillon/runtime'
 import type { ControllerOptions } from '../command-line/flags/in-cluster.ts'
 import { anyAddress } from '../http/any-address.ts'
 import type { Served } from '../http/served.ts'
@@ -94,10 +94,7 @@ export async function controller(options: ControllerOptions): Promise<number> {
       : serveWebhooks(options, { ...common, source, address: await anyAddress() })
   // Listen from the start, so that /readyz can report what startup is waiting for.
   const servers = await openListeners(options, 'everywhere', served, metrics, common)
-  const makeSecret = secretMaker(access, options, message =>
-    log.warn({ message }, 'cannot create the gossip Secret; retrying'),
-  )
-  makeSecret.start()
+  const stopSecretRetries = createGossipSecret(access, options, log)
   starting = startInPod(access, options.podName, { clock: systemClock, log, stopped }, async pod => {
     running = new Controller({
       ...common,
@@ -127,7 +124,7 @@ export async function controller(options: ControllerOptions): Promise<number> {
   } finally {
     starting.stop()
     await stopInTime(async () => {
-      makeSecret.stop()
+      stopSecretRetries()
       await Promise.all([
         stoppedLeading,
         failover[Symbol.asyncDispose](),
@@ -153,17 +150,15 @@ async function isLeaseFree({ client, namespace }: Access): Promise<boolean> {
   return !(spec as { readonly holderIdentity?: string } | undefined)?.holderIdentity
 }
 
-interface SecretMaker {
-  start(): void
-  stop(): void
-}
-
-/** Creates the gossip Secret that the speakers wait for, on any controller, leader or not. Retries until it exists. */
-function secretMaker(
+/**
+ * Creates the gossip Secret that the speakers wait for, on any controller, leader or not. Retries until it
+ * exists, or until the returned function is called.
+ */
+function createGossipSecret(
   access: Access,
   { mlSecretName: name, deployment }: ControllerOptions,
-  warn: (message: string) => void,
-): SecretMaker {
+  log: Logger,
+): () => void {
   let timer: NodeJS.Timeout | undefined
   let stopped = false
   const attempt = async (): Promise<void> => {
@@ -174,16 +169,14 @@ function secretMaker(
       await ensureMemberlistSecret({ client, namespace, name, ...(owner ? { owner } : {}) })
     } catch (error) {
       if (stopped) return
-      warn((error as Error).message)
+      log.warn({ message: (error as Error).message }, 'cannot create the gossip Secret; retrying')
       timer = setTimeout(() => void attempt(), secretRetryMs)
     }
   }
-  return {
-    start: () => void attempt(),
-    stop: () => {
-      stopped = true
-      clearTimeout(timer)
-    },
+  void attempt()
+  return () => {
+    stopped = true
+    clearTimeout(timer)
   }
 }
 

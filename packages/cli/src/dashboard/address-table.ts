@@ -14,10 +14,8 @@ export interface Unserved {
   readonly service: string
   /** Why it has no address. */
   readonly reason?: { readonly code: string; readonly message: string }
-  /** The most common reason why nodes do not announce it. */
+  /** The most common reason why nodes do not announce it; absent if no advertisement selects its pool. */
   readonly because?: SilenceReason
-  /** No advertisement selects its pool. */
-  readonly unselected?: true
 }
 
 /** Maximum number of nodes whose node verdict for layer 2 is evaluated for a Service; a sample is enough. */
@@ -160,7 +158,7 @@ export class AddressTable {
           reason: reason ?? { code: 'noIPAllocated', message: 'it has no address' },
         })
       } else if (state === 'assigned' && owner === undefined) {
-        if (protocols.length === 0) found.push({ service: key, unselected: true })
+        if (protocols.length === 0) found.push({ service: key })
         else {
           const because = mainReason(service, nodes)
           if (because !== undefined) found.push({ service: key, because })

@@ -90,7 +90,7 @@ it('reports unannounced Services with the most common reason', () => {
       unserved: [
         { service: 'shop/a', because: 'noEndpoints' },
         { service: 'shop/b', because: 'noEndpoints' },
-        { service: 'shop/c', unselected: true },
+        { service: 'shop/c' },
       ],
     }),
   ).toMatchObject([

@@ -3,8 +3,7 @@ import type { Plan, SilenceReason } from '@carillon/model'
 import type { Received } from '@carillon/speaker/unstable'
 import type { NodeRow, SessionRow } from '@carillon/web'
 
-const order = (a: { name: string }, b: { name: string }): number =>
-  a.name.localeCompare(b.name, 'en', { numeric: true })
+const naturalOrder = (a: string, b: string): number => a.localeCompare(b, 'en', { numeric: true })
 
 /** Why a node is ineligible for every address; undefined if it is eligible. */
 function exclusionReason(plan: Plan | undefined, name: string): SilenceReason | undefined {
@@ -44,7 +43,7 @@ export function nodeRows({ plan, members, owned, reportOf }: NodeRowsContext): r
       // The last report of a dead node is outdated.
       ...(received && !gone ? { report: received.report, reportedAt: received.at.toISOString() } : {}),
     }
-  }).sort(order)
+  }).sort((a, b) => naturalOrder(a.name, b.name))
 }
 
 /** The BGP sessions of all reports, unhealthy sessions first. */
@@ -53,10 +52,5 @@ export function sessionRows(nodes: readonly NodeRow[]): readonly SessionRow[] {
     state !== 'Established' || (bfd !== undefined && bfd !== 'up') ? 0 : 1
   return nodes
     .flatMap(({ name, report }) => (report?.sessions ?? []).map(session => ({ node: name, ...session })))
-    .sort(
-      (a, b) =>
-        rank(a) - rank(b) ||
-        order({ name: a.peer }, { name: b.peer }) ||
-        order({ name: a.node }, { name: b.node }),
-    )
+    .sort((a, b) => rank(a) - rank(b) || naturalOrder(a.peer, b.peer) || naturalOrder(a.node, b.node))
 }

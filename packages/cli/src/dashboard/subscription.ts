@@ -8,9 +8,9 @@ export interface EventBuffer {
 
 /** The position of one client in a buffer that all clients share. A slow client loses events that were dropped. */
 export class Subscription {
+  readonly notify: () => void
   readonly #buffer: EventBuffer
   readonly #initial: readonly string[]
-  readonly #notify: () => void
   #at: number
   #sent = 0
 
@@ -23,7 +23,7 @@ export class Subscription {
     this.#buffer = buffer
     this.#initial = initial
     this.#at = at
-    this.#notify = notify
+    this.notify = notify
   }
 
   /** The next event; undefined if there is none yet, or if the client has lost events. */
@@ -37,9 +37,5 @@ export class Subscription {
   /** Whether events that the client needs were dropped. */
   get lost(): boolean {
     return !this.#buffer.covers(this.#at)
-  }
-
-  notify(): void {
-    this.#notify()
   }
 }

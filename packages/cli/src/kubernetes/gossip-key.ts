@@ -15,7 +15,6 @@ export interface GossipKeyOptions extends Access {
   readonly log: Logger
   /** Called with a reason for /readyz while the key is missing, and with undefined once it is available. */
   readonly waiting: (message: string | undefined) => void
-  readonly read?: (path: string) => Promise<Uint8Array>
 }
 
 /**
@@ -23,11 +22,10 @@ export interface GossipKeyOptions extends Access {
  * controllers create the Secret at install time, and the kubelet takes up to 90 s to mount it.
  */
 export function gossipKeyReader(options: GossipKeyOptions): (path: string) => Promise<Uint8Array> {
-  const { read = readFile } = options
   let received: Uint8Array | undefined
   const mounted = async (path: string): Promise<Uint8Array | undefined> => {
     try {
-      return await read(path)
+      return await readFile(path)
     } catch (error) {
       if ((error as NodeJS.ErrnoException).code === 'ENOENT') return undefined
       throw error
