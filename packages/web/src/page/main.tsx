@@ -6,7 +6,7 @@ import { Store } from './store.ts'
 import { applyTheme, storedTheme } from './theme.ts'
 
 const store = new Store()
-const failoverOrders = new FailoverOrderCache(() => store.touch())
+const failoverOrders = new FailoverOrderCache(() => store.notify())
 const root = document.getElementById('page')
 if (root) {
   applyTheme(storedTheme())

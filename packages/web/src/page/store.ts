@@ -53,7 +53,7 @@ export class Store {
 
   applyParts(event: PartsEvent): void {
     this.#parts = { ...this.#parts, ...event } as Parts
-    this.#notify()
+    this.notify()
   }
 
   applyRows({ rows, gone, reset, total }: RowsEvent): void {
@@ -65,7 +65,7 @@ export class Store {
     if (this.#addresses.size >= this.#expected) this.#expected = 0
     for (const address of gone) this.#addresses.delete(address)
     this.#version++
-    this.#notify()
+    this.notify()
   }
 
   #upsert(row: AddressRow, before: ReadonlyMap<string, IndexedAddress>): void {
@@ -80,15 +80,11 @@ export class Store {
     if (live) this.#connection = { state: 'live' }
     else if (this.#connection.state === 'live') this.#connection = { state: 'lost', at: Date.now() }
     else return
-    this.#notify()
+    this.notify()
   }
 
-  /** Notifies the listeners of a change outside of the store. */
-  touch(): void {
-    this.#notify()
-  }
-
-  #notify(): void {
+  /** Notifies the listeners of a change, which may also be outside of the store. */
+  notify(): void {
     for (const listener of this.#listeners) listener()
   }
 }
