@@ -1,3 +1,5 @@
+import { lowerBound } from './lower-bound.ts'
+
 /**
  * A set of whole numbers, stored as runs: ten thousand addresses allocated from the start of a pool are a
  * single entry, and the first free one is found without a scan.
@@ -10,14 +12,7 @@ export class IntervalSet {
 
   /** Index of the last run that starts at or before `x`; -1 when there is none. */
   #runAt(x: number): number {
-    let low = 0
-    let high = this.#starts.length
-    while (low < high) {
-      const middle = (low + high) >>> 1
-      if ((this.#starts[middle] as number) <= x) low = middle + 1
-      else high = middle
-    }
-    return low - 1
+    return lowerBound(this.#starts.length, run => (this.#starts[run] as number) <= x) - 1
   }
 
   /** Adds `x`, unless it is in the set. */
