@@ -1,10 +1,9 @@
 import type { DropReason } from './counters.ts'
 import type { OwnedAddress } from './owned.ts'
+import { ndpFrame } from './resolution/host-frames.ts'
 import { isMac, isUnicastMac, type Responder, type ResponderContext } from './responder.ts'
-import { encodeEthernet, etherTypes } from './wire/ethernet.ts'
 import { fold, ICMPV6, sumWords } from './wire/icmp6.ts'
-import { encodeIpv6 } from './wire/ipv6.ts'
-import { allNodes, encodeNdp, multicastMac, ndpTypes, unspecified } from './wire/ndp.ts'
+import { allNodes, multicastMac, type NeighborAdvertisement, ndpTypes, unspecified } from './wire/ndp.ts'
 
 // Offsets of the fields in a neighbour message's frame, see wire/ethernet.ts, wire/ipv6.ts and wire/ndp.ts.
 const SOURCE_MAC = 6
@@ -48,29 +47,15 @@ export class NdpResponder implements Responder {
     // owner of a unicast address, not as a proxy (RFC 4861 section 7.2.4), so its reply replaces the previous
     // owner's cache entry. Otherwise clients would use the stale MAC address until neighbour unreachability
     // detection fails.
-    const message = encodeNdp(
-      {
-        message: 'advertisement',
-        router: false,
-        solicited: false,
-        override: true,
-        target: unspecified,
-        options: [{ option: 'targetLinkLayer', mac: context.mac }],
-      },
-      unspecified,
-      unspecified,
-    )
-    const packet = encodeIpv6({
-      trafficClass: 0,
-      flowLabel: 0,
-      nextHeader: ICMPV6,
-      hopLimit: 255,
-      source: unspecified,
-      destination: unspecified,
-      payload: message,
-    })
-    const header = { destination: allNodesMac, source: context.mac, etherType: etherTypes.ipv6 }
-    this.#advertisement = encodeEthernet({ ...header, payload: packet })
+    const message: NeighborAdvertisement = {
+      message: 'advertisement',
+      router: false,
+      solicited: false,
+      override: true,
+      target: unspecified,
+      options: [{ option: 'targetLinkLayer', mac: context.mac }],
+    }
+    this.#advertisement = ndpFrame(context, message, unspecified, unspecified, allNodesMac)
     this.#advertisement.fill(0, CHECKSUM, TARGET)
     const { length } = this.#advertisement
     this.#constantSum = sumWords(this.#advertisement, SOURCE, length) + (length - TYPE) + ICMPV6

@@ -165,19 +165,7 @@ export function readInterfaces(value: unknown): 'all' | ReadonlySet<string> | un
   return new Set(value as string[])
 }
 
-const optionNames = Object.keys({
-  interfaces: true,
-  excludeInterfaces: true,
-  rounds: true,
-  roundIntervalMs: true,
-  refreshMs: true,
-  frameBudget: true,
-  hostAddresses: true,
-  conflictGraceMs: true,
-  defend: true,
-  probe: true,
-  thread: true,
-} satisfies Record<keyof Layer2Options, true>)
+const optionNames = Object.keys(defaultOptions)
 
 /** Returns a function that warns of unknown options. */
 export const checkOptionNames = (

@@ -51,8 +51,9 @@ function arpFrame(link: Link, address: AddressBytes, target: AddressBytes, to: U
   })
 }
 
-function ndpFrame(
-  link: Link,
+/** Builds the Ethernet frame of a neighbour message from this interface. */
+export function ndpFrame(
+  link: Pick<Link, 'mac'>,
   message: NeighborMessage,
   source: AddressBytes,
   destination: AddressBytes,
