@@ -1,10 +1,9 @@
 import type { Plan, Snapshot } from '@carillon/model'
-import { CarillonError, type Clock, type Logger } from '@carillon/runtime'
+import { CarillonError } from '@carillon/runtime'
 import { sleep } from '@carillon/runtime/unstable'
 import type { TrackedConnection } from '@carillon/sockets/unstable'
 import { toHostError } from '../host-error.ts'
 import { type RunNft, runNft } from '../nft/run-nft.ts'
-import type { KernelReconciler } from '../reconciler/kernel-reconciler.ts'
 import type { KernelRefusal } from '../refusals/kernel-refusal.ts'
 import type { DeliveryBackend } from './delivery-backend.ts'
 import { EndpointWatch, type EndpointWatchOptions } from './endpoint-watch.ts'
@@ -12,6 +11,7 @@ import { type Firewall, firewallsIn, isOpen } from './firewall.ts'
 import { missingSettings } from './forwarding-settings.ts'
 import { NftLoader } from './nft-loader.ts'
 import { counters, type ForwardingRules, forwardingRules } from './rules.ts'
+import type { SourceRangeOptions } from './source-range-backend.ts'
 import { staleEntryFilter } from './stale-conntrack.ts'
 import {
   type ServedAddress,
@@ -22,19 +22,12 @@ import {
   withoutFailed,
 } from './targets.ts'
 
-export interface ForwardOptions {
+export interface ForwardOptions extends SourceRangeOptions {
   readonly node: string
-  readonly snapshot: () => Snapshot
-  readonly clock: Clock
-  readonly log: Logger
-  /** Runs `nft -f -`. */
-  readonly load?: RunNft
-  readonly keeper?: Pick<KernelReconciler, 'add'>
   /** Deletes the matching conntrack entries, so that their next packet is translated by the current rules. */
   readonly deleteConnections: (isStale: (connection: TrackedConnection) => boolean) => Promise<unknown>
   /** Keeps open connections alive during a firewall reload. */
   readonly hold?: () => AsyncDisposable
-  readonly gossipPort: number
   /** Creates the health check for an endpoint. Without it, all endpoints count as healthy. */
   readonly probe?: EndpointWatchOptions['probe'] | undefined
 }

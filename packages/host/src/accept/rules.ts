@@ -1,25 +1,14 @@
 import { createHash } from 'node:crypto'
 import type { Snapshot } from '@carillon/model'
 import { type Family, familyOf, formatEndpoint } from '@carillon/runtime'
-import { isNotSyn } from '../direct-return/rules/syntax.ts'
+import { type FamilySyntax, isNotSyn, syntaxes } from '../direct-return/rules/syntax.ts'
 import { quotedDevices } from '../direct-return/tunnels.ts'
 import { chain, type Elements, listed, makeRules, noRules, ownChain, type Rules } from './nft-table.ts'
 import { limitsOf, type SourceRangeLimit } from './source-ranges.ts'
 import type { Destinations } from './stale-conntrack.ts'
 import type { ServedAddress, Target, TargetEndpoint } from './targets.ts'
 
-/** The nftables keywords of an IP family. */
-interface FamilySyntax {
-  readonly family: Family
-  readonly ip: string
-  readonly type: string
-  readonly icmp: string
-}
-
-const families: readonly FamilySyntax[] = [
-  { family: 4, ip: 'ip', type: 'ipv4_addr', icmp: 'icmp' },
-  { family: 6, ip: 'ip6', type: 'ipv6_addr', icmp: 'icmpv6' },
-]
+const families = Object.values(syntaxes)
 
 const unique = (values: readonly string[]): readonly string[] => [...new Set(values)]
 

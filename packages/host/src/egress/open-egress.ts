@@ -31,14 +31,10 @@ export function openEgress({ network, source, ...options }: OpenEgressOptions): 
     snapshot: () => source.current(),
     openTunnel,
     async mtuOf(address) {
-      const links = await network.links()
-      try {
-        const all = links.current()
-        const link = all.find(({ addresses }) => addresses.some(entry => entry.address === address))
-        return link?.mtu ?? 1500
-      } finally {
-        await links[Symbol.asyncDispose]()
-      }
+      await using links = await network.links()
+      const all = links.current()
+      const link = all.find(({ addresses }) => addresses.some(entry => entry.address === address))
+      return link?.mtu ?? 1500
     },
   })
 }

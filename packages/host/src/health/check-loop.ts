@@ -22,8 +22,6 @@ const maxFlaps = 4
  * several periods counts once per period.
  */
 export class CheckLoop implements Disposable {
-  readonly service: string | undefined
-  readonly isStrict: boolean
   readonly check: Check
   readonly #clock: Clock
   readonly #changed: () => void
@@ -42,8 +40,6 @@ export class CheckLoop implements Disposable {
   #closed = false
 
   constructor(check: Check, clock: Clock, changed: () => void) {
-    this.service = check.service
-    this.isStrict = check.isStrict ?? false
     this.check = check
     this.#clock = clock
     this.#changed = changed

@@ -181,7 +181,7 @@ export class HostHealth implements ServiceHealth, Disposable {
   }
 
   isStrict(service: Service, address = ''): boolean {
-    return this.#failing(service, address).some(({ isStrict }) => isStrict)
+    return this.#failing(service, address).some(({ check }) => check.isStrict)
   }
 
   #failing(service: Service, address: string): readonly CheckLoop[] {
