@@ -1,17 +1,11 @@
 import type {
-  BpfInstruction,
   ClosedConnection,
   Connection,
-  Datagrams,
   Endpoint,
-  Frames,
-  Links,
-  Md5Key,
   Neighbour,
   Network,
   RouteTable,
   SocketOptions,
-  Streams,
 } from '@carillon/runtime'
 import { moduleFile } from '@carillon/runtime/unstable'
 import { watchClosedConnections } from './connections/closed-connections.ts'
@@ -85,54 +79,42 @@ export function systemNetwork(): SystemNetwork {
   const removals = new LinkRemovalWatcher(() => openLinks(native()))
   const linkWatchers: LinkWatchers = new Set()
   const network: SystemNetwork = {
-    async datagrams(
-      at: Endpoint,
-      options: SocketOptions & { readonly reuse?: boolean } = {},
-    ): Promise<Datagrams> {
+    async datagrams(at, options = {}) {
       return isPortable(options) ? openPortableDatagrams(at) : openDatagrams(native(), at, options)
     },
-    async listen(
-      at: Endpoint,
-      options: SocketOptions & { readonly md5?: readonly Md5Key[] } = {},
-    ): Promise<Streams> {
+    async listen(at, options = {}) {
       return isPortable(options) ? openPortableListener(at) : openListener(native(), at, options)
     },
-    async connect(to: Endpoint, options: ConnectOptions = {}): Promise<SystemStream> {
+    async connect(to, options = {}) {
       return isPortable(options) ? connectPortably(to, options) : connectStream(native(), to, options)
     },
-    async frames(link: number, etherType: number, filter?: readonly BpfInstruction[]): Promise<Frames> {
+    async frames(link, etherType, filter) {
       return openFrames(native(), removals, link, etherType, filter)
     },
-    async icmp6(link: number, types: readonly number[]): Promise<SystemIcmp6> {
+    async icmp6(link, types) {
       return openIcmp6(native(), link, types)
     },
-    async links(): Promise<Links> {
+    async links() {
       if (isPortable()) return openPortableLinks()
       return openLinks(native(), link => {
         for (const touched of linkWatchers) touched(link)
       })
     },
-    async neighbours(): Promise<readonly Neighbour[]> {
+    async neighbours() {
       return readNeighbours(native())
     },
     gateways: defaultGateways,
     forwardsIpv6,
-    async connections(
-      remote: string,
-      { all = false }: { readonly all?: boolean } = {},
-    ): Promise<readonly Connection[]> {
+    async connections(remote, { all = false } = {}) {
       return readConnections(native(), remote, all)
     },
-    async sourceAddress(to: string, options: Pick<SocketOptions, 'device'> = {}): Promise<string> {
+    async sourceAddress(to, options = {}) {
       return isPortable(options) ? portableSourceAddress(to) : sourceAddress(native(), to, options)
     },
-    async closedConnections(
-      port: number,
-      handle: (connection: ClosedConnection) => void,
-    ): Promise<AsyncDisposable> {
+    async closedConnections(port, handle) {
       return watchClosedConnections(native(), port, handle)
     },
-    async routeTable(table: number): Promise<RouteTable> {
+    async routeTable(table) {
       return openRouteTable(native(), table, linkWatchers)
     },
   }
