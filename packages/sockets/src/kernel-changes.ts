@@ -1,7 +1,7 @@
 import { encodeProgram } from './filter.ts'
 import { linux, littleEndian } from './linux.ts'
 import { native } from './native.ts'
-import { copyOf, kinds, type NetlinkMessage, readAttributes, sized } from './netlink/message.ts'
+import { kinds, type NetlinkMessage, readAttributes, readU32, sized, textOf } from './netlink/message.ts'
 import { prefixOf } from './netlink/route.ts'
 import { watchNetlink } from './netlink/watch.ts'
 
@@ -43,8 +43,6 @@ const NFTA_GEN_PROC_NAME = 3
 /** `struct nfgenmsg` */
 const HEAD = 4
 
-const textOf = (view: DataView): string => new TextDecoder().decode(copyOf(view)).replace(/\0.*/s, '')
-
 /** BPF filter that accepts only these message types, to avoid needless wake-ups. Compares only the low byte of the type. */
 const messageTypeFilter = (wanted: readonly number[]): Uint8Array =>
   encodeProgram([
@@ -58,8 +56,7 @@ const messageTypeFilter = (wanted: readonly number[]): Uint8Array =>
 export function routingChange(message: NetlinkMessage): Omit<KernelChange, 'by'> | undefined {
   const { kind, body } = message
   const tableOf = (attribute: number): number =>
-    sized(readAttributes(body, 12).get(attribute), 4)?.getUint32(0, littleEndian) ??
-    sized(body, 12).getUint8(4)
+    readU32(readAttributes(body, 12).get(attribute)) ?? sized(body, 12).getUint8(4)
   if (kind === kinds.deleteRule) return { kind: 'rule', of: tableOf(FRA_TABLE) }
   if (kind === kinds.deleteRoute) return { kind: 'route', of: tableOf(RTA_TABLE), prefix: prefixOf(message) }
   if (kind === kinds.deleteAddress) return { kind: 'address', of: sized(body, 8).getInt32(4, littleEndian) }

@@ -1,14 +1,10 @@
 import type { ErrorContext } from './failure.ts'
-import { linux, littleEndian } from './linux.ts'
 import { native } from './native.ts'
-import { flags, request, writeAttributes } from './netlink/attributes.ts'
 import { dump } from './netlink/dump.ts'
-import { kinds } from './netlink/message.ts'
+import { setInetConf } from './netlink/tunnel.ts'
 
 const context: ErrorContext = { operation: 'settings of an interface (rtnetlink)', needs: 'CAP_NET_ADMIN' }
 
-const IFLA_AF_SPEC = 26
-const IFLA_INET_CONF = 1
 /** IPV4_DEVCONF_* (linux/ip.h). */
 const setting = { announce: 18, ignore: 19 } as const
 
@@ -25,14 +21,9 @@ export interface LinkArp {
  */
 export async function setLinkArp({ link, ignore, announce }: LinkArp): Promise<void> {
   const sockets = native()
-  const head = new Uint8Array(16)
-  new DataView(head.buffer).setInt32(4, sockets.interfaceIndex(link), littleEndian)
-  const values = writeAttributes([
+  const message = setInetConf(sockets.interfaceIndex(link), [
     [setting.announce, announce],
     [setting.ignore, ignore],
   ])
-  const inet = writeAttributes([[IFLA_INET_CONF, values]])
-  const spec = writeAttributes([[linux.AF_INET, inet]])
-  const message = request(kinds.setLink, flags.command, head, [[IFLA_AF_SPEC, spec]])
-  await dump(sockets, { protocol: 0, request: message, context, step: `set ARP of ${link}`, each: () => {} })
+  await dump(sockets, { protocol: 0, request: message, context, step: `set ARP of ${link}` })
 }

@@ -4,7 +4,7 @@ import { type ErrorContext, errorOf } from './failure.ts'
 import { native } from './native.ts'
 import { addressRequest } from './netlink/address-request.ts'
 import { changeInBatches } from './netlink/batch.ts'
-import { dump } from './netlink/dump.ts'
+import { type Dump, dump } from './netlink/dump.ts'
 import {
   addIdleLink,
   type LocalRouteOwner,
@@ -13,7 +13,6 @@ import {
   readLinkMac,
   readLocalRoute,
 } from './netlink/local-route.ts'
-import type { NetlinkMessage } from './netlink/message.ts'
 import { linkRequest, removeLink } from './netlink/tunnel.ts'
 
 const context: ErrorContext = { operation: 'local routes (rtnetlink)', needs: 'CAP_NET_ADMIN' }
@@ -28,11 +27,8 @@ const routedKind = {
   metric: 847_200,
 }
 
-const send = (
-  step: string,
-  request: Uint8Array,
-  each: (message: NetlinkMessage) => void = () => {},
-): Promise<void> => dump(native(), { protocol: 0, request, context, step, each, isStrict: true })
+const send = (step: string, request: Uint8Array, each?: Dump['each']): Promise<void> =>
+  dump(native(), { protocol: 0, request, context, step, each, isStrict: true })
 
 /**
  * The anchor is the only address of an interface that carries no traffic. Linux removes all IPv4 routes of an interface with its last

@@ -4,9 +4,9 @@ import { CarillonError, familyOf, formatAddress, parseAddress } from '@carillon/
 import { type ErrorContext, errorOf } from './failure.ts'
 import type { KernelChange } from './kernel-changes.ts'
 import { native } from './native.ts'
-import { dump } from './netlink/dump.ts'
+import { type Dump, dump } from './netlink/dump.ts'
 import { exchange } from './netlink/exchange.ts'
-import { kinds, type NetlinkMessage } from './netlink/message.ts'
+import { kinds } from './netlink/message.ts'
 import { addRoute, forwardLookupRequest, putRoute, removeRoute, tableOf } from './netlink/route.ts'
 import { mainTable } from './netlink/rule.ts'
 import {
@@ -132,11 +132,7 @@ function vtepOf({ address, mark }: TunnelPeer, tunnel?: number): RemoteVtep {
 export const nextHopTo = (peer: TunnelPeer, family: 4 | 6, tunnel: number): string =>
   formatAddress(vtepOf(peer, tunnel).nextHops[family === 4 ? 0 : 1])
 
-function send(
-  step: string,
-  request: Uint8Array,
-  each: (message: NetlinkMessage) => void = () => {},
-): Promise<void> {
+function send(step: string, request: Uint8Array, each?: Dump['each']): Promise<void> {
   return dump(native(), { protocol: 0, request, context, step, each })
 }
 

@@ -72,7 +72,7 @@ function routeRequest(route: VipRoute, isAdded: boolean): Uint8Array {
 export async function setVipRoute(route: VipRoute, isAdded: boolean): Promise<void> {
   const step = `${isAdded ? 'add' : 'remove'} the route to ${route.to}`
   const error = await errorOf(
-    dump(native(), { protocol: 0, request: routeRequest(route, isAdded), context, step, each() {} }),
+    dump(native(), { protocol: 0, request: routeRequest(route, isAdded), context, step }),
   )
   if (error && !(isAdded ? ['EEXIST'] : ['ESRCH', 'ENODEV']).includes(error.code)) throw error
 }

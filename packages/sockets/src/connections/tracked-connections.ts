@@ -40,7 +40,7 @@ export async function forgetConnections(isOld: (connection: ConnectionDetails) =
   const sockets = native()
   const old = await findConnections(isOld)
   for (const { removal } of old)
-    await dump(sockets, { ...common, request: removal, each: () => {} }).catch((error: unknown) => {
+    await dump(sockets, { ...common, request: removal }).catch((error: unknown) => {
       // The entry has expired in the meantime.
       if ((error as { readonly code?: string }).code !== 'ENOENT') throw error
     })

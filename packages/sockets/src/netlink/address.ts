@@ -1,6 +1,6 @@
-import { CarillonError, formatAddress, type LinkAddress } from '@carillon/runtime'
+import { formatAddress, type LinkAddress } from '@carillon/runtime'
 import { linux, littleEndian } from '../linux.ts'
-import { copyOf, type NetlinkMessage, readAttributes } from './message.ts'
+import { copyOf, type NetlinkMessage, readAttributes, requireBody } from './message.ts'
 
 /** An address and its link. */
 export interface AddressEntry {
@@ -38,11 +38,7 @@ function scopeOf(scope: number): LinkAddress['scope'] {
  * the host's own. Throws `SHORT_READ`, `BAD_LENGTH`.
  */
 export function readAddress({ body }: NetlinkMessage): AddressEntry | undefined {
-  if (body.byteLength < 8) {
-    throw new CarillonError('SHORT_READ', `an address message has ${body.byteLength} bytes`, {
-      left: body.byteLength,
-    })
-  }
+  requireBody(body, 8, 'an address message')
   const family = body.getUint8(0)
   const size = family === linux.AF_INET ? 4 : family === linux.AF_INET6 ? 16 : 0
   const attributes = readAttributes(body, 8)

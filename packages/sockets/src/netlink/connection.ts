@@ -1,8 +1,8 @@
-import { CarillonError, type Connection, formatAddress, unmap } from '@carillon/runtime'
+import { type Connection, formatAddress, unmap } from '@carillon/runtime'
 import { linux, littleEndian } from '../linux.ts'
 import { isLinkLocal, type Zones } from '../sockaddr.ts'
 import { flags, request, u32 } from './attributes.ts'
-import { copyOf, type NetlinkMessage } from './message.ts'
+import { copyOf, type NetlinkMessage, requireBody } from './message.ts'
 
 /** SOCK_DIAG_BY_FAMILY: the message type of the request and of each socket in the response. */
 export const SOCKET_BY_FAMILY = 20
@@ -67,11 +67,7 @@ export function connectionsRequest(socketFamily: 4 | 6, remote: Uint8Array, all:
  * bound to (4). Throws `SHORT_READ`.
  */
 export function readConnection({ body }: NetlinkMessage, zones: Zones): Connection {
-  if (body.byteLength < 44) {
-    throw new CarillonError('SHORT_READ', `a socket message has ${body.byteLength} bytes`, {
-      left: body.byteLength,
-    })
-  }
+  requireBody(body, 44, 'a socket message')
   const bytes = copyOf(body)
   const size = bytes[0] === linux.AF_INET ? 4 : 16
   const link = body.getUint32(40, littleEndian)

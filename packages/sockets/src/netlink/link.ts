@@ -1,6 +1,6 @@
-import { CarillonError, type Link } from '@carillon/runtime'
+import type { Link } from '@carillon/runtime'
 import { littleEndian } from '../linux.ts'
-import { copyOf, type NetlinkMessage, readAttributes } from './message.ts'
+import { copyOf, type NetlinkMessage, readAttributes, requireBody, textOf } from './message.ts'
 
 /** A link without its addresses, which have their own messages. */
 export type LinkState = Omit<Link, 'addresses'>
@@ -22,8 +22,6 @@ const IFLA_INFO_SLAVE_KIND = 4
 const ANNOUNCE_EVENTS = [3, 4]
 const IFF = { up: 0x1, broadcast: 0x2, loopback: 0x8, noArp: 0x80, lowerUp: 0x10000 } as const
 const nothing = new Uint8Array(0)
-const decoder = new TextDecoder()
-const textOf = (value: DataView): string => decoder.decode(copyOf(value)).replace(/\0.*$/s, '')
 
 /**
  * Parses RTM_NEWLINK and RTM_DELLINK: `struct ifinfomsg` is family (1), padding (1), type (2), index (4),
@@ -31,11 +29,7 @@ const textOf = (value: DataView): string => decoder.decode(copyOf(value)).replac
  * undefined for bridge port messages, which use the same types. Throws `SHORT_READ`, `BAD_LENGTH`.
  */
 export function readLink({ body }: NetlinkMessage): LinkState | undefined {
-  if (body.byteLength < 16) {
-    throw new CarillonError('SHORT_READ', `a link message has ${body.byteLength} bytes`, {
-      left: body.byteLength,
-    })
-  }
+  requireBody(body, 16, 'a link message')
   if (body.getUint8(0) !== 0) return undefined
   const flags = body.getUint32(8, littleEndian)
   const attributes = readAttributes(body, 16)

@@ -1,7 +1,7 @@
 import { formatAddress, parseAddress } from '@carillon/runtime'
-import { linux, littleEndian } from '../linux.ts'
+import { linux } from '../linux.ts'
 import { flags, request, writeAttributes } from './attributes.ts'
-import { copyOf, kinds, type NetlinkMessage, readAttributes, sized } from './message.ts'
+import { copyOf, kinds, type NetlinkMessage, readAttributes, readU32 } from './message.ts'
 
 // linux/rtnetlink.h
 const RTA_DST = 1
@@ -56,8 +56,7 @@ export const localRoutesRequest = (link: number): Uint8Array =>
 export function readLocalRoute({ kind, body }: NetlinkMessage, owner: LocalRouteOwner): string | undefined {
   if (kind !== kinds.newRoute || body.byteLength < 12) return undefined
   const attributes = readAttributes(body, 12)
-  const number = (type: number): number | undefined =>
-    sized(attributes.get(type), 4)?.getUint32(0, littleEndian)
+  const number = (type: number): number | undefined => readU32(attributes.get(type))
   const destination = attributes.get(RTA_DST)
   const isOwn = number(RTA_OIF) === owner.link && number(RTA_PRIORITY) === owner.metric
   return isOwn && destination ? formatAddress(copyOf(destination)) : undefined

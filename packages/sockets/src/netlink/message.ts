@@ -1,6 +1,8 @@
 import { CarillonError } from '@carillon/runtime'
 import { littleEndian } from '../linux.ts'
 
+const decoder = new TextDecoder()
+
 /** Message types in use (linux/netlink.h, linux/rtnetlink.h). */
 export const kinds = {
   error: 2,
@@ -98,6 +100,18 @@ export function sized<View extends DataView | undefined>(view: View, size: numbe
   throw new CarillonError('SHORT_READ', `a netlink field has ${left} bytes instead of ${size}`, { left })
 }
 
+/** Throws `SHORT_READ` unless the body of a message has at least `size` bytes. `what` names the message, with its article. */
+export function requireBody({ byteLength: left }: DataView, size: number, what: string): void {
+  if (left < size) throw new CarillonError('SHORT_READ', `${what} has ${left} bytes`, { left })
+}
+
+/** The value of a 32-bit attribute, in the machine's byte order. Throws `SHORT_READ`. */
+export const readU32 = (attribute: DataView | undefined): number | undefined =>
+  sized(attribute, 4)?.getUint32(0, littleEndian)
+
+/** The text of an attribute, up to its terminating NUL. */
+export const textOf = (attribute: DataView): string => decoder.decode(attribute).replace(/\0.*/s, '')
+
 /** The negative errno in an error or done message; 0: none. */
 export function readErrno(message: NetlinkMessage): number {
   return message.body.byteLength < 4 ? 0 : message.body.getInt32(0, littleEndian)
@@ -113,7 +127,7 @@ export function readErrorText({ kind, flags, body }: NetlinkMessage): string | u
   if (kind !== kinds.error || (flags & NLM_F_ACK_TLVS) === 0) return undefined
   const requestLength = flags & NLM_F_CAPPED ? HEADER : sized(body, 8).getUint32(4, littleEndian)
   const text = readAttributes(body, 4 + (align(requestLength) >>> 0)).get(NLMSGERR_ATTR_MSG)
-  return text && new TextDecoder().decode(text).replace(/\0.*/s, '')
+  return text && textOf(text)
 }
 
 function part(view: DataView, offset: number, length: number): DataView {

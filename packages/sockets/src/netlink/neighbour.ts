@@ -1,7 +1,7 @@
 import type { Neighbour, NeighbourState } from '@carillon/runtime'
-import { CarillonError, formatAddress, formatMac } from '@carillon/runtime'
+import { formatAddress, formatMac } from '@carillon/runtime'
 import { linux, littleEndian } from '../linux.ts'
-import { copyOf, type NetlinkMessage, readAttributes } from './message.ts'
+import { copyOf, type NetlinkMessage, readAttributes, requireBody } from './message.ts'
 
 const NDA_DST = 1
 const NDA_LLADDR = 2
@@ -24,11 +24,7 @@ const states = new Map<number, NeighbourState>([
  * `BAD_LENGTH`.
  */
 export function readNeighbour({ body }: NetlinkMessage): Neighbour | undefined {
-  if (body.byteLength < 12) {
-    throw new CarillonError('SHORT_READ', `a neighbour message has ${body.byteLength} bytes`, {
-      left: body.byteLength,
-    })
-  }
+  requireBody(body, 12, 'a neighbour message')
   const family = body.getUint8(0)
   const size = family === linux.AF_INET ? 4 : family === linux.AF_INET6 ? 16 : 0
   const attributes = readAttributes(body, 12)

@@ -1,7 +1,7 @@
 import { formatAddress, type HostRoute, type HostRouteHop, parseAddress } from '@carillon/runtime'
 import { linux, littleEndian } from '../linux.ts'
 import { type AttributeList, concat, flags, request, writeAttributes } from './attributes.ts'
-import { copyOf, kinds, type NetlinkMessage, readAttributes, sized } from './message.ts'
+import { copyOf, kinds, type NetlinkMessage, readAttributes, readU32, sized } from './message.ts'
 
 // linux/rtnetlink.h
 const RTA_DST = 1
@@ -126,9 +126,7 @@ export function forwardLookupRequest(from: string, to: string, link: number): Ui
 
 /** The table of a route. Undefined if the message is not a route. */
 export const tableOf = ({ kind, body }: NetlinkMessage): number | undefined =>
-  kind === kinds.newRoute
-    ? sized(readAttributes(body, 12).get(RTA_TABLE), 4)?.getUint32(0, littleEndian)
-    : undefined
+  kind === kinds.newRoute ? readU32(readAttributes(body, 12).get(RTA_TABLE)) : undefined
 
 /** The outgoing interface of a route. Undefined if the message is not a route or has no RTA_OIF. */
 export const linkOf = ({ kind, body }: NetlinkMessage): number | undefined =>
@@ -148,8 +146,7 @@ export function readReplaceableRoute(message: NetlinkMessage, table: number): Re
   const { kind, body } = message
   if (kind !== kinds.newRoute || body.byteLength < 12) return undefined
   const attributes = readAttributes(body, 12)
-  const number = (type: number): number | undefined =>
-    sized(attributes.get(type), 4)?.getUint32(0, littleEndian)
+  const number = (type: number): number | undefined => readU32(attributes.get(type))
   if (number(RTA_TABLE) !== table || number(RTA_PRIORITY) !== METRIC) return undefined
   return { prefix: prefixOf(message), isOwn: body.getUint8(5) === RTPROT_BGP }
 }

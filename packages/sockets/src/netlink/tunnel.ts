@@ -1,6 +1,6 @@
 import { linux, littleEndian } from '../linux.ts'
 import { type AttributeList, flags, request, writeAttributes } from './attributes.ts'
-import { copyOf, kinds, type NetlinkMessage, readAttributes, sized } from './message.ts'
+import { copyOf, kinds, type NetlinkMessage, readAttributes, readU32 } from './message.ts'
 
 // linux/if_link.h
 const IFLA_ADDRESS = 1
@@ -109,12 +109,16 @@ export const removeLink = (index: number): Uint8Array =>
 export const setUp = (index: number, mtu: number): Uint8Array =>
   request(kinds.newLink, flags.command, linkHead(index, true), [[IFLA_MTU, mtu]])
 
-/** Sets loose reverse path filtering (rp_filter 2) on an interface. */
-export function setLooseRpFilter(index: number): Uint8Array {
-  const inet = writeAttributes([[IFLA_INET_CONF, writeAttributes([[IPV4_DEVCONF_RP_FILTER, LOOSE]])]])
+/** Changes IPv4 settings of an interface, by their IPV4_DEVCONF_* numbers. */
+export function setInetConf(index: number, settings: AttributeList): Uint8Array {
+  const inet = writeAttributes([[IFLA_INET_CONF, writeAttributes(settings)]])
   const spec = writeAttributes([[linux.AF_INET, inet]])
   return request(kinds.setLink, flags.command, linkHead(index, false), [[IFLA_AF_SPEC, spec]])
 }
+
+/** Sets loose reverse path filtering (rp_filter 2) on an interface. */
+export const setLooseRpFilter = (index: number): Uint8Array =>
+  setInetConf(index, [[IPV4_DEVCONF_RP_FILTER, LOOSE]])
 
 /** Adds a link-scoped address, without duplicate address detection. */
 export function addLinkAddress(index: number, address: Uint8Array, prefixLength: number): Uint8Array {
@@ -208,7 +212,6 @@ export const rulesRequest = (family: 4 | 6): Uint8Array =>
 export function readMark({ kind, body }: NetlinkMessage, priority: number, mask: number): number | undefined {
   if (kind !== kinds.newRule || body.byteLength < 12) return undefined
   const attributes = readAttributes(body, 12)
-  const number = (type: number): number | undefined =>
-    sized(attributes.get(type), 4)?.getUint32(0, littleEndian)
+  const number = (type: number): number | undefined => readU32(attributes.get(type))
   return number(FRA_PRIORITY) === priority && number(FRA_FWMASK) === mask ? number(FRA_FWMARK) : undefined
 }

@@ -172,7 +172,7 @@ class KernelRouteTable implements RouteTable {
   }
 
   #send(request: Uint8Array, step: string): Promise<void> {
-    return dump(this.#native, { protocol: 0, request, step, context: this.#context, each: () => {} })
+    return dump(this.#native, { protocol: 0, request, step, context: this.#context })
   }
 
   async #remove(request: Uint8Array): Promise<void> {
