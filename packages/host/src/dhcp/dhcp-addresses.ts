@@ -18,7 +18,7 @@ export interface DhcpContext {
   readonly random?: () => number
 }
 
-/** DhcpLeases VIPs from DHCP servers by name. Hosts that request the same name share its address. */
+/** Leases VIPs from DHCP servers by name. Hosts that request the same name share its address. */
 export class DhcpAddresses implements AsyncDisposable {
   readonly #names: readonly string[]
   readonly #leases = new Map<string, Lease>()
