@@ -54,7 +54,7 @@ spec:
           type: RuntimeDefault
       containers:
         - name: controller
-          image: carillon:0.5.0
+          image: carillon:0.6.0
           args:
             - controller
             - --health-probe-port=17472

@@ -40,7 +40,7 @@ spec:
           effect: NoSchedule
       containers:
         - name: speaker
-          image: carillon:0.5.0
+          image: carillon:0.6.0
           args:
             - speaker
             - --health-probe-port=17472
