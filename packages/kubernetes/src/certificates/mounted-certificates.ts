@@ -1,8 +1,7 @@
-import { readFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { CarillonError, type Clock, type Logger, silentLogger } from '@carillon/runtime'
-import { whyUnreadable } from '@carillon/runtime/unstable'
 import { EventEmitter } from 'eventemitter3'
+import { readText } from '../read-text.ts'
 import type {
   Certificates,
   CertificatesEvents,
@@ -105,8 +104,8 @@ export class MountedCertificates implements Certificates {
 
   async #read(): Promise<ServingCertificate> {
     const { folder } = this.#options
-    const certificate = await readText(join(folder, 'tls.crt'))
-    const key = await readText(join(folder, 'tls.key'))
+    const certificate = await readText(join(folder, 'tls.crt'), 'CERTIFICATE_UNUSABLE')
+    const key = await readText(join(folder, 'tls.key'), 'CERTIFICATE_UNUSABLE')
     const [read] = readCertificates(certificate)
     if (!read) throw unusable(folder, 'tls.crt holds no certificate in PEM')
     const found = readKey(key)
@@ -118,24 +117,5 @@ export class MountedCertificates implements Certificates {
   }
 }
 
-const unusable = (folder: string, why: string, cause?: unknown): CarillonError =>
-  new CarillonError(
-    'CERTIFICATE_UNUSABLE',
-    `cannot use the certificates in ${folder}: ${why}`,
-    { folder },
-    { cause },
-  )
-
-async function readText(path: string): Promise<string> {
-  try {
-    return await readFile(path, 'utf8')
-  } catch (cause) {
-    const errno = (cause as NodeJS.ErrnoException).code
-    throw new CarillonError(
-      'CERTIFICATE_UNUSABLE',
-      `cannot read ${path}: ${whyUnreadable(cause)}`,
-      { path, errno },
-      { cause },
-    )
-  }
-}
+const unusable = (folder: string, why: string): CarillonError =>
+  new CarillonError('CERTIFICATE_UNUSABLE', `cannot use the certificates in ${folder}: ${why}`, { folder })

@@ -1,7 +1,7 @@
 import { readFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { CarillonError, type Clock, formatEndpoint } from '@carillon/runtime'
-import { whyUnreadable } from '@carillon/runtime/unstable'
+import { readText } from '../read-text.ts'
 import { sharedAccess } from './access.ts'
 import { CachedValue } from './cached-value.ts'
 import type { Access, Credentials } from './credentials.ts'
@@ -13,19 +13,7 @@ const mountPath = '/var/run/secrets/kubernetes.io/serviceaccount'
 export const rereadMs = 60_000
 
 /** Reads a file of credentials. Errors do not contain its content. */
-export async function readCredential(path: string): Promise<string> {
-  try {
-    return await readFile(path, 'utf8')
-  } catch (cause) {
-    const errno = (cause as NodeJS.ErrnoException).code
-    throw new CarillonError(
-      'CREDENTIALS_UNAVAILABLE',
-      `cannot read ${path}: ${whyUnreadable(cause)}`,
-      { path, errno },
-      { cause },
-    )
-  }
-}
+export const readCredential = (path: string): Promise<string> => readText(path, 'CREDENTIALS_UNAVAILABLE')
 
 /** Reads a file that may not be empty. */
 export async function readMounted(path: string): Promise<string> {
