@@ -10,6 +10,7 @@ import {
 import { Debounce, backOffMs as exponentialBackOff } from '@carillon/runtime/unstable'
 import { EventEmitter } from 'eventemitter3'
 import type { Client } from '../client/client.ts'
+import { asFailure } from '../client/failure.ts'
 import type { KubeObject } from '../client/object.ts'
 import { resourceTypes } from '../client/resource-type.ts'
 import { CaBundleInjector, type CaBundleTargets } from './ca-bundle-injector.ts'
@@ -262,15 +263,7 @@ export class SecretCertificates implements Certificates {
   }
 
   #failed(error: unknown): number {
-    const failure =
-      error instanceof CarillonError
-        ? error
-        : new CarillonError(
-            'API_BAD_ANSWER',
-            `cannot reconcile certificates: ${String(error)}`,
-            {},
-            { cause: error },
-          )
+    const failure = asFailure(error, 'cannot reconcile certificates')
     if (this.#failing?.error.message !== failure.message) {
       this.#log.warn(
         { code: failure.code, message: failure.message },

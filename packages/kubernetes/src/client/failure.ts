@@ -206,3 +206,9 @@ export const badResponse = (action: Action, why: string): CarillonError =>
     resource: resourceName(action.type),
     object: describeObject(action),
   })
+
+/** Returns a `CarillonError` unchanged, and wraps any other error as `API_BAD_ANSWER`. `context` starts its message. */
+export function asFailure(error: unknown, context: string): CarillonError {
+  if (error instanceof CarillonError) return error
+  return new CarillonError('API_BAD_ANSWER', `${context}: ${String(error)}`, {}, { cause: error })
+}

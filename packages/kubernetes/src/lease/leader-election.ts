@@ -9,6 +9,7 @@ import {
 } from '@carillon/runtime'
 import { EventEmitter } from 'eventemitter3'
 import type { Client } from '../client/client.ts'
+import { asFailure } from '../client/failure.ts'
 import type { KubeObject } from '../client/object.ts'
 import { resourceTypes } from '../client/resource-type.ts'
 import { isFields } from '../fields.ts'
@@ -273,15 +274,7 @@ export class LeaderElection implements AsyncDisposable {
 
   #eventOf(error: unknown): ElectorEvent {
     const { namespace, name } = this.#options
-    const failure =
-      error instanceof CarillonError
-        ? error
-        : new CarillonError(
-            'API_BAD_ANSWER',
-            `Lease ${namespace}/${name}: ${String(error)}`,
-            {},
-            { cause: error },
-          )
+    const failure = asFailure(error, `Lease ${namespace}/${name}`)
     const { code, message } = failure
     // Updating a deleted Lease may return 500, because the server treats it as a create, which must not have
     // a resource version.

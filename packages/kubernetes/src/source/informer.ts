@@ -1,5 +1,7 @@
-import { CarillonError, type Clock, drive, type Machine } from '@carillon/runtime'
+import { type CarillonError, type Clock, drive, type Machine } from '@carillon/runtime'
+import { definedFields } from '@carillon/runtime/unstable'
 import type { Client, Selection } from '../client/client.ts'
+import { asFailure } from '../client/failure.ts'
 import type { WatchEvent } from '../client/object.ts'
 import { Reflector } from './reflector.ts'
 import {
@@ -192,9 +194,7 @@ export class Informer {
       const { limit, continue: from, resourceVersion } = output
       const page = await client.list(kind.type, {
         ...selection,
-        ...(limit === undefined ? {} : { limit }),
-        ...(from === undefined ? {} : { continue: from }),
-        ...(resourceVersion === undefined ? {} : { resourceVersion }),
+        ...definedFields({ limit, continue: from, resourceVersion }),
         signal: request.signal,
       })
       if (request.signal.aborted) return
@@ -251,10 +251,7 @@ export class Informer {
   #onError(request: AbortController, error: unknown): void {
     if (request.signal.aborted) return
     const { kind } = this.#options
-    const failure =
-      error instanceof CarillonError
-        ? error
-        : new CarillonError('API_BAD_ANSWER', `${kind.type.plural}: ${String(error)}`, {}, { cause: error })
+    const failure = asFailure(error, kind.type.plural)
     this.#machine.handle({ type: 'failed', error: failure })
   }
 }
