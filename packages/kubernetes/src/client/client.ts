@@ -1,4 +1,5 @@
 import { CarillonError, type Clock, type Counter, type Metrics, noMetrics } from '@carillon/runtime'
+import { definedFields } from '@carillon/runtime/unstable'
 import { causeOf } from '../causes.ts'
 import { isFields } from '../fields.ts'
 import { type Action, pathOf, queryOf } from './action.ts'
@@ -262,18 +263,8 @@ export class Client implements AsyncDisposable {
   async delete(type: ResourceType, name: ObjectName, options: DeleteOptions = {}): Promise<void> {
     const { uid, resourceVersion } = options
     const hasPreconditions = uid !== undefined || resourceVersion !== undefined
-    const body = {
-      apiVersion: 'v1',
-      kind: 'DeleteOptions',
-      ...(hasPreconditions
-        ? {
-            preconditions: {
-              ...(uid === undefined ? {} : { uid }),
-              ...(resourceVersion === undefined ? {} : { resourceVersion }),
-            },
-          }
-        : {}),
-    }
+    const preconditions = definedFields({ uid, resourceVersion })
+    const body = { apiVersion: 'v1', kind: 'DeleteOptions', preconditions }
     const action: Action = { verb: 'delete', type, ...name }
     await this.#call(action, {
       ...options,

@@ -2,6 +2,7 @@ import { existsSync } from 'node:fs'
 import { homedir } from 'node:os'
 import { delimiter, join } from 'node:path'
 import { type Clock, type Metrics, systemClock } from '@carillon/runtime'
+import { definedFields } from '@carillon/runtime/unstable'
 import { Client } from './client.ts'
 import type { Credentials } from './credentials.ts'
 import { fromKubeConfig, type KubeConfigLike } from './from-kube-config.ts'
@@ -75,9 +76,7 @@ export async function connect(options: ConnectOptions = {}): Promise<Connection>
   const client = new Client({
     transport: new HttpTransport(credentials),
     clock,
-    ...(timeoutMs === undefined ? {} : { timeoutMs }),
-    ...(userAgent === undefined ? {} : { userAgent }),
-    ...(metrics === undefined ? {} : { metrics }),
+    ...definedFields({ timeoutMs, userAgent, metrics }),
   })
   const { namespace } = credentials
   return { client, ...(namespace === undefined ? {} : { namespace }) }

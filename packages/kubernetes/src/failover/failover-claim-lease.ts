@@ -50,7 +50,7 @@ export class FailoverClaimLease {
       clock,
       selection: { namespace, fieldSelector: `metadata.name=${failoverClaimLeaseName}` },
       store: this.#watched,
-      config: { ...reflectorDefaults, whenMissing: 'wait', whenForbidden: 'wait', random, paged: true },
+      config: { ...reflectorDefaults, random, paged: true },
       listener: {
         changed: () => {
           this.#setIfNewer(this.#watched.items()[0])

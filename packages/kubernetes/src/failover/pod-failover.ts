@@ -102,7 +102,7 @@ export class PodFailover implements AsyncDisposable {
       clock,
       selection: {},
       store: this.#endpoints,
-      config: { ...reflectorDefaults, whenMissing: 'wait', whenForbidden: 'wait', random, paged: true },
+      config: { ...reflectorDefaults, random, paged: true },
       listener: {
         changed: () => {
           if (this.#hostOutages.size > 0) this.#batch.within(batchMs)

@@ -1,13 +1,11 @@
 import type { KubeObject } from '../client/object.ts'
-import { isFields } from '../fields.ts'
+import { fieldsOf } from '../fields.ts'
 import type { LeaseRecord } from './elector.ts'
 
 /** Reads a Lease. Missing fields mean that it is not held. */
 export function readLease(object: KubeObject): LeaseRecord {
   const { metadata, spec } = object
-  const { holderIdentity, leaseDurationSeconds, leaseTransitions, acquireTime, renewTime } = isFields(spec)
-    ? spec
-    : {}
+  const { holderIdentity, leaseDurationSeconds, leaseTransitions, acquireTime, renewTime } = fieldsOf(spec)
   return {
     holder: typeof holderIdentity === 'string' ? holderIdentity : '',
     transitions: typeof leaseTransitions === 'number' ? leaseTransitions : 0,

@@ -3,7 +3,8 @@ import type { Clock } from '@carillon/runtime'
 import type { KubeObject } from '../client/object.ts'
 import { resourceTypes } from '../client/resource-type.ts'
 import { StatusPatcher } from '../writers/status-patcher.ts'
-import { type Task, WriteQueue, type WriterOptions, type WriterStatus } from '../writers/write-queue.ts'
+import { type Task, WriteQueue, type WriterOptions } from '../writers/write-queue.ts'
+import { Writer } from '../writers/writer.ts'
 import { type RelatedContext, RelatedObjects } from './related-objects.ts'
 
 /** The finalizer of K3s ServiceLB and of cloud controllers. */
@@ -28,7 +29,7 @@ const keyOf = ({ metadata: { namespace, name } }: KubeObject): string => `${name
  * Removes the finalizer that a disabled load balancer left behind. Without its controller, the Service could
  * never be deleted.
  */
-export class FinalizerRemover implements AsyncDisposable {
+export class FinalizerRemover extends Writer {
   readonly #services: RelatedObjects<KubeObject>
   readonly #queue: WriteQueue<undefined>
   readonly #patcher: StatusPatcher
@@ -38,12 +39,18 @@ export class FinalizerRemover implements AsyncDisposable {
   readonly #graceTimers = new Map<string, () => void>()
 
   constructor(options: WriterOptions & RelatedContext & ClassOptions) {
+    const queue = new WriteQueue<undefined>({
+      ...options,
+      name: 'finalizers',
+      write: task => this.#write(task),
+    })
+    super(queue)
     const { clock, loadBalancerClass = '', alsoUnclassed = false } = options
     this.#clock = clock
     this.#servesUnclassed = loadBalancerClass === '' || alsoUnclassed
     // The permission to patch `services/status` also covers the metadata.
     this.#patcher = new StatusPatcher(options.client, resourceTypes.services)
-    this.#queue = new WriteQueue({ ...options, name: 'finalizers', write: task => this.#write(task) })
+    this.#queue = queue
     this.#services = new RelatedObjects<KubeObject>(options, {
       type: resourceTypes.services,
       select: { metadataOnly: true },
@@ -70,24 +77,15 @@ export class FinalizerRemover implements AsyncDisposable {
     this.#scheduleRemovals(new Set(isOwned ? [] : found.map(keyOf).filter(key => !classed.has(key))))
   }
 
-  status(): WriterStatus {
-    return this.#queue.status()
-  }
-
-  /** Resolves when nothing is left to be written. */
-  idle(): Promise<void> {
-    return this.#queue.idle()
-  }
-
   /** Pauses writing, and resets all grace periods. */
-  hold(): void {
+  override hold(): void {
     this.#scheduleRemovals(new Set())
-    this.#queue.hold()
+    super.hold()
   }
 
-  async [Symbol.asyncDispose](): Promise<void> {
+  override async [Symbol.asyncDispose](): Promise<void> {
     this.hold()
-    await Promise.all([this.#queue[Symbol.asyncDispose](), this.#services[Symbol.asyncDispose]()])
+    await Promise.all([super[Symbol.asyncDispose](), this.#services[Symbol.asyncDispose]()])
   }
 
   /** Starts the grace period for these Services, and cancels it for all other Services. */

@@ -1,6 +1,6 @@
 import type { Resource, Snapshot } from '@carillon/model'
 import type { Clock } from '@carillon/runtime'
-import { compareText, sameList } from '@carillon/runtime/unstable'
+import { compareText, sameList, Timers } from '@carillon/runtime/unstable'
 import { type KindName, watchedKinds } from './watched-kind.ts'
 
 /** The kinds of the configuration. */
@@ -16,12 +16,13 @@ export class DeletedObjects {
   readonly #onExpired: () => void
   /** End of the grace period of each deleted object. */
   readonly #until = new Map<Resource, number>()
-  readonly #timers = new Set<() => void>()
+  readonly #timers: Timers<Resource>
 
   constructor(clock: Clock, keepMs: number, onExpired: () => void) {
     this.#clock = clock
     this.#keepMs = keepMs
     this.#onExpired = onExpired
+    this.#timers = new Timers(clock)
   }
 
   /** Adds to `next` the objects that were deleted since `before` and are still in their grace period. */
@@ -41,8 +42,7 @@ export class DeletedObjects {
   }
 
   clear(): void {
-    for (const cancel of this.#timers) cancel()
-    this.#timers.clear()
+    this.#timers.cancelAll()
     this.#until.clear()
   }
 
@@ -51,11 +51,7 @@ export class DeletedObjects {
     if (known !== undefined) return known
     const until = now + this.#keepMs
     this.#until.set(object, until)
-    const cancel = this.#clock.after(this.#keepMs, () => {
-      this.#timers.delete(cancel)
-      this.#onExpired()
-    })
-    this.#timers.add(cancel)
+    this.#timers.set(object, this.#keepMs, this.#onExpired)
     return until
   }
 }

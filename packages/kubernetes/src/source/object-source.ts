@@ -1,4 +1,5 @@
 import { CarillonError, type Clock, type Logger, silentLogger, systemClock } from '@carillon/runtime'
+import { Debounce } from '@carillon/runtime/unstable'
 import { EventEmitter } from 'eventemitter3'
 import type { Client } from '../client/client.ts'
 import type { KubeObject } from '../client/object.ts'
@@ -56,7 +57,7 @@ export class ObjectSource<Item extends KubeObject = KubeObject> implements Async
   readonly events: EventEmitter<ObjectSourceEvents<Item>> = new EventEmitter()
   readonly #list: ObjectList
   readonly #informer: Informer
-  readonly #clock: Clock
+  readonly #changes: Debounce
   readonly #outages = new Outages()
   readonly #resource: string
   readonly #log: Logger
@@ -64,7 +65,6 @@ export class ObjectSource<Item extends KubeObject = KubeObject> implements Async
   #resolve: ((objects: readonly Item[]) => void) | undefined
   #reject: ((error: CarillonError) => void) | undefined
   #complete = false
-  #cancel: (() => void) | undefined
   #closed = false
 
   constructor(options: ObjectSourceOptions) {
@@ -78,7 +78,7 @@ export class ObjectSource<Item extends KubeObject = KubeObject> implements Async
       random = Math.random,
       log = silentLogger,
     } = options
-    this.#clock = clock
+    this.#changes = new Debounce(clock, () => this.events.emit('objects:changed', this.current()))
     this.#log = log
     this.#resource = resourceName(type)
     this.#list = new ObjectList(transform)
@@ -88,7 +88,7 @@ export class ObjectSource<Item extends KubeObject = KubeObject> implements Async
       clock,
       selection: select,
       store: this.#list,
-      config: { ...reflectorDefaults, whenMissing: 'wait', whenForbidden: 'wait', random, paged },
+      config: { ...reflectorDefaults, random, paged },
       listener: {
         changed: objects => {
           if (objects > 0) this.#scheduleEvent()
@@ -131,7 +131,7 @@ export class ObjectSource<Item extends KubeObject = KubeObject> implements Async
   async [Symbol.asyncDispose](): Promise<void> {
     if (this.#closed) return
     this.#closed = true
-    this.#cancel?.()
+    this.#changes.cancel()
     this.#informer.stop()
     this.#reject?.(closed(this.#resource))
     this.events.removeAllListeners()
@@ -139,11 +139,7 @@ export class ObjectSource<Item extends KubeObject = KubeObject> implements Async
 
   /** Coalesces changes that arrive together into one event. */
   #scheduleEvent(): void {
-    if (!this.#complete || this.#closed || this.#cancel) return
-    this.#cancel = this.#clock.after(0, () => {
-      this.#cancel = undefined
-      this.events.emit('objects:changed', this.current())
-    })
+    if (this.#complete && !this.#closed) this.#changes.within(0)
   }
 
   #onSynced(): void {

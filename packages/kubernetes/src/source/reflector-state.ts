@@ -25,10 +25,9 @@ export interface ReflectorConfig extends Pick<WatchedKind, 'whenMissing' | 'when
 }
 
 /** Defaults of the settings that sources offer. */
-export const reflectorDefaults: Pick<
-  ReflectorConfig,
-  'pageSize' | 'watchMs' | 'silenceMs' | 'backOffMs' | 'maxBackOffMs' | 'pollMs'
-> = {
+export const reflectorDefaults: Omit<ReflectorConfig, 'random'> = {
+  whenMissing: 'wait',
+  whenForbidden: 'wait',
   pageSize: 200,
   watchMs: 240_000,
   silenceMs: 75_000,

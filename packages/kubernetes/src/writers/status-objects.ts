@@ -1,5 +1,6 @@
 import { sameJson } from '@carillon/model/unstable'
 import { CarillonError } from '@carillon/runtime'
+import { definedFields } from '@carillon/runtime/unstable'
 import type { Client } from '../client/client.ts'
 import type { KubeMeta, KubeObject, OwnerReference } from '../client/object.ts'
 import type { ResourceType } from '../client/resource-type.ts'
@@ -217,19 +218,9 @@ export class StatusObjects extends Writer {
         kind: { type },
         client,
         clock,
-        selection: {
-          namespace,
-          ...(labelSelector === undefined ? {} : { labelSelector }),
-          ...(fieldSelector === undefined ? {} : { fieldSelector }),
-        },
+        selection: { namespace, ...definedFields({ labelSelector, fieldSelector }) },
         store: this.#present,
-        config: {
-          ...reflectorDefaults,
-          whenMissing: 'wait',
-          whenForbidden: 'wait',
-          pollMs: resyncMs,
-          random,
-        },
+        config: { ...reflectorDefaults, pollMs: resyncMs, random },
         listener: {
           changed: () => {},
           recovered: () => {},
