@@ -136,10 +136,7 @@ export class Rotation {
   }
 
   /** Issues a serving certificate from `secret.signer`. */
-  #issueLeaf(
-    secret: SecretContents & { readonly signer: Authority | undefined },
-    now: Date,
-  ): CertificateTexts {
+  #issueLeaf(secret: SecretContents, now: Date): CertificateTexts {
     const signer = secret.signer as Authority
     const to = Math.min(now.getTime() + this.#leafMs, signer.to.getTime())
     const { certificate, key } = this.#mint.issueLeaf(

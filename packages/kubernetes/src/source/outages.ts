@@ -21,7 +21,7 @@ export class Outages {
    */
   failed(resource: string, error: CarillonError, attempts: number, synced: boolean): boolean {
     const cause = groupOf(resource, error)
-    if (this.#causes.get(resource) !== cause) this.#clear(resource)
+    if (this.#causes.get(resource) !== cause) this.recovered(resource)
     this.#causes.set(resource, cause)
     const mayBeBrief = cause === 'server' && (synced || error.code === 'API_BUSY')
     if (this.#reported.has(cause) || (mayBeBrief && attempts < 2)) return false
@@ -31,10 +31,6 @@ export class Outages {
 
   /** Records a recovery. Returns whether it ended a cause that was reported. */
   recovered(resource: string): boolean {
-    return this.#clear(resource)
-  }
-
-  #clear(resource: string): boolean {
     const cause = this.#causes.get(resource)
     if (cause === undefined) return false
     this.#causes.delete(resource)

@@ -20,21 +20,14 @@ export type ConfigResource =
 export type ConfigKind = ConfigResource['kind']
 
 /** Their lists in a snapshot. */
-export const configLists: {
-  readonly IPAddressPool: 'pools'
-  readonly L2Advertisement: 'l2Advertisements'
-  readonly BGPAdvertisement: 'bgpAdvertisements'
-  readonly BGPPeer: 'bgpPeers'
-  readonly BFDProfile: 'bfdProfiles'
-  readonly Community: 'communities'
-} = {
+export const configLists = {
   IPAddressPool: 'pools',
   L2Advertisement: 'l2Advertisements',
   BGPAdvertisement: 'bgpAdvertisements',
   BGPPeer: 'bgpPeers',
   BFDProfile: 'bfdProfiles',
   Community: 'communities',
-}
+} as const
 
 export const isConfigResource = (resource: { readonly kind: string }): resource is ConfigResource =>
   Object.hasOwn(configLists, resource.kind)

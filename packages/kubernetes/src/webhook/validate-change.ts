@@ -60,10 +60,8 @@ export function validateChange(change: Change, snapshot: Snapshot, ownNamespace:
     problems: parsed?.problems ?? [],
     ...(resource ? { resource } : {}),
   })
-  const [before, after] = [snapshot, next].map(state => examine(withNewest(state, kind, name))) as [
-    Examined,
-    Examined,
-  ]
+  const before = examine(withNewest(snapshot, kind, name))
+  const after = examine(withNewest(next, kind, name))
   const problems =
     kind === 'IPAddressPool'
       ? newErrors(examine(withOnly(snapshot, kind, name)), examine(withOnly(next, kind, name)))
@@ -133,14 +131,9 @@ function warningOf(problem: Problem, isNew = false): string {
 
 /** Warnings for Services that lose their addresses by a change of pools. */
 function lossWarnings({ services }: Snapshot, before: Examined, after: Examined): readonly string[] {
-  const [had, has] = [before, after].map(
-    ({ config }) =>
-      (address: string) =>
-        poolsHave(config.pools, address),
-  ) as [(address: string) => boolean, (address: string) => boolean]
   const all = lostAddresses(
     services.filter(({ spec }) => spec.type === 'LoadBalancer'),
-    address => has(address) || !had(address),
+    address => poolsHave(after.config.pools, address) || !poolsHave(before.config.pools, address),
   )
   if (all.length === 0) return []
   const affected = all.map(
