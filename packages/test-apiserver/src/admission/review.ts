@@ -1,4 +1,5 @@
 import { apiVersionOf, type Fields, fieldsOf, isFields, type KubeObject, listOf } from '../api/object.ts'
+import { userInfo } from '../auth/user.ts'
 import type { ApiType } from '../kinds/api-type.ts'
 import type { AdmissionAttributes } from './match.ts'
 
@@ -34,11 +35,7 @@ export function reviewRequest(
     ...(name === '' || call.inCollection ? {} : { name }),
     ...(namespace === undefined ? {} : { namespace }),
     operation,
-    userInfo: {
-      username: user.name,
-      groups: user.groups,
-      ...(user.uid === undefined ? {} : { uid: user.uid }),
-    },
+    userInfo: userInfo(user),
     object: objects.object ?? null,
     oldObject: objects.old ?? null,
     dryRun,

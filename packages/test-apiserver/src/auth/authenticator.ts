@@ -74,8 +74,7 @@ function ofCertificate(socket: Partial<TLSSocket>): User | undefined {
 }
 
 /** The user of a ServiceAccount. */
-export const serviceAccountUser = (namespace: string, name: string, uid?: string): User => ({
+export const serviceAccountUser = (namespace: string, name: string): User => ({
   name: `system:serviceaccount:${namespace}:${name}`,
   groups: ['system:serviceaccounts', `system:serviceaccounts:${namespace}`],
-  ...(uid === undefined ? {} : { uid }),
 })

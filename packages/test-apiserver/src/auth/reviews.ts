@@ -4,16 +4,10 @@ import type { BuiltinResource } from '../kinds/builtin/resources.ts'
 import { plainStrategy } from '../kinds/strategy.ts'
 import type { Authenticator } from './authenticator.ts'
 import type { Action, Authorizer } from './authorizer.ts'
-import type { User } from './user.ts'
+import { type User, userInfo } from './user.ts'
 
 /** Evaluates a review: an object that is returned with its status filled in, but not stored. */
 type Evaluate = (object: KubeObject, user: User) => KubeObject
-
-const userInfo = ({ name, groups, uid }: User): Fields => ({
-  username: name,
-  groups,
-  ...(uid === undefined ? {} : { uid }),
-})
 
 /** An action as reviews describe it. */
 function actionOf(spec: Fields): Action {

@@ -8,3 +8,10 @@ export interface User {
 
 /** An administrator, and the user of every request if the server does not authenticate. */
 export const admin: User = { name: 'system:admin', groups: ['system:masters', 'system:authenticated'] }
+
+/** A user as reviews describe it. */
+export const userInfo = ({ name, groups, uid }: User): object => ({
+  username: name,
+  groups,
+  ...(uid === undefined ? {} : { uid }),
+})

@@ -2,6 +2,7 @@ import { clone } from '../api/clone.ts'
 import type { OwnerReference } from '../api/object.ts'
 import { Refusal } from '../api/status.ts'
 import type { ApiType } from '../kinds/api-type.ts'
+import type { Call } from '../registry/call.ts'
 import type { Machinery } from '../registry/machinery.ts'
 import { remove } from '../registry/remove.ts'
 import { replace } from '../registry/update.ts'
@@ -9,12 +10,20 @@ import type { Change } from '../store/change.ts'
 import type { Stored } from '../store/stored.ts'
 import { controllerCall } from './controller-call.ts'
 
+/** An object that has owners, or whose deletion waits for its dependents. */
+interface Tracked {
+  readonly type: ApiType
+  readonly stored: Stored
+}
+
+const callOn = ({ type, stored }: Tracked): Call => controllerCall('generic-garbage-collector', type, stored)
+
 /** Deletes objects whose owners are gone, and completes foreground and orphan deletions. */
 export class GarbageCollector {
   readonly #machinery: Machinery
   readonly #liveUids = new Set<string>()
   readonly #dependents = new Map<string, Set<string>>()
-  readonly #tracked = new Map<string, { readonly type: ApiType; readonly stored: Stored }>()
+  readonly #tracked = new Map<string, Tracked>()
 
   constructor(machinery: Machinery) {
     this.#machinery = machinery
@@ -71,7 +80,7 @@ export class GarbageCollector {
   async #deleteIfOwnerless(uid: string): Promise<void> {
     const found = this.#tracked.get(uid)
     if (found === undefined || this.#hasOwner(found.stored.object.metadata.ownerReferences ?? [])) return
-    await remove(this.#machinery, controllerCall('generic-garbage-collector', found.type, found.stored), {
+    await remove(this.#machinery, callOn(found), {
       propagationPolicy: 'Background',
       preconditions: { uid },
     })
@@ -97,13 +106,7 @@ export class GarbageCollector {
     for (const dependentUid of dependents) {
       const dependent = this.#tracked.get(dependentUid)
       if (dependent !== undefined && dependent.stored.object.metadata.deletionTimestamp === undefined)
-        await remove(
-          this.#machinery,
-          controllerCall('generic-garbage-collector', dependent.type, dependent.stored),
-          {
-            propagationPolicy: 'Background',
-          },
-        )
+        await remove(this.#machinery, callOn(dependent), { propagationPolicy: 'Background' })
     }
     if (blocking.every(dependentUid => !this.#tracked.has(dependentUid)))
       return this.#removeFinalizer(found, 'foregroundDeletion')
@@ -118,20 +121,12 @@ export class GarbageCollector {
       reference => reference.uid !== owner,
     )
     if (object.metadata.ownerReferences.length === 0) delete object.metadata.ownerReferences
-    await replace(
-      this.#machinery,
-      controllerCall('generic-garbage-collector', found.type, found.stored),
-      object,
-      found.stored,
-    )
+    await replace(this.#machinery, callOn(found), object, found.stored)
   }
 
-  async #removeFinalizer(
-    { type, stored }: { type: ApiType; stored: Stored },
-    finalizer: string,
-  ): Promise<void> {
-    const object = clone(stored.object)
+  async #removeFinalizer(found: Tracked, finalizer: string): Promise<void> {
+    const object = clone(found.stored.object)
     object.metadata.finalizers = (object.metadata.finalizers ?? []).filter(name => name !== finalizer)
-    await replace(this.#machinery, controllerCall('generic-garbage-collector', type, stored), object, stored)
+    await replace(this.#machinery, callOn(found), object, found.stored)
   }
 }

@@ -6,21 +6,21 @@ export interface FieldTree {
   readonly [element: string]: FieldTree
 }
 
-type MutableTree = Record<string, FieldTree>
+/** A set of fields that is being built. */
+export type MutableTree = Record<string, FieldTree>
 
-const leaf: FieldTree = Object.freeze({})
+/** A member without children. */
+export const leaf: FieldTree = Object.freeze({})
 const self = '.'
 
-const isLeaf = (tree: FieldTree): boolean => {
+/** Whether the set is empty. An empty subtree is a leaf. */
+export const isEmpty = (tree: FieldTree): boolean => {
   for (const _ in tree) return false
   return true
 }
 
-/** Whether the set is empty. */
-export const isEmpty = (tree: FieldTree): boolean => isLeaf(tree)
-
 /** Whether the root of a subtree is a member itself. */
-const isMember = (tree: FieldTree): boolean => isLeaf(tree) || tree[self] !== undefined
+const isMember = (tree: FieldTree): boolean => isEmpty(tree) || tree[self] !== undefined
 
 /** The fields in either set. */
 export function union(a: FieldTree, b: FieldTree): FieldTree {
@@ -34,7 +34,7 @@ export function union(a: FieldTree, b: FieldTree): FieldTree {
 }
 
 function joined(a: FieldTree, b: FieldTree): FieldTree {
-  if (isLeaf(a) && isLeaf(b)) return leaf
+  if (isEmpty(a) && isEmpty(b)) return leaf
   const result = union(a, b) as MutableTree
   if (isMember(a) || isMember(b)) result[self] = leaf
   return result
@@ -58,7 +58,7 @@ export function difference(a: FieldTree, b: FieldTree): FieldTree {
 }
 
 function remaining(mine: FieldTree, theirs: FieldTree, member: boolean): FieldTree | undefined {
-  if (isLeaf(mine)) return member ? leaf : undefined
+  if (isEmpty(mine)) return member ? leaf : undefined
   const children = difference(without(mine), without(theirs))
   return withSelf(children, member)
 }
@@ -87,7 +87,7 @@ const without = (tree: FieldTree): FieldTree => {
 }
 
 function withSelf(children: FieldTree, member: boolean): FieldTree | undefined {
-  if (isLeaf(children)) return member ? leaf : undefined
+  if (isEmpty(children)) return member ? leaf : undefined
   return member ? { [self]: leaf, ...children } : children
 }
 
@@ -96,7 +96,7 @@ export function paths(tree: FieldTree, prefix = ''): readonly string[] {
   return Object.entries(tree).flatMap(([element, below]) => {
     if (element === self) return prefix === '' ? [] : [prefix]
     const path = `${prefix}${elementText(element)}`
-    return isLeaf(below) ? [path] : paths(below, path)
+    return isEmpty(below) ? [path] : paths(below, path)
   })
 }
 

@@ -1,11 +1,7 @@
 import { equal } from '../api/equal.ts'
 import { type Fields, isFields, type KubeObject } from '../api/object.ts'
 import { below, type Schema } from '../schema/schema.ts'
-import type { FieldTree } from './field-tree.ts'
-
-type MutableTree = Record<string, FieldTree>
-
-const leaf: FieldTree = Object.freeze({})
+import { type FieldTree, isEmpty, leaf, type MutableTree } from './field-tree.ts'
 
 /** Metadata that the API server sets, which has no field manager. */
 const reserved = new Set([
@@ -65,12 +61,7 @@ function metadataFields(of: Ownable, object: KubeObject, old: KubeObject | undef
     const found = tree(of, below(of.metadata, name), metadata[name], before, old !== undefined)
     if (found !== undefined) result[`f:${name}`] = found
   }
-  return unlessEmpty(result)
-}
-
-const unlessEmpty = (result: MutableTree): FieldTree | undefined => {
-  for (const _ in result) return result
-  return undefined
+  return isEmpty(result) ? undefined : result
 }
 
 /** The fields of a value; undefined if `compare` is set and it equals `old`. */
@@ -104,7 +95,7 @@ function objectTree(
     if (found !== undefined) result[`f:${name}`] = found
   }
   const whole = fresh || !isFields(old)
-  if (unlessEmpty(result) === undefined) return whole ? leaf : undefined
+  if (isEmpty(result)) return whole ? leaf : undefined
   // In built-in kinds, structs are always present; only maps can be absent.
   const countsItself = schema?.properties === undefined || schema.struct !== true
   if (whole && of.containers && countsItself) result['.'] = leaf
@@ -131,7 +122,7 @@ function listTree(
       : tree(of, schema?.items, item, before.get(element), known)
     if (found !== undefined) result[element] = known ? found : found === leaf ? leaf : { '.': leaf, ...found }
   }
-  if (unlessEmpty(result) === undefined) return fresh ? leaf : undefined
+  if (isEmpty(result)) return fresh ? leaf : undefined
   if (fresh && of.containers) result['.'] = leaf
   return result
 }

@@ -28,10 +28,6 @@ export const listOptions = (query: URLSearchParams): ListOptions => ({
   continue: query.get('continue') ?? '',
 })
 
-/** The timeout of a watch. @throws Refusal 400 */
-export const timeoutSeconds = (query: URLSearchParams): number | undefined =>
-  integerParam(query, 'timeoutSeconds')
-
 /** The kind of the options object of each write verb, as named in errors. */
 const optionsKinds: Partial<Readonly<Record<Verb, string>>> = {
   create: 'CreateOptions',

@@ -2,7 +2,7 @@ import type { Machinery } from '../registry/machinery.ts'
 import type { Sink } from '../watch/watch-options.ts'
 import { Watcher } from '../watch/watcher.ts'
 import type { Accepted } from './accept.ts'
-import { flag, listOptions, timeoutSeconds } from './query.ts'
+import { flag, integerParam, listOptions } from './query.ts'
 import type { ResourceRequest } from './resource-request.ts'
 
 /** Starts a watch; `watching` is called with it and returns a callback for its end. @throws Refusal */
@@ -50,7 +50,7 @@ export function startWatch(
       resourceVersionMatch,
       bookmarks: flag(query, 'allowWatchBookmarks') === true,
       initialEvents: flag(query, 'sendInitialEvents'),
-      timeoutSeconds: timeoutSeconds(query),
+      timeoutSeconds: integerParam(query, 'timeoutSeconds'),
       as,
     },
     sink,

@@ -41,23 +41,15 @@ export function strategicPatch(schema: Schema | undefined, value: unknown, patch
 const without = ({ $patch: _, ...rest }: Fields): Fields => rest
 
 function merge(result: Fields, key: string, part: unknown, field: Schema | undefined): void {
-  if (part === null) delete result[key]
-  else if (Array.isArray(part)) {
-    const list = mergeList(field, result[key], part)
-    if (list === undefined) delete result[key]
-    else result[key] = list
-  } else {
-    const merged = strategicPatch(field, result[key], part)
-    if (merged === undefined) delete result[key]
-    else result[key] = merged
-  }
+  const merged = Array.isArray(part)
+    ? mergeList(field, result[key], part)
+    : strategicPatch(field, result[key], part)
+  // A patch of null removes the field, and `$patch: delete` yields undefined.
+  if (merged === null || merged === undefined) delete result[key]
+  else result[key] = merged
 }
 
-function mergeList(
-  schema: Schema | undefined,
-  value: unknown,
-  patch: readonly unknown[],
-): unknown[] | undefined {
+function mergeList(schema: Schema | undefined, value: unknown, patch: readonly unknown[]): unknown[] {
   if (schema?.['x-kubernetes-patch-strategy'] !== 'merge') return [...patch]
   const list: unknown[] = Array.isArray(value) ? [...value] : []
   const key = schema['x-kubernetes-patch-merge-key']

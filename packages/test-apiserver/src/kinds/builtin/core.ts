@@ -105,8 +105,6 @@ function probeDefaults(value: unknown): void {
   }
 }
 
-const secretType = (object: KubeObject): unknown => object.type
-
 /** Secrets, whose `stringData` is merged into `data`. */
 export const secretStrategy: Strategy = {
   ...plainStrategy,
@@ -123,8 +121,7 @@ export const secretStrategy: Strategy = {
   validate(object, old) {
     if (old === undefined) return dataKeys(object.data, 'data')
     const errors = dataKeys(object.data, 'data')
-    if (secretType(object) !== secretType(old))
-      errors.push(invalidValue('type', object.type, 'field is immutable'))
+    if (object.type !== old.type) errors.push(invalidValue('type', object.type, 'field is immutable'))
     return [...errors, ...immutableErrors(object, old)]
   },
 }
