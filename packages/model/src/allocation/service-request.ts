@@ -1,4 +1,5 @@
 import { canonicalAddress, type Family, familyOf, tryParseAddress } from '@carillon/runtime'
+import { sameList } from '@carillon/runtime/unstable'
 import { annotationOf, annotationPrefix, formerAnnotation } from '../resources/annotation.ts'
 import type { Service } from '../resources/service.ts'
 import {
@@ -272,11 +273,7 @@ export const mayShare = (a: Sharing, b: Sharing): boolean =>
 
 /** Whether two Services have identical sharing settings. */
 export const sameSharing = (a: Sharing, b: Sharing): boolean =>
-  a === b ||
-  (a.key === b.key &&
-    a.backend === b.backend &&
-    a.ports.length === b.ports.length &&
-    a.ports.every((port, i) => port === b.ports[i]))
+  a === b || (a.key === b.key && a.backend === b.backend && sameList(a.ports, b.ports))
 
 /** Selects the Services to serve, by load balancer class. */
 export interface ClassOptions {
