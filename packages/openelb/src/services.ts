@@ -7,8 +7,6 @@ import type { Pool } from './pool.ts'
 /** A Service that OpenELB manages. */
 export interface ServedService {
   readonly object: UnknownRecord
-  /** `namespace/name` */
-  readonly key: string
   readonly namespace: string
   /** The current address, or else the requested address. */
   readonly address?: string
@@ -109,7 +107,6 @@ export function readServices(
     const address = held ?? requested
     return {
       object,
-      key,
       namespace,
       ...(address === undefined ? {} : { address }),
       ...(pool ? { pool } : {}),
