@@ -3,9 +3,7 @@ import type { BfdSettings } from './options.ts'
 import type { BfdState } from './wire/state.ts'
 
 /** Parameters of the protocol; intervals in milliseconds. */
-export interface Parameters {
-  readonly desiredMinTxMs: number
-  readonly requiredMinRxMs: number
+export interface Parameters extends Intervals {
   readonly detectMultiplier: number
   /** The passive role: send only after the peer has (RFC 5880 section 6.1). */
   readonly passive: boolean

@@ -1,11 +1,9 @@
 import type { Clock, Logger } from '@carillon/runtime'
 import type { BfdMetrics } from './metrics.ts'
 import { type BfdSettings, bfdSettings, type SessionKey, warnOfUnknownProfileFields } from './options.ts'
-import { initialState } from './protocol.ts'
 import type { Report, Snapshot } from './report.ts'
 import { BfdSession, type SessionOwner } from './session.ts'
-import { noEcho, parametersOf } from './session-state.ts'
-import { type BfdStatus, describeDown, describeNotUp, statusOf } from './status.ts'
+import { type BfdStatus, describeDown, describeNotUp, initialSnapshot, statusOf } from './status.ts'
 
 /** A warning is logged if the session has not come up within this time. */
 const WARN_AFTER_MS = 8000
@@ -39,14 +37,7 @@ export class SharedSession implements SessionOwner {
     this.key = key
     this.#settings = settings
     this.#context = context
-    this.#snapshot = {
-      session: initialState(parametersOf(settings, noEcho), 0),
-      since: context.clock.date().getTime(),
-      counters: { controlIn: 0, controlOut: 0, echoIn: 0, echoOut: 0 },
-      echoRoundTripMs: undefined,
-      echoProblem: undefined,
-      problem: undefined,
-    }
+    this.#snapshot = initialSnapshot(settings, context.clock)
     context.metrics.opened(this)
     this.#cancelWarning = context.clock.after(WARN_AFTER_MS, () => this.#warn())
   }

@@ -1,10 +1,10 @@
-import { CarillonError } from '@carillon/runtime'
+import { CarillonError, type Clock } from '@carillon/runtime'
 import { detectionTime, transmitInterval } from './intervals.ts'
-import type { SessionKey } from './options.ts'
+import type { BfdSettings, SessionKey } from './options.ts'
 import { controlPorts } from './ports.ts'
-import type { BfdCause } from './protocol.ts'
+import { type BfdCause, initialState } from './protocol.ts'
 import type { BfdCounters, PlainError, Snapshot } from './report.ts'
-import type { SessionState } from './session-state.ts'
+import { noEcho, parametersOf, type SessionState } from './session-state.ts'
 import { describeDiagnostic } from './wire/diagnostic.ts'
 import type { BfdState } from './wire/state.ts'
 
@@ -95,6 +95,16 @@ export const detectionTimeOf = ({ timersInUse, remote }: SessionState): number |
 /** Restores an error that was posted between threads. */
 export const revive = ({ code, message, details }: PlainError): CarillonError =>
   new CarillonError(code, message, details)
+
+/** The snapshot of a session that no engine has reported. */
+export const initialSnapshot = (settings: BfdSettings, clock: Clock): Snapshot => ({
+  session: initialState(parametersOf(settings, noEcho), 0),
+  since: clock.date().getTime(),
+  counters: { controlIn: 0, controlOut: 0, echoIn: 0, echoOut: 0 },
+  echoRoundTripMs: undefined,
+  echoProblem: undefined,
+  problem: undefined,
+})
 
 /** The status for a snapshot. */
 export function statusOf(

@@ -1,10 +1,8 @@
 import { Worker } from 'node:worker_threads'
 import type { Clock } from '@carillon/runtime'
 import { moduleFile, workerEnvironment } from '@carillon/runtime/unstable'
-import { initialState } from './protocol.ts'
 import type { Command, PlainError, Report, Runner, Snapshot } from './report.ts'
-import { noEcho, parametersOf } from './session-state.ts'
-import { detectionTimeOf } from './status.ts'
+import { detectionTimeOf, initialSnapshot } from './status.ts'
 
 /** A module that exports a network, to be imported by a thread. */
 export interface NetworkModule {
@@ -181,7 +179,8 @@ export class ThreadRunner implements Runner {
     for (const id of [...this.#closing]) this.#remove(id)
     for (const [id, running] of this.#running) {
       running.cancel()
-      const snapshot = { ...(running.snapshot ?? this.#initialSnapshot(running)), problem: error }
+      const last = running.snapshot ?? initialSnapshot(running.open.settings, this.#clock)
+      const snapshot = { ...last, problem: error }
       running.snapshot = snapshot
       this.#report({ type: 'updated', id, snapshot })
       const { session } = snapshot
@@ -193,20 +192,10 @@ export class ThreadRunner implements Runner {
     this.#ensureThread()
   }
 
-  #initialSnapshot({ open }: RunningSession): Snapshot {
-    return {
-      session: initialState(parametersOf(open.settings, noEcho), 0),
-      since: this.#clock.date().getTime(),
-      counters: { controlIn: 0, controlOut: 0, echoIn: 0, echoOut: 0 },
-      echoRoundTripMs: undefined,
-      echoProblem: undefined,
-      problem: undefined,
-    }
-  }
-
   /** Marks a session as down after a Detection Time without a worker: by now the peer has declared it down too. */
   #expire(id: number, running: RunningSession): void {
-    const snapshot = { ...this.#initialSnapshot(running), problem: running.snapshot?.problem }
+    const problem = running.snapshot?.problem
+    const snapshot = { ...initialSnapshot(running.open.settings, this.#clock), problem }
     running.snapshot = snapshot
     this.#report({ type: 'changed', id, from: 'up', cause: 'thread', snapshot })
   }
