@@ -6,7 +6,7 @@ import {
   type SocketOptions,
   type Stream,
 } from '@carillon/runtime'
-import { sleep } from '@carillon/runtime/unstable'
+import { definedFields, sleep } from '@carillon/runtime/unstable'
 import { findOtherSession } from './session/other-speaker.ts'
 import { decodeMessage, describeNotification, Framer } from './wire/index.ts'
 
@@ -53,8 +53,7 @@ export type PeerProbe =
  * second connection for a restart. Never rejects for network errors.
  */
 export async function probePeer(options: PeerProbeOptions): Promise<PeerProbe> {
-  const { network, clock, to, password, timeoutMs = 1000, from, ...socket } = options
-  const { device } = socket
+  const { network, clock, to, password, timeoutMs = 1000, from, device, ttl, minimumTtl } = options
   if (await findOtherSession(network, { to, from: from?.address, device }))
     return { came: 'error', code: 'SESSION_TAKEN' }
   let stream: Stream
@@ -63,9 +62,7 @@ export async function probePeer(options: PeerProbeOptions): Promise<PeerProbe> {
       timeoutMs,
       ...(from && { from }),
       ...(password === undefined ? {} : { md5: { address: to.address, key: password } }),
-      ...(socket.device === undefined ? {} : { device: socket.device }),
-      ...(socket.ttl === undefined ? {} : { ttl: socket.ttl }),
-      ...(socket.minimumTtl === undefined ? {} : { minimumTtl: socket.minimumTtl }),
+      ...definedFields({ device, ttl, minimumTtl }),
     })
   } catch (error) {
     const code = error instanceof CarillonError ? error.code : (error as NodeJS.ErrnoException).code

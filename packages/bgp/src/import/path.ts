@@ -1,6 +1,8 @@
 import { type AddressBytes, formatAddress, type HostRouteHop, type Link } from '@carillon/runtime'
 import { isOnLink } from '../local/on-link.ts'
 import { GRACEFUL_SHUTDOWN } from '../rib/path-attributes.ts'
+import { lengthOf } from '../wire/as-path.ts'
+import { originCodes } from '../wire/iana.ts'
 import type { AsSegment, Attributes } from '../wire/message.ts'
 
 /** A received path to a prefix. */
@@ -23,12 +25,8 @@ export interface PathSource {
   readonly localAs: number
 }
 
-const origins = { igp: 0, egp: 1, incomplete: 2 } as const
 /** The usual router default for a missing LOCAL_PREF. */
 const defaultLocalPref = 100
-
-const lengthOf = (path: readonly AsSegment[]): number =>
-  path.reduce((sum, { type, as }) => sum + (type === 'sequence' ? as.length : type === 'set' ? 1 : 0), 0)
 
 function neighbourAsOf(path: readonly AsSegment[]): number | undefined {
   const first = path.find(({ type }) => type === 'sequence' || type === 'set')
@@ -53,7 +51,7 @@ export function pathOf(
     nextHops: nextHops.map(formatAddress),
     localPref: localPrefOf(attributes, internal),
     length: lengthOf(asPath),
-    origin: origins[origin],
+    origin: originCodes[origin],
     neighbourAs: neighbourAsOf(asPath),
     med,
   }

@@ -1,5 +1,6 @@
 import type { BfdProfile } from '@carillon/model'
 import type { Link, Logger } from '@carillon/runtime'
+import { definedFields } from '@carillon/runtime/unstable'
 import { isOnLink } from '../local/on-link.ts'
 import type { PeerSettings } from '../speaker/peer.ts'
 import type { BfdObserver, BfdWatch, BfdWatcher, BfdWatchStatus } from './bfd-watch.ts'
@@ -36,12 +37,9 @@ export class PeerBfd {
   #watch(address: string, profile: BfdProfile): BfdWatch | undefined {
     const { interface: device, vrf, sourceAddress, internal, multiHop } = this.#peer
     const { watch, links, log } = this.#context
-    const on = device ?? vrf
     const target = {
       peer: address,
-      ...(sourceAddress !== undefined && { local: sourceAddress }),
-      ...(on !== undefined && { device: on }),
-      ...(vrf !== undefined && { vrf }),
+      ...definedFields({ local: sourceAddress, device: device ?? vrf, vrf }),
       // As FRR: an iBGP peer on a connected subnet is watched over a single hop.
       multihop: multiHop || (internal && device === undefined && !isOnLink(address, links())),
       profile,

@@ -1,15 +1,14 @@
 import {
   CarillonError,
   type Clock,
+  type Endpoint,
   type Logger,
   type Md5Key,
   type Network,
   type Stream,
   type Streams,
 } from '@carillon/runtime'
-import { backOffMs } from '@carillon/runtime/unstable'
-
-const retryBackOff = { firstMs: 1000, maxMs: 30_000 }
+import { backOffMs, retryBackOff } from '@carillon/runtime/unstable'
 
 /** Minimum interval between log lines about refused connections. */
 const logGapMs = 10_000
@@ -20,14 +19,14 @@ export interface ListenerContext {
   readonly clock: Clock
   readonly log: Logger
   /** Offers a connection to the session of its peer; false when there is none, or it does not accept. */
-  accept(stream: Stream, device: string | undefined): boolean
+  accept(stream: Stream): boolean
   refused(): void
 }
 
 /** A listening socket for incoming BGP connections in one VRF, possibly the default VRF. Opening is retried until it succeeds. */
 export class Listener implements AsyncDisposable {
   readonly #context: ListenerContext
-  readonly #endpoint: { readonly address: string; readonly port: number }
+  readonly #endpoint: Endpoint
   readonly #device: string | undefined
   #streams: Streams | undefined
   #keys: readonly Md5Key[] = []
@@ -38,11 +37,7 @@ export class Listener implements AsyncDisposable {
   #refusals = 0
   #muted = false
 
-  constructor(
-    context: ListenerContext,
-    endpoint: { readonly address: string; readonly port: number },
-    device: string | undefined,
-  ) {
+  constructor(context: ListenerContext, endpoint: Endpoint, device: string | undefined) {
     this.#context = context
     this.#endpoint = endpoint
     this.#device = device
@@ -64,7 +59,7 @@ export class Listener implements AsyncDisposable {
       this.#streams = streams
       streams.setMd5Keys?.(this.#keys)
       streams.accept(stream => {
-        if (!this.#closed && this.#context.accept(stream, device)) return
+        if (!this.#closed && this.#context.accept(stream)) return
         // An `error` event without a listener would end the process.
         stream.on('error', () => {})
         stream.destroy()

@@ -1,5 +1,6 @@
 import type { BfdProfile } from '@carillon/model'
 import { CarillonError, canonicalAddress, familyOf } from '@carillon/runtime'
+import { definedFields } from '@carillon/runtime/unstable'
 import type { PeerTerms } from '../fsm/terms.ts'
 import type { RouteFamily } from '../wire/message.ts'
 
@@ -189,25 +190,19 @@ export function peerSettings(peer: BgpPeer): PeerSettings {
   const address = peer.peerAddress === undefined ? undefined : canonicalAddress(peer.peerAddress)
   const source = peer.sourceAddress === undefined ? undefined : canonicalAddress(peer.sourceAddress)
   const own: RouteFamily = address !== undefined && familyOf(address) === 4 ? 'ipv4' : 'ipv6'
-  const { keepaliveTimeMs } = peer
+  const { vrf, keepaliveTimeMs, routerId, password, bfd } = peer
   return Object.freeze({
     name,
     localAs,
     remoteAs,
-    ...(address !== undefined && { address }),
-    ...(device !== undefined && { interface: device }),
+    ...definedFields({ address, interface: device, sourceAddress: source, vrf }),
     port: peer.peerPort ?? peerDefaults.peerPort,
-    ...(source !== undefined && { sourceAddress: source }),
-    ...(peer.vrf !== undefined && { vrf: peer.vrf }),
     families: peer.dualStackAddressFamily || device !== undefined ? both : [own],
     holdTimeMs: peer.holdTimeMs ?? peerDefaults.holdTimeMs,
-    ...(keepaliveTimeMs !== undefined && { keepaliveTimeMs }),
     connectTimeMs: peer.connectTimeMs ?? peerDefaults.connectTimeMs,
     reconnectTimeMs: peer.connectTimeMs ?? maxReconnectBackOffMs,
     errorTimeMs: peer.connectTimeMs ?? maxErrorBackOffMs,
-    ...(peer.routerId !== undefined && { routerId: peer.routerId }),
-    ...(peer.password !== undefined && { password: peer.password }),
-    ...(peer.bfd !== undefined && { bfd: peer.bfd }),
+    ...definedFields({ keepaliveTimeMs, routerId, password, bfd }),
     ...(peer.gracefulRestart && { restartTime: (peer.restartTimeMs ?? peerDefaults.restartTimeMs) / 1000 }),
     internal,
     multiHop: device === undefined && (peer.ebgpMultiHop === true || (peer.ttlSecurity ?? 1) > 1),

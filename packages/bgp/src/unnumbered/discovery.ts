@@ -1,5 +1,5 @@
 import type { Clock, Icmp6, Link, Logger, Network } from '@carillon/runtime'
-import { backOffMs } from '@carillon/runtime/unstable'
+import { backOffMs, retryBackOff } from '@carillon/runtime/unstable'
 import { jittered } from '../fsm/back-off.ts'
 import { type Neighbour, updateNeighbour } from './neighbour.ts'
 import {
@@ -31,8 +31,6 @@ const initialMs: readonly number[] = [1000, 2000, 4000]
 
 /** Minimum interval between two advertisements (RFC 4861 section 10, MIN_DELAY_BETWEEN_RAS). */
 const minIntervalMs = 3000
-
-const retryBackOff = { firstMs: 1000, maxMs: 30_000 }
 
 const isLinkLocal = (address: string): boolean => /^fe[89ab]/.test(address)
 

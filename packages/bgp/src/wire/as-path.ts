@@ -74,11 +74,13 @@ function countOf(segment: AsSegment): number {
   return segment.type === 'set' ? 1 : segment.as.length
 }
 
-const total = (path: readonly AsSegment[]): number => path.reduce((sum, segment) => sum + countOf(segment), 0)
+/** The length of a path for route selection. */
+export const lengthOf = (path: readonly AsSegment[]): number =>
+  path.reduce((sum, segment) => sum + countOf(segment), 0)
 
 /** Merges a two-octet AS_PATH with the AS4_PATH (RFC 6793 section 4.2.3). */
 export function joinAsPaths(path: readonly AsSegment[], as4Path: readonly AsSegment[]): readonly AsSegment[] {
-  let leading = total(path) - total(as4Path)
+  let leading = lengthOf(path) - lengthOf(as4Path)
   if (leading < 0) return path
   const joined: AsSegment[] = []
   for (const segment of path) {

@@ -276,11 +276,9 @@ function writeAttribute(w: Writer, { flags, code, value }: Unknown): void {
   w.sized(long ? 16 : 8, () => w.bytes(value))
 }
 
-const familyNumbers: Readonly<Record<RouteFamily, number>> = { ipv4: afis.ipv4, ipv6: afis.ipv6 }
-
 /** The End-of-RIB marker of a family (RFC 4724 section 2). */
 export function endOfRib(family: RouteFamily): UpdateMessage {
-  const mpUnreach = { afi: familyNumbers[family], safi: safis.unicast, prefixes: [] }
+  const mpUnreach = { afi: afis[family], safi: safis.unicast, prefixes: [] }
   return { type: 'update', withdrawn: [], attributes: family === 'ipv4' ? {} : { mpUnreach }, announced: [] }
 }
 
