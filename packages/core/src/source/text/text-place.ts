@@ -1,3 +1,5 @@
+import { lowerBound } from '@carillon/runtime/unstable'
+
 /** A location in a text. Lines and columns start at 1. */
 export interface TextPlace {
   readonly line: number
@@ -19,12 +21,8 @@ export function placesIn(text: string): (offset: number) => TextPlace {
   const starts = [0]
   for (let at = text.indexOf('\n'); at >= 0; at = text.indexOf('\n', at + 1)) starts.push(at + 1)
   return offset => {
-    let [low, high] = [0, starts.length]
-    while (high - low > 1) {
-      const middle = (low + high) >>> 1
-      if ((starts[middle] as number) <= offset) low = middle
-      else high = middle
-    }
-    return { line: low + 1, column: offset - (starts[low] as number) + 1 }
+    const startsUpToOffset = lowerBound(starts.length, i => (starts[i] as number) <= offset)
+    const line = Math.max(1, startsUpToOffset)
+    return { line, column: offset - (starts[line - 1] as number) + 1 }
   }
 }

@@ -158,11 +158,9 @@ class Reader {
       if (key === '<<' && isPlain) merge(fields, value)
       else {
         // Check `seen` instead of `fields`: overriding a merged key is not a duplicate.
-        if (seen.size !== seen.add(key).size) setField(fields, key, value)
-        else {
-          this.repeated.push({ path: this.#path.reduce<string>(joined, ''), offset })
-          setField(fields, key, value)
-        }
+        if (seen.has(key)) this.repeated.push({ path: this.#path.reduce<string>(joined, ''), offset })
+        seen.add(key)
+        setField(fields, key, value)
       }
       this.#path.pop()
     }

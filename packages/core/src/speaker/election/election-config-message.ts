@@ -1,4 +1,5 @@
 import type { UnknownRecord } from '@carillon/runtime/unstable'
+import { isStringArray } from '../inputs/election-config/election-config.ts'
 
 /** A request for an election config, or the response with its items. Field names are wire format. */
 export interface ElectionConfigMessage {
@@ -8,9 +9,6 @@ export interface ElectionConfigMessage {
   /** Absent in a request. */
   readonly items?: readonly string[]
 }
-
-const isStringArray = (value: unknown): value is readonly string[] =>
-  Array.isArray(value) && value.every(item => typeof item === 'string')
 
 /** Returns undefined for a malformed message. */
 export function readElectionConfigMessage({

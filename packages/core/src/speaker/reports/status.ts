@@ -11,7 +11,7 @@ import {
 } from '@carillon/model'
 import { describeSession, dutyOf, segmentsOf } from '@carillon/model/unstable'
 import { canonicalAddress, familyOf, formatMac, type Link, type Member } from '@carillon/runtime'
-import { compareText } from '@carillon/runtime/unstable'
+import { byName, compareText } from '@carillon/runtime/unstable'
 import type { AnnouncerRunner } from '../announcers/announcer-runner.ts'
 import { type AddressFault, type FaultReport, faultReport } from '../fault-message.ts'
 import type { SpeakerEvent } from '../speaker-event.ts'
@@ -234,11 +234,7 @@ const maxNodeVerdicts = 20_000
 
 /** The selected Services, by namespace and name. */
 function select(plan: Plan, of: string | undefined): readonly ServicePlan[] {
-  if (of === undefined) {
-    return [...plan.services.values()].sort(
-      (a, b) => compareText(a.namespace, b.namespace) || compareText(a.name, b.name),
-    )
-  }
+  if (of === undefined) return [...plan.services.values()].sort(byName)
   const address = canonicalAddress(of)
   const keys = address === undefined ? [of] : (plan.addresses.get(address)?.services ?? [])
   return keys.flatMap(key => plan.services.get(key) ?? [])

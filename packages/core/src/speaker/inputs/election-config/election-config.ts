@@ -186,7 +186,7 @@ const emptyDigests: ReadonlySet<string> = new Set(
 /** Whether this is the hash of an election config without any objects. */
 export const isEmptyConfig = (digest: string): boolean => emptyDigests.has(digest)
 
-const isStringArray = (value: unknown): value is readonly string[] =>
+export const isStringArray = (value: unknown): value is readonly string[] =>
   Array.isArray(value) && value.every(text => typeof text === 'string')
 
 const isAssignment = (value: Readonly<Record<'addresses' | 'pool' | 'poolAddresses', unknown>>): boolean =>

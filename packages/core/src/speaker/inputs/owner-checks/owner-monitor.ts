@@ -1,4 +1,4 @@
-import type { AddressAnswer, AddressQuery, Advertisement, StandbyAddress } from '@carillon/model'
+import type { AddressAnswer, AddressQuery, Advertisement, Interfaces, StandbyAddress } from '@carillon/model'
 import { type Clock, familyOf, type Membership } from '@carillon/runtime'
 import type { Diagnoser, FaultList } from '../../feedback.ts'
 import { ArpProber, type ProbeResult } from './arp-prober.ts'
@@ -31,8 +31,6 @@ export interface OwnerMonitorOptions {
   readonly faults: FaultList
   readonly diagnoser: Diagnoser
 }
-
-type Interfaces = AddressQuery['interfaces']
 
 /** The final conclusion about one target. */
 interface TargetResult {

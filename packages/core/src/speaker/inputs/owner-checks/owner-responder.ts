@@ -1,6 +1,7 @@
-import { numberToAddress, parseAddressEntry, rangeOf, rangesHave } from '@carillon/model'
-import { type Clock, familyOf, formatAddress, formatMac, type Link } from '@carillon/runtime'
+import { parseAddressEntry, rangeOf, rangesHave } from '@carillon/model'
+import { type Clock, familyOf, formatMac, type Link } from '@carillon/runtime'
 import { type AnnouncerView, layer2Runner } from '../../feedback.ts'
+import { rangeText } from '../eligibility/health-ranges.ts'
 import { type FailureReport, FailureReports } from './failure-reports.ts'
 import { maxListed, type Received } from './monitor-message.ts'
 import { SuppressedAddresses } from './suppressed-addresses.ts'
@@ -81,12 +82,8 @@ export class OwnerResponder implements Disposable {
     )
     const family = familyOf(address)
     const ranges = [...prefixes, wholeFamily[family]].map(entry => rangeOf(parseAddressEntry(entry)))
-    const segments = ranges.filter(range => rangesHave([range], address))
-    return segments
-      .slice(0, 1)
-      .flatMap(({ first, last }) => [first, last])
-      .map(value => formatAddress(numberToAddress(value, family)))
-      .join('-')
+    const segment = ranges.find(range => rangesHave([range], address))
+    return segment ? rangeText(segment) : ''
   }
 
   [Symbol.dispose](): void {
