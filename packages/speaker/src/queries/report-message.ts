@@ -1,6 +1,6 @@
 import { encodeMessage } from '@carillon/core/internal'
 import type { NodeReport, SessionReport } from '@carillon/core/unstable'
-import { isRecord, type UnknownRecord } from '@carillon/runtime/unstable'
+import { definedFields, isRecord, type UnknownRecord } from '@carillon/runtime/unstable'
 import { isText, messageVersion, truncateText } from './message-format.ts'
 
 /**
@@ -24,7 +24,7 @@ const isNumber = (value: unknown): value is number =>
 const isDate = (value: unknown): value is string => isText(value) && !Number.isNaN(Date.parse(value))
 const isOneOf = <T extends string>(value: unknown, ...words: readonly T[]): value is T =>
   (words as readonly unknown[]).includes(value)
-const maybe = (value: unknown, check: (value: unknown) => boolean): boolean =>
+const maybe = <T>(value: unknown, check: (value: unknown) => value is T): value is T | undefined =>
   value === undefined || check(value)
 
 function readSession(value: unknown): SessionReport | undefined {
@@ -39,9 +39,7 @@ function readSession(value: unknown): SessionReport | undefined {
     state,
     since,
     routes: routes as unknown as SessionReport['routes'],
-    ...(peerAs === undefined ? {} : { peerAs: peerAs as number }),
-    ...(bfd === undefined ? {} : { bfd: bfd as string }),
-    ...(trouble === undefined ? {} : { trouble: trouble as string }),
+    ...definedFields({ peerAs, bfd, trouble }),
   }
 }
 
@@ -61,7 +59,7 @@ function readReport(value: unknown): NodeReport | undefined {
     startedAt,
     configuration,
     standing,
-    ...(health === undefined ? {} : { health: health as number }),
+    ...definedFields({ health }),
     load,
     cpu,
     memory,

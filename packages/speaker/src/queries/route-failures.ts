@@ -35,6 +35,8 @@ const [maxNodes, maxRoutes] = [64, 16]
 const listOf = <Item>(value: unknown, read: (item: unknown) => Item | undefined): readonly Item[] =>
   (Array.isArray(value) ? value.slice(0, maxRoutes) : []).flatMap(item => read(item) ?? [])
 
+const readText = (value: unknown): string | undefined => (isText(value) ? value : undefined)
+
 const encode = (message: Message): Uint8Array => encodeMessage({ carillon: messageVersion, ...message })
 
 const readFailure = (value: unknown): RouteFailure | undefined =>
@@ -42,9 +44,7 @@ const readFailure = (value: unknown): RouteFailure | undefined =>
     ? {
         prefix: value.prefix,
         message: value.message,
-        ...(Array.isArray(value.via) && {
-          via: listOf(value.via, item => (isText(item) ? item : undefined)),
-        }),
+        ...(Array.isArray(value.via) && { via: listOf(value.via, readText) }),
       }
     : undefined
 
@@ -52,8 +52,7 @@ const readFailure = (value: unknown): RouteFailure | undefined =>
 function read(value: UnknownRecord): Message | undefined {
   if (value.carillon !== messageVersion || !isText(value.node)) return undefined
   const { says, node } = value
-  if (says === 'failing')
-    return { says, node, prefixes: listOf(value.prefixes, item => (isText(item) ? item : undefined)) }
+  if (says === 'failing') return { says, node, prefixes: listOf(value.prefixes, readText) }
   if (says !== 'failures') return undefined
   const partial = listOf(value.partial, readFailure)
   return { says, node, failures: listOf(value.failures, readFailure), partial }

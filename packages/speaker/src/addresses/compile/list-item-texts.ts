@@ -4,21 +4,10 @@
 // Addresses with the same policy share a pool, named after the policy's digest. An address whose policy has no digest has its own pool.
 // `isUniform` says that the list has at most one shared pool, which then has a fixed name.
 import { itemTexts } from '@carillon/core/unstable'
-import type { AddressRange } from '@carillon/model'
+import { joinRanges } from '@carillon/model/unstable'
 import { compareText } from '@carillon/runtime/unstable'
 import { ownPoolName, serviceResource, sharedPoolName } from '../address-resources.ts'
 import type { ListedSpec, PoolMember } from './compiled-policy.ts'
-
-/** Joins the addresses that are consecutive both as text and as numbers. */
-function rangesOf(members: readonly PoolMember[]): readonly AddressRange[] {
-  const ranges: { family: AddressRange['family']; first: bigint; last: bigint }[] = []
-  for (const { family, first, last } of members) {
-    const previous = ranges.at(-1)
-    if (previous?.family === family && previous.last + 1n === first) previous.last = last
-    else ranges.push({ family, first, last })
-  }
-  return ranges
-}
 
 /**
  * The item of a pool.
@@ -31,7 +20,7 @@ export function poolText(name: string, members: readonly PoolMember[]): string {
     name,
     labels: {},
     entries: [],
-    ranges: rangesOf(members),
+    ranges: joinRanges(members),
     autoAssign: false,
     avoidBuggyIPs: false,
     l2Advertisements: l2Ad ? [{ ...l2Ad, name }] : [],
