@@ -23,10 +23,11 @@ import { Swim } from './swim/swim.ts'
 import { checkPerMemberMs } from './timeouts.ts'
 import { Acceptor } from './transport/acceptor.ts'
 import { Dialer } from './transport/dialer.ts'
+import { noSource } from './transport/non-member-options.ts'
 import { PacketReceiver } from './transport/packet-receiver.ts'
 import { NetworkTransport } from './transport/transport.ts'
 import { UserMessages } from './user-messages.ts'
-import { encodeLabel, NO_BYTES, type SecretKeys, type WireOptions } from './wire/index.ts'
+import { encodeLabel, type SecretKeys, type WireOptions } from './wire/index.ts'
 
 /** Longest process pause that needs no liveness check, in milliseconds, for profiles without the fast failure detector. */
 const toleratedMs = 1000
@@ -77,15 +78,8 @@ export function assemble(
     keyring: options.keyring ?? { keys: [] },
     clock,
     livePeers: () => swim.livePeers(),
-    ping: (peer, keys) => {
-      const source = { sourceAddr: NO_BYTES, sourcePort: 0, sourceNode: '' }
-      return dialer.pingWithKeys(
-        peer,
-        { type: 'ping', seqNo: 0, node: peer.name, ...source },
-        timeoutMs,
-        keys,
-      )
-    },
+    ping: (peer, keys) =>
+      dialer.pingWithKeys(peer, { type: 'ping', seqNo: 0, node: peer.name, ...noSource }, timeoutMs, keys),
   })
   const wire = wireOf(options, settings, keyNegotiator)
   const dialer = new Dialer({ network, wire, clock, stretch: ms => lag.stretch(ms), counters, log })

@@ -13,17 +13,12 @@ export interface MemberlistConfig {
 type Name = Exclude<keyof Settings, 'watch' | 'deadNodeReclaimMs' | 'rejoinIntervalMs'>
 
 type Field =
-  | { readonly kind: 'duration'; readonly to?: Name; readonly zero: boolean }
-  | { readonly kind: 'integer'; readonly to?: Name; readonly min: number; readonly max: number }
+  | { readonly kind: 'duration'; readonly to: Name | undefined; readonly zero: boolean }
+  | { readonly kind: 'integer'; readonly to: Name; readonly min: number; readonly max: number }
   | { readonly kind: 'boolean'; readonly to: Name | 'verifyIncoming' | 'verifyOutgoing' }
 
-const duration = (to?: Name, zero = false): Field => ({ kind: 'duration', ...(to ? { to } : {}), zero })
-const integer = (to: Name | undefined, min: number, max: number): Field => ({
-  kind: 'integer',
-  ...(to ? { to } : {}),
-  min,
-  max,
-})
+const duration = (to?: Name, zero = false): Field => ({ kind: 'duration', to, zero })
+const integer = (to: Name, min: number, max: number): Field => ({ kind: 'integer', to, min, max })
 const boolean = (to: Name | 'verifyIncoming' | 'verifyOutgoing'): Field => ({ kind: 'boolean', to })
 
 /** A field without `to` has no counterpart in `Settings`. `zero` allows the duration 0, which means never. */

@@ -1,7 +1,7 @@
 import { type Datagrams, type Endpoint, familyOf, parseAddress } from '@carillon/runtime'
 import { decodeMonitorAck, type MonitorAck } from '../swim/monitor-ack.ts'
-import { type NonMemberOptions, wireOf } from '../transport/non-member-options.ts'
-import { decodePacket, encodeMessage, encodePacket, NO_BYTES, type WireOptions } from '../wire/index.ts'
+import { type NonMemberOptions, noSource, wireOf } from '../transport/non-member-options.ts'
+import { decodePacket, encodeMessage, encodePacket, type WireOptions } from '../wire/index.ts'
 import { successor } from '../wire/successor.ts'
 
 /** Callbacks for the messages that members send to a non-member monitor. */
@@ -16,7 +16,6 @@ export interface HostPingerListener {
 }
 
 const wildcards = { 4: '0.0.0.0', 6: '::' } as const
-const noSource = { sourceAddr: NO_BYTES, sourcePort: 0, sourceNode: '' } as const
 
 /**
  * Pings members from outside the cluster. The pings name no source address, so acks go to the packet's source

@@ -5,7 +5,7 @@ import { addressText, type NodeAddress } from '../swim/node-address.ts'
  * Time without a response before a warning, in milliseconds. `warnAgainAfterMs` applies to targets that have
  * responded before.
  */
-const warnAfterMs = 5000
+export const warnAfterMs = 5000
 const warnAgainAfterMs = 300_000
 
 /** An entry of the join list. */
@@ -28,11 +28,6 @@ export class JoinList {
   /** @param responds whether an address responds; true for this node's own address */
   constructor(responds: (at: NodeAddress) => boolean) {
     this.#responds = responds
-  }
-
-  /** Milliseconds until the first warning is possible. */
-  get warnAfterMs(): number {
-    return warnAfterMs
   }
 
   /** Sets the addresses of a target. An empty list means that its name cannot be resolved. */

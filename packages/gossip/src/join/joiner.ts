@@ -5,7 +5,7 @@ import { addressText, endpointOf, type NodeAddress, sameBytes } from '../swim/no
 import { shuffle } from '../swim/shuffle.ts'
 import type { Swim } from '../swim/swim.ts'
 import { NO_BYTES } from '../wire/index.ts'
-import { JoinList } from './join-list.ts'
+import { JoinList, warnAfterMs } from './join-list.ts'
 import type { Resolve } from './resolve.ts'
 
 interface JoinerOptions {
@@ -73,8 +73,7 @@ export class Joiner {
     for (const { at, named } of this.#targets)
       this.#joinList.resolved(at, named, named ? [] : [{ addr: parseAddress(at.address), port: at.port }])
     this.#warn()
-    if (this.#targets.length > 0)
-      this.#cancelWarning = clock.after(this.#joinList.warnAfterMs, () => this.#warn())
+    if (this.#targets.length > 0) this.#cancelWarning = clock.after(warnAfterMs, () => this.#warn())
     void this.#startRound()
   }
 

@@ -56,9 +56,7 @@ export class MemberTable {
 
   /** Dead and left members. */
   deadOrLeft(): readonly MemberRecord[] {
-    return this.#deadOrLeft.size === 0
-      ? []
-      : [...this.#deadOrLeft].map(name => this.#byName.get(name) as MemberRecord)
+    return [...this.#deadOrLeft].map(name => this.#byName.get(name) as MemberRecord)
   }
 
   /** Adds or updates a member. A new member gets a random position in the probe order and in the current gossip round. */

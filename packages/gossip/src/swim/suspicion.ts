@@ -1,4 +1,5 @@
 import type { Clock } from '@carillon/runtime'
+import type { Settings } from '../profile.ts'
 
 export interface SuspicionTimes {
   /** Confirmations needed to reach `minMs`. With 0, the timeout is always `minMs`. */
@@ -8,14 +9,7 @@ export interface SuspicionTimes {
 }
 
 /** Timeouts in a cluster of `n` known members, as in memberlist. */
-export function suspicionTimes(
-  n: number,
-  settings: {
-    readonly suspicionMult: number
-    readonly suspicionMaxTimeoutMult: number
-    readonly probeIntervalMs: number
-  },
-): SuspicionTimes {
+export function suspicionTimes(n: number, settings: Settings): SuspicionTimes {
   const { suspicionMult, suspicionMaxTimeoutMult, probeIntervalMs } = settings
   const scale = Math.floor(1000 * Math.max(1, Math.log10(Math.max(1, n))))
   const minMs = (suspicionMult * scale * probeIntervalMs) / 1000

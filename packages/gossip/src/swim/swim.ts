@@ -200,12 +200,7 @@ export class Swim {
       return
     }
     const disproved = this.#unconfirmedDead.has(message.node) && message.incarnation === known.incarnation
-    if (
-      !reclaim &&
-      !disproved &&
-      !supersedes.alive({ type: 'alive', incarnation: message.incarnation }, known)
-    )
-      return
+    if (!reclaim && !disproved && !supersedes.alive(message, known)) return
     this.#cancelSuspicion(message.node)
     if (!reclaim && !disproved) this.#reportDeath(known)
     const next: MemberRecord = {
@@ -293,7 +288,7 @@ export class Swim {
       if (running.confirm(message.from)) this.dissemination.queue(message)
       return
     }
-    if (!supersedes.suspect({ type: 'suspect', incarnation: message.incarnation }, known)) return
+    if (!supersedes.suspect(message, known)) return
     const isUnconfirmed =
       message.from === this.name && this.#listener?.isIsolated() && this.#listener?.allPeersSilent()
     if (isUnconfirmed) this.#unconfirmedSuspects.add(message.node)
@@ -353,7 +348,7 @@ export class Swim {
       return false
     }
     this.#cancelSuspicion(message.node)
-    if (!supersedes.dead({ type: 'dead', incarnation: message.incarnation }, known)) return false
+    if (!supersedes.dead(message, known)) return false
     const left = message.node === message.from
     // The failure report of an isolated node would depose healthy owners once its packets get through.
     if (left || message.from !== this.name || !this.#listener?.isIsolated())

@@ -14,7 +14,7 @@ import {
   streamLimits,
   type WireOptions,
 } from '../wire/index.ts'
-import { type NonMemberOptions, wireOf } from './non-member-options.ts'
+import { type NonMemberOptions, noSource, wireOf } from './non-member-options.ts'
 
 /** Options of `probeMember`. */
 export interface MemberProbeOptions extends NonMemberOptions {
@@ -49,8 +49,6 @@ export interface MemberProbe {
 }
 
 const unspecifiedAddress = (address: string): string => (familyOf(address) === 4 ? '0.0.0.0' : '::')
-
-const noSource = { sourceAddr: NO_BYTES, sourcePort: 0, sourceNode: '' } as const
 
 /**
  * Checks whether a member is reachable, without joining. Pings it over UDP and TCP, and tests the reverse
