@@ -1,4 +1,5 @@
-import { isRecord, type MemberData } from './member-data.ts'
+import { isRecord } from '@carillon/runtime/unstable'
+import type { MemberData } from './member-data.ts'
 import { encodeTaskClaims, type TaskClaims } from './task-claims.ts'
 
 /** Member state that does not fit into gossip metadata: user data and overflow claims. The metadata carries only its digest. */

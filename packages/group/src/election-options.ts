@@ -1,7 +1,6 @@
 import { inspect } from 'node:util'
 import type { Client } from '@carillon/kubernetes'
-import { checkKnownOptions, definedFields } from '@carillon/runtime/unstable'
-import { isRecord } from './member-data.ts'
+import { checkKnownOptions, definedFields, isRecord } from '@carillon/runtime/unstable'
 
 export const defaultQuorumLeaseMs = 1500
 const minQuorumLeaseMs = 100

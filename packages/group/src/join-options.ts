@@ -2,10 +2,10 @@ import { hostname } from 'node:os'
 import { inspect } from 'node:util'
 import { type GossipOptions, profiles } from '@carillon/gossip'
 import { canonicalAddress, type Endpoint, type LoggerLike } from '@carillon/runtime'
-import { redactUrl } from '@carillon/runtime/unstable'
+import { isRecord, redactUrl } from '@carillon/runtime/unstable'
 import { checkElectionOptions, type ElectionOptions, electionOptionNames } from './election-options.ts'
 import type { DataOf, GroupSchema } from './group-schema.ts'
-import { checkData, isRecord } from './member-data.ts'
+import { checkData } from './member-data.ts'
 import type { ContextPropagation } from './tracing.ts'
 
 /** Options of `join`, including the gossip options. */

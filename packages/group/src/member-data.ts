@@ -1,10 +1,8 @@
 import { inspect } from 'node:util'
+import { isRecord } from '@carillon/runtime/unstable'
 
 /** A JSON-serializable object that a member publishes to the group, such as `{ http: 8080, zone: 'a' }`. */
 export type MemberData = Readonly<Record<string, unknown>>
-
-export const isRecord = (value: unknown): value is MemberData =>
-  typeof value === 'object' && value !== null && !Array.isArray(value)
 
 /** Throws a `TypeError` unless `data` is a JSON-serializable object. */
 export function checkData(data: unknown): void {

@@ -1,5 +1,5 @@
 import type { Clock } from '@carillon/runtime'
-import { isRecord } from './member-data.ts'
+import { isRecord } from '@carillon/runtime/unstable'
 import type { MemberList } from './member-list.ts'
 import { Outbox } from './outbox.ts'
 import type { Frame, Transport } from './transport.ts'

@@ -1,5 +1,5 @@
 import { CarillonError, type ErrorDetails } from '@carillon/runtime'
-import { isRecord } from './member-data.ts'
+import { isRecord } from '@carillon/runtime/unstable'
 
 /** The fields of an error response. Earlier releases send and read only `fails`, the error message. */
 export function encodeFailure(error: unknown): Readonly<Record<string, unknown>> {

@@ -1,5 +1,5 @@
 import type { Logger } from '@carillon/runtime'
-import { isRecord } from './member-data.ts'
+import { isRecord } from '@carillon/runtime/unstable'
 
 /**
  * Carries a context, such as the W3C `traceparent`, from the sender of a message or request to its listener or

@@ -1,7 +1,6 @@
 import type { Gossip } from '@carillon/gossip'
 import { CarillonError, type Clock, type Logger } from '@carillon/runtime'
-import { markUrgent } from '@carillon/runtime/unstable'
-import { isRecord } from './member-data.ts'
+import { isRecord, markUrgent } from '@carillon/runtime/unstable'
 
 /** A JSON message between members. The first release reads only `from` and `message`. */
 export interface Frame {

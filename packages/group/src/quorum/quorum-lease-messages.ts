@@ -1,5 +1,4 @@
-import { hashOf } from '@carillon/runtime/unstable'
-import { isRecord } from '../member-data.ts'
+import { hashOf, isCount, isRecord } from '@carillon/runtime/unstable'
 
 /**
  * A change to a session's grants. Token 0 releases the task. `isHeld` marks a term that has already begun:
@@ -47,8 +46,6 @@ export const memberIdLength = 6
 /** A short hash of a member name. A collision can delay an election, but cannot cause a second leader. */
 export const memberId = (name: string): string =>
   (hashOf(name) >>> 1).toString(36).padStart(memberIdLength, '0')
-
-const isCount = (value: unknown): value is number => Number.isSafeInteger(value) && (value as number) >= 0
 
 const hasHeader = (value: unknown): value is Readonly<Record<string, unknown>> =>
   isRecord(value) && isCount(value.holder) && isCount(value.sequence) && isCount(value.session)
