@@ -7,6 +7,7 @@ import { eventually } from '../../support/eventually.ts'
 import { expectSilentDoctor } from '../../support/lab/doctor.ts'
 import {
   buildEgressCluster,
+  daemonSetName,
   nodes,
   outside,
   port,
@@ -354,7 +355,7 @@ describeLab('egress IP', ['kubectl', 'nft', 'iptables'], () => {
     expect(await traces()).toEqual(expect.arrayContaining(['inet carillon-egress', 'carillon0', 'fwmark']))
     lab.speaker(name, '--egress')
     await eventually('the speaker to start', () => lab.log(name).includes('speaker running') || undefined)
-    await lab.kubectl('-n', system, 'delete', 'daemonset', 'speaker')
+    await lab.kubectl('-n', system, 'delete', 'daemonset', daemonSetName)
     await lab.end(name)
     expect(await traces()).toEqual([])
   })

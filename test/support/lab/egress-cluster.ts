@@ -22,10 +22,13 @@ endpoints: ${JSON.stringify(nodes.map((nodeName, i) => ({ addresses: [addressOf(
 ports: []
 `
 
+/** The shipped role lets a speaker read only the DaemonSet of this name. */
+export const daemonSetName = 'carillon-speaker'
+
 const daemonSet = `---
 apiVersion: apps/v1
 kind: DaemonSet
-metadata: { name: speaker, namespace: ${system} }
+metadata: { name: ${daemonSetName}, namespace: ${system} }
 spec:
   selector: { matchLabels: { app: speaker } }
   template:
@@ -68,11 +71,11 @@ export async function buildEgressCluster(gossip: 'lan' | 'fast'): Promise<KubeLa
       system,
       'get',
       'daemonset',
-      'speaker',
+      daemonSetName,
       '-o',
       'jsonpath={.metadata.uid}',
     )
-    const owner = { apiVersion: 'apps/v1', kind: 'DaemonSet', name: 'speaker', uid }
+    const owner = { apiVersion: 'apps/v1', kind: 'DaemonSet', name: daemonSetName, uid }
     const patch = JSON.stringify({ metadata: { ownerReferences: [owner] } })
     for (const name of nodes)
       await lab.kubectl('-n', system, 'patch', 'pod', `speaker-${name}`, '--type', 'merge', '--patch', patch)
