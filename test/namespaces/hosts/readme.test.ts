@@ -58,7 +58,10 @@ describeLab("the README's configuration file without systemd", ['curl'], () => {
   })
 
   it('drains and releases the owner with the commands for node maintenance', async () => {
-    const [preview = '', hold = '', release = ''] = snippets('docs/operations/maintenance.md', 'Drain a host')
+    const [preview = '', hold = '', release = ''] = snippets(
+      'docs/operations/maintenance.md',
+      'Manual failover: drain a host',
+    )
       .join('')
       .split('\n')
     const run = async (host: string, line: string): Promise<void> => {
