@@ -14,6 +14,7 @@ import { describeLab } from '../../support/lab/needs.ts'
 import { bin, SpeakerLab } from '../../support/lab/speaker-lab.ts'
 
 const vip = '10.77.0.100'
+const service = `default/address-${vip.replaceAll('.', '-')}`
 const nodes = ['node-a', 'node-b', 'node-c'] as const
 const addressOf = (node: string): string => `10.77.0.1${(nodes as readonly string[]).indexOf(node) + 1}`
 const client = fileURLToPath(new URL('../../support/cluster/readiness.mjs', import.meta.url))
@@ -67,15 +68,16 @@ describeLab('control-plane VIP on three hosts', ['kubernetes'], () => {
     servers.set(node, lab.net.spawn(node, join(programs, 'kube-apiserver'), words, { stdio: 'ignore' }))
   }
   /** Returns the host that holds the VIP. */
-  const owner = async (): Promise<string> =>
-    (await lab.waitForOwner(`default/address-${vip.replaceAll('.', '-')}`, one => one !== null)) ?? ''
+  const owner = async (): Promise<string> => (await lab.waitForOwner(service, one => one !== null)) ?? ''
   /** Injects a failure on the owner, and waits until another host serves all new connections. Returns the former owner. */
   const movesAfter = async (name: string, fault: (owner: string) => unknown): Promise<string> => {
     const from = await owner()
     await fault(from)
+    // A host without its link soon takes its peers for dead, and then knows of no owner.
+    const peers = nodes.filter(node => node !== from)
     const hasMoved = () =>
-      owner().then(
-        now => now !== from || undefined,
+      lab.owner(service, peers).then(
+        now => peers.some(peer => peer === now) || undefined,
         () => undefined,
       )
     await eventually(`${name}: the VIP fails over`, hasMoved)

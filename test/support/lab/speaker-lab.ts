@@ -203,10 +203,10 @@ export class SpeakerLab extends Lab {
     ]
   }
 
-  /** The owner of a Service according to all running speakers. Throws if they disagree. */
-  async owner(service: string): Promise<string | null> {
+  /** The owner of a Service according to the running speakers of these nodes. Throws if they disagree. */
+  async owner(service: string, nodes: readonly string[] = this.nodes): Promise<string | null> {
     const owners = new Set<string | null>()
-    for (const node of this.nodes.filter(node => this.isRunning(node))) {
+    for (const node of nodes.filter(node => this.isRunning(node))) {
       const status = await this.status(node)
       const found = status?.services.find(entry => `${entry.namespace}/${entry.name}` === service)
       if (status) owners.add(found?.owner ?? null)
