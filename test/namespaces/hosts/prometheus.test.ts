@@ -2,7 +2,7 @@ import { mkdtemp, readFile, rm, writeFile } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { fileURLToPath } from 'node:url'
-import { afterAll, beforeAll, expect, it } from 'vitest'
+import { afterAll, beforeAll, beforeEach, expect, it } from 'vitest'
 import { parse, stringify } from 'yaml'
 import { eventually } from '../../support/eventually.ts'
 import { cluster, service } from '../../support/lab/manifests.ts'
@@ -84,6 +84,10 @@ describeLab('Prometheus', ['prometheus'], () => {
       const found = await query(...seen.map(name => `count_over_time(${name}[1m]) > 3`)).catch(() => [])
       return (samples(found[0]) === nodes.length && samples(found[1]) > 0) || undefined
     })
+  })
+
+  beforeEach(({ onTestFailed }) => {
+    onTestFailed(() => void process.stderr.write(nodes.map(node => lab.log(node)).join('\n')))
   })
 
   afterAll(async () => {
