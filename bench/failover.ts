@@ -66,7 +66,7 @@ interface Cell {
 }
 
 /**
- * Measures the downtime that a client, probing every 5 ms, sees when the owner of a VIP fails.
+ * Measures the downtime that a client, probing every 5 ms, sees when the owner of a VIP fails, and the memory of a pair with default settings.
  *
  * Settings: `CARILLON_BENCH_RUNS` per combination (5), and the comma-separated lists `CARILLON_BENCH_NODES` (2,3),
  * `_SPEAKERS` (all but `lan` and `serf`), `_FAULTS` (cut,stopped) and `_FAMILIES` (4).
@@ -90,12 +90,25 @@ export async function run(): Promise<BenchResult[]> {
   const cells = [...sensitive, ...slow]
   // Busy speakers saturate the CPU, so they run alone, and on at most three hosts.
   for (const kind of wanted.filter(isBusy)) cells.push(...(await measure(kind, Math.min(3, largest(sizes)))))
-  return [...cells.map(resultOf), ...serf]
+  const results = [...cells.map(resultOf), ...serf]
+  for (const kind of wanted.filter(hasDefaults)) results.push(await measureMemory(kind))
+  return results
 }
 
 /** A kind with timers of 100 ms or more that mostly waits. It can run alongside another kind without interference. */
 const isSlow = ({ name }: SpeakerKind): boolean => ['lan', 'keepalived 1', 'keepalived 0.1'].includes(name)
 const isBusy = ({ name }: SpeakerKind): boolean => name === 'fast busy'
+const hasDefaults = ({ name }: SpeakerKind): boolean => ['fast', 'keepalived 1'].includes(name)
+
+async function measureMemory(kind: SpeakerKind): Promise<BenchResult> {
+  await using lab = await FailoverLab.build(kind, 2, [4])
+  return {
+    name: 'memory (RSS)',
+    product: productOf(kind),
+    ...summary(await lab.residentMemory()),
+    unit: 'MB',
+  }
+}
 
 async function measure(kind: SpeakerKind, nodes: number): Promise<Cell[]> {
   const selectedFamilies = families.filter(family => plan.families().includes(family))

@@ -3,6 +3,7 @@ import { mkdirSync, rmSync } from 'node:fs'
 import { join } from 'node:path'
 import { setTimeout as pause } from 'node:timers/promises'
 import { setUp } from '../../test/support/lab/lab.ts'
+import { memoryOf } from '../../test/support/process-memory.ts'
 import { monotonic, type Outage, ProbeClient } from './probe-client.ts'
 import { exited, kill, Segment, type SegmentNode } from './segment.ts'
 import { type SpeakerKind, vip } from './speakers.ts'
@@ -113,6 +114,16 @@ export class FailoverLab implements AsyncDisposable {
       for (const client of clients.values()) client.end()
       if (owner) await this.#restore(owner)
     }
+  }
+
+  /** The RSS of each node's speaker in megabytes, summed over its processes, once the VIPs have a stable owner. */
+  async residentMemory(): Promise<number[]> {
+    const clients = this.#families.map(family => this.#startClient(family))
+    await this.#owner(clients).finally(() => {
+      for (const client of clients) client.end()
+    })
+    const speakers = await Promise.all(this.#segment.nodes.map(node => this.#speaker(node)))
+    return speakers.map(pids => pids.reduce((sum, pid) => sum + memoryOf(pid).rss, 0))
   }
 
   /**
