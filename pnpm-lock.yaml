@@ -26,8 +26,8 @@ importers:
         specifier: 10.7.8
         version: 10.7.8
       js-yaml:
-        specifier: 5.7.0
-        version: 5.7.0
+        specifier: 5.6.2
+        version: 5.6.2
       light-my-request:
         specifier: 6.6.0
         version: 6.6.0
@@ -195,8 +195,8 @@ importers:
         specifier: 5.12.10
         version: 5.12.10
       js-yaml:
-        specifier: 5.7.0
-        version: 5.7.0
+        specifier: 5.6.2
+        version: 5.6.2
       light-my-request:
         specifier: 6.6.0
         version: 6.6.0
@@ -229,8 +229,8 @@ importers:
         specifier: 5.0.4
         version: 5.0.4
       js-yaml:
-        specifier: 5.7.0
-        version: 5.7.0
+        specifier: 5.6.2
+        version: 5.6.2
 
   packages/dhcp:
     dependencies:
@@ -310,8 +310,8 @@ importers:
         specifier: 5.0.4
         version: 5.0.4
       js-yaml:
-        specifier: 5.7.0
-        version: 5.7.0
+        specifier: 5.6.2
+        version: 5.6.2
     devDependencies:
       '@carillon/test-apiserver':
         specifier: ^0.6.0
@@ -409,8 +409,8 @@ importers:
         specifier: ^0.6.0
         version: link:../runtime
       js-yaml:
-        specifier: 5.7.0
-        version: 5.7.0
+        specifier: 5.6.2
+        version: 5.6.2
 
   packages/vrrp:
     dependencies:
@@ -1616,8 +1616,8 @@ packages:
     resolution: {integrity: sha512-SFNOvSJ+Dgf/9An904Yx+CgSlIPCkIpao4qo51lpee25TIRejdH3rhR4EZMGoNx3/TP3O+wzWuiTFl4sqbltzA==}
     hasBin: true
 
-  js-yaml@5.7.0:
-    resolution: {integrity: sha512-CA3rknHSGShsUUTKqxYOFiED5LyEVufr5trNeTW7N3Ex+blpzZ4q7z0Ltqal0mZBoJYpWr++A89Rz6JSTPTaEg==}
+  js-yaml@5.6.2:
+    resolution: {integrity: sha512-sdRI1lX9CcF2TGbGBgpzy7A4+IBwOKVtasPmXuU/L/vrW2IJABgSUpsZu0+N1OoSSsIgarWLaFCR7VvqQv2/5w==}
     hasBin: true
 
   jsep@1.6.0:
@@ -3212,7 +3212,7 @@ snapshots:
     dependencies:
       argparse: 2.0.1
 
-  js-yaml@5.7.0:
+  js-yaml@5.6.2:
     dependencies:
       argparse: 3.0.5
 

@@ -85,3 +85,13 @@ describe('readDocument reports a syntax error once, with its location', () => {
     })
   })
 })
+
+// js-yaml 5.7 refuses these documents.
+describe('readDocument opens the files that released versions have accepted', () => {
+  it.each<[string, unknown]>([
+    ['labels: &shared zone: a', { labels: { zone: 'a' } }],
+    ['labels: !!str zone: a', { labels: { zone: 'a' } }],
+  ])('%s', (text, value) => {
+    expect(valuesOf(text)).toEqual([value])
+  })
+})
