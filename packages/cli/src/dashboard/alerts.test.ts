@@ -102,6 +102,17 @@ it('reports unannounced Services with the most common reason', () => {
   ])
 })
 
+it('reports no Service as unannounced while this node is isolated', () => {
+  const verdict = { state: 'unknown', cause: 'isolated', message: 'x', advice: 'y', nodes: [] } as const
+  const subject = '10.0.0.9 is in an unknown state'
+  expect(
+    found({
+      unserved: [{ service: 'shop/a', because: 'cannotAnnounce' }],
+      vipProblems: [{ verdict, addresses: ['10.0.0.9'], subject }],
+    }),
+  ).toEqual([['warning', subject]])
+})
+
 it('reports nodes, errors first', () => {
   expect(
     found({

@@ -242,7 +242,7 @@ function* missingSpeakerAlerts({ nodes }: AlertContext): Iterable<Alert> {
   }
 }
 
-function* serviceAlerts({ unserved }: AlertContext): Iterable<Alert> {
+function* serviceAlerts({ unserved, vipProblems = [] }: AlertContext): Iterable<Alert> {
   const pending = unserved.filter(({ reason }) => reason !== undefined)
   const byReason = groupBy(pending, ({ reason }) => `${reason?.code} ${reason?.message}`)
   const groups = Array.from(byReason, ([key, group]): Alert => {
@@ -267,6 +267,8 @@ function* serviceAlerts({ unserved }: AlertContext): Iterable<Alert> {
       count: more,
     }
   }
+  // An isolated node cannot tell whether a peer announces a Service. `verdictAlerts` reports the unknown state.
+  if (vipProblems.some(({ verdict }) => verdict.cause === 'isolated')) return
   const silent = unserved.filter(({ reason }) => reason === undefined)
   for (const [key, group] of groupBy(silent, ({ because }) => because ?? '')) {
     const [{ because, service }] = group
