@@ -83,11 +83,11 @@ function ThemeButton(): JSX.Element {
 
 function Banner({ store }: { store: Store }): JSX.Element | null {
   const { connection, parts } = store
-  if (connection.state !== 'lost') return null
+  if (connection.state !== 'lost' || parts === undefined) return null
   const at = new Date(connection.at).toISOString()
   return (
     <div class="banner">
-      <b>Not up to date.</b> The connection to {parts?.seen.node ?? 'the speaker'} was lost at{' '}
+      <b>Not up to date.</b> The connection to {parts.seen.node} was lost at{' '}
       <time dateTime={at}>{timeOfDay(at, Date.now())}</time>, {duration(Date.now() - connection.at)} ago.
       Showing the last known state; reconnecting.
     </div>

@@ -78,7 +78,7 @@ export class Store {
 
   connected(live: boolean): void {
     if (live) this.#connection = { state: 'live' }
-    else if (this.#connection.state === 'live') this.#connection = { state: 'lost', at: Date.now() }
+    else if (this.#connection.state !== 'lost') this.#connection = { state: 'lost', at: Date.now() }
     else return
     this.notify()
   }

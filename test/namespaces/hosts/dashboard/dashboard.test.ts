@@ -334,6 +334,18 @@ describeLab('the dashboard of a three-node cluster', ['chromium', 'bird'], () =>
     await page.locator('.connection.live').waitFor()
   })
 
+  it('reports an unreachable speaker if its first connection fails, and keeps trying', async () => {
+    const tab = await browser.open(at('node-a'))
+    await tab.route('**/api/v1/stream', route => route.abort())
+    await tab.reload()
+    await tab.getByText('The speaker is unreachable.').waitFor()
+    // The banner announces a last known state, and there is none.
+    expect(await tab.locator('.banner').count()).toBe(0)
+    await tab.unrouteAll()
+    await tab.locator('.connection.live').waitFor()
+    await tab.close()
+  })
+
   describe('with a router', () => {
     const sessions = (): Promise<readonly (readonly string[])[]> => cells(page, 'sessions')
     const startRouter = async (): Promise<void> => {
