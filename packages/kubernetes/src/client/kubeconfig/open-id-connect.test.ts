@@ -63,3 +63,10 @@ it('renews an expired id-token with the refresh-token', async () => {
     `user "u" of the kubeconfig cannot be authenticated by ${provider.url}/realm/: ${provider.url}/token returned 400: invalid_grant`,
   )
 })
+
+it('names the login method if the kubeconfig has an expired id-token and no issuer', async () => {
+  const config = { 'id-token': tokenFor(-1) }
+  const path = folder.config({ user: { 'auth-provider': { name: 'oidc', config } } })
+  const login = async () => (await kubeconfig({ clock: new FakeClock(start), path, env: {} })).access()
+  await expect(login()).rejects.toThrow('cannot be authenticated by OpenID Connect: its id-token has expired')
+})

@@ -73,8 +73,9 @@ export function openIdConnect(
 ): () => Promise<Login> {
   let token = config.text('id-token')
   let refreshToken = config.text('refresh-token')
-  const [issuer, client] = ['idp-issuer-url', 'client-id'].map(key => config.text(key) ?? '')
-  const provider = redactUrl(issuer ?? 'OpenID Connect')
+  const issuer = config.text('idp-issuer-url') ?? ''
+  const client = config.text('client-id') ?? ''
+  const provider = redactUrl(issuer) || 'OpenID Connect'
   const secret = config.text('client-secret')
   const caFile = config.file('idp-certificate-authority')
   const caData = config.pem('idp-certificate-authority-data')
@@ -82,12 +83,12 @@ export function openIdConnect(
   const refresh = async (refresh_token: string): Promise<string> => {
     const ca = caData ?? (caFile === undefined ? undefined : await readCredential(caFile))
     const { token_endpoint } = await requestJson(
-      `${issuer?.replace(/\/$/, '')}/.well-known/openid-configuration`,
+      `${issuer.replace(/\/$/, '')}/.well-known/openid-configuration`,
       ca,
     )
     const form = new URLSearchParams({ grant_type: 'refresh_token', refresh_token })
     const pair = [client, secret].map(part => encodeURIComponent(part ?? '')).join(':')
-    if (secret === undefined) form.set('client_id', client ?? '')
+    if (secret === undefined) form.set('client_id', client)
     const basic = secret === undefined ? undefined : `Basic ${Buffer.from(pair).toString('base64')}`
     const response = await requestJson(textOf(token_endpoint), ca, form, basic)
     refreshToken = textOf(response.refresh_token) || refreshToken
