@@ -35,9 +35,10 @@ export function watchTaskHealth(
         failure = error ?? new Error('the check failed')
       }
     })()
-    const isInTime = await within(clock, threshold * intervalMs, result)
+    await within(clock, threshold * intervalMs, result)
     const outcome = failure
-    if (!isInTime) timeout.abort()
+    // Also after a result, so that a check which ignores a response's body leaves no request open.
+    timeout.abort()
     return outcome
   }
 
