@@ -59,7 +59,7 @@ function cluster() {
       latest = planner.update(inputs({ nodes, alive: names, ...sketch }))
       finder.update(latest)
     }
-    return { name, faults, read, again: () => latest && finder.update(latest), finder }
+    return { name, membership, faults, read, again: () => latest && finder.update(latest), finder }
   }
   const speakers = names.map(start)
   const read = (sketch: ClusterSketch): void => {
@@ -108,6 +108,23 @@ it('another speaker takes over reporting when the first leaves, and keeps the st
   await clock.advanceAsync(2000)
   expect(seen()).toEqual(['192.168.1.240 unannounced by b'])
   expect(speakers[2]?.faults.all()[0]?.since).toBe(since)
+})
+
+it('an isolated speaker resolves its fault once it announces the address, and reports no new fault', async () => {
+  const { clock, events, speakers, read } = cluster()
+  const reporter = speakers[0] ?? expect.unreachable()
+  read({ config: forgotten })
+  await clock.advanceAsync(5000)
+  reporter.membership.standing = () => 'isolated'
+  reporter.read({ config: forgotten, alive: ['a'] })
+  await clock.advanceAsync(5000)
+  expect(reporter.faults.all()).toMatchObject([{ code: 'unannounced' }])
+  reporter.read({ config: complete, alive: ['a'] })
+  await clock.advanceAsync(1000)
+  expect(reporter.faults.all()).toEqual([])
+  reporter.read({ config: forgotten, alive: ['a'] })
+  await clock.advanceAsync(20_000)
+  expect(events.filter(event => event.startsWith('a '))).toEqual(['a addressUnannounced', 'a faultResolved'])
 })
 
 it('updates a fault when its cause changes, and resolves it once', async () => {

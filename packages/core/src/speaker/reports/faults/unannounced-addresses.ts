@@ -99,8 +99,12 @@ export class UnannouncedAddresses {
   #check(): void {
     const { clock, membership } = this.#options
     const plan = this.#plan
-    // An isolated or paused node does not know which addresses its peers announce.
-    if (!plan || (membership && membership.standing() !== 'confirmed')) return
+    if (!plan) return
+    // An isolated or paused node does not know which addresses its peers announce, so it only resolves faults.
+    if (membership && membership.standing() !== 'confirmed') {
+      for (const key of [...this.#found.keys()]) this.#checkService(plan, key)
+      return
+    }
     for (const key of this.#takeChanged(plan)) this.#checkService(plan, key)
     if (this.#found.size === 0) return
     const isReporter = this.#isReporter(plan)
