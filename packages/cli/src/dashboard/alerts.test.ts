@@ -113,6 +113,22 @@ it('reports no Service as unannounced while this node is isolated', () => {
   ).toEqual([['warning', subject]])
 })
 
+it('keeps the error for an unannounced VIP when this node loses its last peer', () => {
+  const address = '10.0.0.9'
+  const since = '2026-01-01T00:00:00Z'
+  const known: Partial<AlertContext> = {
+    unserved: [{ service: 'shop/a', because: 'cannotAnnounce' }],
+    faults: [{ address, code: 'unannounced', message: 'm', advice: 'a', foundBy: 'a', since }],
+  }
+  expect(found(known)).toEqual([['error', 'shop/a is not announced']])
+  const verdict = { state: 'unknown', cause: 'isolated', message: 'x', advice: 'y', nodes: [] } as const
+  const subject = '10.0.0.9 is in an unknown state'
+  expect(found({ ...known, vipProblems: [{ verdict, addresses: [address], subject }] })).toEqual([
+    ['error', 'No node announces 10.0.0.9'],
+    ['warning', subject],
+  ])
+})
+
 it('reports nodes, errors first', () => {
   expect(
     found({

@@ -242,7 +242,12 @@ function* missingSpeakerAlerts({ nodes }: AlertContext): Iterable<Alert> {
   }
 }
 
-function* serviceAlerts({ unserved, vipProblems = [] }: AlertContext): Iterable<Alert> {
+/** An isolated node cannot tell whether a peer announces a Service. `verdictAlerts` reports that unknown state. */
+const knowsAnnouncers = ({ vipProblems = [] }: AlertContext): boolean =>
+  vipProblems.every(({ verdict }) => verdict.cause !== 'isolated')
+
+function* serviceAlerts(context: AlertContext): Iterable<Alert> {
+  const { unserved } = context
   const pending = unserved.filter(({ reason }) => reason !== undefined)
   const byReason = groupBy(pending, ({ reason }) => `${reason?.code} ${reason?.message}`)
   const groups = Array.from(byReason, ([key, group]): Alert => {
@@ -267,8 +272,7 @@ function* serviceAlerts({ unserved, vipProblems = [] }: AlertContext): Iterable<
       count: more,
     }
   }
-  // An isolated node cannot tell whether a peer announces a Service. `verdictAlerts` reports the unknown state.
-  if (vipProblems.some(({ verdict }) => verdict.cause === 'isolated')) return
+  if (!knowsAnnouncers(context)) return
   const silent = unserved.filter(({ reason }) => reason === undefined)
   for (const [key, group] of groupBy(silent, ({ because }) => because ?? '')) {
     const [{ because, service }] = group
@@ -329,7 +333,7 @@ function* poolAlerts({ pools }: AlertContext): Iterable<Alert> {
 
 /** Alert titles by fault code, for one address or several. */
 const faultTitles: Readonly<Record<AddressFault['code'], (node: string, addresses: string) => string>> = {
-  unannounced: (_, addresses) => `${addresses}: no node announces it`,
+  unannounced: (_, addresses) => `No node announces ${addresses}`,
   failed: (node, addresses) => `${node} cannot announce ${addresses}`,
   silent: (node, addresses) => `${node} does not answer for ${addresses}`,
   conflict: (_, addresses) => `Another device uses ${addresses}`,
@@ -341,9 +345,10 @@ const faultTitles: Readonly<Record<AddressFault['code'], (node: string, addresse
   misdirected: (node, addresses) => `The network does not deliver traffic for ${addresses} to ${node}`,
 }
 
-/** Unannounced addresses are skipped: `serviceAlerts` reports them. */
-function* faultAlerts({ faults = [] }: AlertContext): Iterable<Alert> {
-  const reported = faults.filter(({ code }) => code !== 'unannounced')
+/** Unannounced addresses are skipped while `serviceAlerts` reports them. */
+function* faultAlerts(context: AlertContext): Iterable<Alert> {
+  const { faults = [] } = context
+  const reported = knowsAnnouncers(context) ? faults.filter(({ code }) => code !== 'unannounced') : faults
   for (const [key, group] of groupBy(reported, ({ code, node }) => `${code} ${node}`)) {
     const [{ address, code, node = 'a node', on, message, advice }] = group
     const many = group.length > 1
