@@ -32,7 +32,8 @@ connection is lost if it ends or stalls for 3.5 s. Direct server return (DSR) is
   {
     title: 'VIP failover between hosts',
     topic: 'failover',
-    method: `Downtime for a client that probes every 5 ms. \`fast\` (the default) and \`fastest\` are gossip profiles; keepalived's number is \`advert_int\` (default 1).`,
+    method: `Downtime for a client that probes every 5 ms. \`fast\` (the default) and \`fastest\` are gossip profiles; keepalived's number is \`advert_int\` (default 1).
+The memory is the RSS of all processes of a host, a few seconds after the start of a pair.`,
     products: ['Carillon', 'Carillon fastest', 'keepalived 1', 'keepalived 0.1', 'keepalived 0.01'],
     rows: [
       { name: 'link cut, IPv4, 2 hosts', label: 'link cut, 2 hosts' },
@@ -43,6 +44,7 @@ connection is lost if it ends or stalls for 3.5 s. Direct server return (DSR) is
         only: carillon,
       },
       { name: 'SIGTERM, IPv4, 2 hosts', label: 'handover on SIGTERM, 2 hosts' },
+      { name: 'memory (RSS)', label: 'memory per host', only: ['Carillon', 'keepalived 1'] },
     ],
   },
   {
