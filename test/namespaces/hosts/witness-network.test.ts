@@ -30,6 +30,13 @@ describeLab('owner monitoring on a client network separate from gossip', ['nft',
     await lab.net.host('stranger')
     for (const [i, host] of [...nodes, 'stranger'].entries())
       await lab.addLink(host, 'eth1', [`10.88.0.${i + 1}/24`, `fd88::${i + 1}/64`], 'access')
+    // Linux reports a new link as up with a delay of up to a second. Until then, its node has the lowest priority, and the owners differ.
+    for (const name of nodes)
+      await eventually(
+        `eth1 of ${name} to be up`,
+        () => lab.net.ipIn(name, 'link', 'show', 'eth1'),
+        link => link.includes('state UP'),
+      )
     await lab.start()
     const owners = await eventually('an owner for each VIP', async () => {
       const found = await Promise.all(addresses.map((_, i) => lab.owner(`default/web-${i}`)))
