@@ -29,6 +29,10 @@ describeLab('a pair of hosts', ['curl'], () => {
     await lab.waitForCluster()
     await expectServer('node-a')
     expect((await lab.status('node-a'))?.faults ?? []).toEqual([])
+    // Kernels differ in the routes that an expiring IPv6 address leaves on lo.
+    const fromFormerOwner = async (): Promise<string> =>
+      (await lab.net.exec('node-b', 'curl', ['-sm2', 'http://[fd77::100]:8080/'])).stdout
+    await expect.poll(fromFormerOwner, { timeout: 10_000 }).toBe('node-a\n')
 
     await lab.stop('node-a', 'SIGKILL')
     await expectServer('node-b')

@@ -108,8 +108,14 @@ describeLab('--accept local', ['arping', 'curl', 'nft'], () => {
   it('hands the VIP over when the owner is stopped, and cleans up the stopped host', async () => {
     const owner = (await ownerOf('web')) ?? ''
     await lab.stop(owner)
-    await servedBy(vip, await lab.waitForOwner('default/web', next => next !== null && next !== owner))
+    const next = await lab.waitForOwner('default/web', elected => elected !== null && elected !== owner)
+    await servedBy(vip, next)
     expect(await traces(owner)).toBe(clean)
+    // A route that is left on lo would keep the former owner's own programs from the VIP.
+    for (const address of [vip, `[${second}]`]) {
+      const { stdout } = await lab.net.exec(owner, 'curl', ['-sS', '--max-time', '5', `http://${address}/`])
+      expect(stdout.trim(), address).toBe(next)
+    }
     await start(owner)
   })
 
