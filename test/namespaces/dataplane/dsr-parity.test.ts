@@ -172,6 +172,12 @@ describeLab('direct server return (DSR), compared with DNAT on the owner', ['nft
     await lab.setServices({ spec: { sessionAffinity: 'ClientIP' } })
     onTestFinished(() => lab.setServices())
     await lab.served('direct', ['2.1'], false)
+    // The rules for DSR are in another table, and can go first. A client is remembered only from now on.
+    await eventually(
+      'the owner to have the rules for session affinity',
+      () => lab.sh('n01', 'nft list table inet carillon'),
+      rules => rules.includes('update @clients-'),
+    )
     const podsOf = async (name: ServiceName): Promise<readonly string[]> => [
       ...new Set((await lab.client.sample(20, { to: vips[name][4], port })).map(({ result }) => result)),
     ]
