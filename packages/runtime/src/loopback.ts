@@ -50,11 +50,23 @@ export interface LocalRoutes {
   remove(): Promise<void>
 }
 
+/**
+ * The routes that Linux adds for the IPv6 addresses of lo, with their metrics. Some kernels keep such a route after an address with a lifetime
+ * has gone, so that the host cannot reach the VIP's next owner. The flag `noprefixroute` is no remedy: FRR 10 would not redistribute the VIP.
+ */
+export interface AddressRoutes {
+  list(): Promise<readonly MarkedAddress[]>
+  /** Resolves to one result per route. Removing a missing route is no error. */
+  remove(routes: readonly MarkedAddress[]): Promise<readonly (CarillonError | undefined)[]>
+}
+
 /** The loopback interface. */
 export interface Loopback {
   list(): Promise<readonly MarkedAddress[]>
   /** Resolves to one result per change: undefined, or an error such as `EEXIST` or `EADDRNOTAVAIL`. */
   change(changes: readonly LoopbackChange[]): Promise<readonly (CarillonError | undefined)[]>
+  /** Absent if addresses leave no routes. */
+  readonly addressRoutes?: AddressRoutes
   readonly arp: ArpSettingsFile
   /** The routes of the speaker with this mark. Its VIPs with a BGP route have another lifetime, and so an anchor of their own. */
   routes(mark: number, isRouted?: boolean): LocalRoutes

@@ -26,6 +26,7 @@ export { checkKnownOptions, checkMisspelledOptions } from './known-options.ts'
 export { localAddressFor } from './local-address.ts'
 export { toLogger } from './logger.ts'
 export type {
+  AddressRoutes,
   ArpSettings,
   ArpSettingsFile,
   LocalRoutes,

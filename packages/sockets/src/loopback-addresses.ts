@@ -85,8 +85,7 @@ export async function changeLoopback(
 ): Promise<readonly (CarillonError | undefined)[]> {
   const sockets = native()
   const link = sockets.interfaceIndex('lo')
-  // On lo, the route of an IPv6 address with a lifetime can outlast the address. This host could then not reach the VIP's next owner.
   return changeInBatches(sockets, context, changes, (change, sequence) =>
-    addressRequest({ ...change, address: parseAddress(change.address), link, skipsRoute: true }, sequence),
+    addressRequest({ ...change, address: parseAddress(change.address), link }, sequence),
   )
 }

@@ -4,6 +4,7 @@
  * @packageDocumentation
  */
 
+export { kernelAddressRoutes } from './address-routes.ts'
 export { watchClosedListeners } from './connections/closed-listeners.ts'
 export { listeningSockets } from './connections/listening-sockets.ts'
 export { hasConnections, resetConnections } from './connections/reset-connections.ts'

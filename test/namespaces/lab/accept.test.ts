@@ -140,6 +140,26 @@ describeLab('--accept local', ['arping', 'curl', 'nft'], () => {
     await start(owner)
   })
 
+  it('removes the route of an IPv6 VIP that expired before a restart, and no other route', async () => {
+    await lab.edit(cluster(nodes, service('web', { addresses: [vip, second], spec: dual })))
+    const owner = (await ownerOf('web')) ?? ''
+    await servedBy(`[${second}]`, owner)
+    // FRR 10 does not redistribute an address with this flag.
+    expect(await lab.net.ipIn(owner, '-6', 'address', 'show', 'lo')).not.toContain('noprefixroute')
+    await lab.net.ipIn(owner, 'route', 'add', 'fd78::1', 'dev', 'lo', 'metric', '747200')
+    await lab.net.ipIn(owner, 'address', 'add', 'fd78::2', 'dev', 'lo')
+
+    await lab.stop(owner, 'SIGKILL')
+    await expect.poll(() => traces(owner), { timeout: 15_000 }).not.toContain(second)
+    await lab.edit(cluster(nodes))
+    await start(owner)
+    const routes = async (): Promise<unknown> =>
+      (await lab.net.ipIn(owner, '-6', 'route', 'show', 'dev', 'lo')).match(/^fd\S+/gm)
+    await expect.poll(routes).toEqual(['fd78::1', 'fd78::2'])
+    await lab.net.ipIn(owner, 'route', 'delete', 'fd78::1')
+    await lab.net.ipIn(owner, 'address', 'delete', 'fd78::2/128', 'dev', 'lo')
+  })
+
   describe('with an address that was already on lo', () => {
     it('serves the address and does not remove it', async () => {
       for (const node of nodes) await lab.net.ipIn(node, 'address', 'add', `${before}/32`, 'dev', 'lo')

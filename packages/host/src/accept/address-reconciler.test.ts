@@ -1,6 +1,6 @@
 import { FakeClock, MemoryNetwork, seededRandom } from '@carillon/runtime/testing'
-import { platformOf } from '@carillon/runtime/unstable'
-import { expect, it } from 'vitest'
+import { type MarkedAddress, platformOf } from '@carillon/runtime/unstable'
+import { expect, it, vi } from 'vitest'
 import { AddressReconciler } from './address-reconciler.ts'
 
 const vips = Array.from({ length: 300 }, (_, i) => `10.0.${i >> 8}.${i & 255}`)
@@ -47,6 +47,22 @@ it('adopts the routes of a crashed process, and removes those that are no longer
   next.want(vips.slice(200), [])
   await clock.advanceAsync(1000)
   expect(accepted()).toBe(100)
+})
+
+it('removes the route of an IPv6 VIP that has expired while the process was paused', async () => {
+  const { clock, loopback, open, first } = await host()
+  await Promise.all([first.close(), clock.advanceAsync(1000)])
+  const remove = vi.fn(async (_routes: readonly MarkedAddress[]) => [])
+  Object.assign(loopback, { addressRoutes: { list: async () => [], remove } })
+  const reconciler = await open()
+  reconciler.want(['fd00::1', '10.0.0.1'], [])
+  await clock.advanceAsync(1000)
+  remove.mockClear()
+
+  await loopback.change(['fd00::1', '10.0.0.1'].map(address => ({ add: false, address })))
+  reconciler.want([], ['fd00::1', '10.0.0.1'])
+  await clock.advanceAsync(1000)
+  expect(remove.mock.calls).toEqual([[[{ address: 'fd00::1', metric: settings.metric }]]])
 })
 
 it('keeps accepting a VIP until its handover ends, for at most three seconds', async () => {

@@ -125,6 +125,7 @@ export class AddressReconciler implements AcceptedAddresses {
   async start(): Promise<void> {
     const routed = await this.#store.adopt(this.#settings.marker)
     if (!this.#settings.isFenced) this.#routed.inherit(routed)
+    await this.#store.removeStaleRoutes().catch(this.#context.failed)
     const adopted = this.#store.all()
     this.#report(adopted)
     // A leftover may be about to expire.

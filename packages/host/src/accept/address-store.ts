@@ -119,11 +119,35 @@ export class AddressStore {
     for (const address of addresses) this.#addresses.delete(address)
 
     const errors = await Promise.all([
-      this.#change(addresses.map(address => ({ add: false, address }))),
+      this.#removeAddresses(addresses),
       this.#plainAnchor.remove(vips),
       this.#routedAnchor.remove(vips),
     ])
     return errors.flat().find(error => error && error.code !== 'EADDRNOTAVAIL')
+  }
+
+  async #removeAddresses(addresses: readonly string[]): Promise<Errors> {
+    const errors = await this.#change(addresses.map(address => ({ add: false, address })))
+    return [...errors, ...(await this.#removeRoutesOf(addresses))]
+  }
+
+  /** See `AddressRoutes`. */
+  async #removeRoutesOf(addresses: readonly string[]): Promise<Errors> {
+    const { addressRoutes } = this.#loopback
+    if (!addressRoutes) return []
+    const { metric } = this.#settings
+    const routes = addresses.filter(address => familyOf(address) === 6).map(address => ({ address, metric }))
+    return attemptChanges(routes, () => addressRoutes.remove(routes))
+  }
+
+  /** Removes the routes that the addresses of previous processes have left. Call `adopt` first. */
+  async removeStaleRoutes(): Promise<void> {
+    const { addressRoutes } = this.#loopback
+    if (!addressRoutes) return
+    const own = (await addressRoutes.list()).filter(route => this.#isOwn(route))
+    const errors = await addressRoutes.remove(own.filter(({ address }) => !this.#addresses.has(address)))
+    const error = errors.find(Boolean)
+    if (error) throw error
   }
 
   /** Gives these VIPs the whole lifetime that is now due to them. Call `verify` first, as for `remove`. */
@@ -166,6 +190,7 @@ export class AddressStore {
       : await this.#routedAnchor.renew(this.#lifetimeOf(true), listsRoutes)
 
     for (const address of lost) this.#addresses.delete(address)
+    await this.#removeRoutesOf(lost)
     return [...lost, ...plain, ...routed]
   }
 
@@ -177,7 +202,11 @@ export class AddressStore {
 
   async #listOwn(): Promise<readonly MarkedAddress[]> {
     const marked = await this.#loopback.list()
-    return marked.filter(({ metric }) => decodeMark(metric)?.port === this.#settings.port)
+    return marked.filter(address => this.#isOwn(address))
+  }
+
+  #isOwn({ metric }: MarkedAddress): boolean {
+    return decodeMark(metric)?.port === this.#settings.port
   }
 
   async #listAddresses(): Promise<ReadonlySet<string>> {

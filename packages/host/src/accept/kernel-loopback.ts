@@ -4,6 +4,7 @@ import {
   hasConnections,
   KernelFence,
   KernelLocalRoutes,
+  kernelAddressRoutes,
   loopbackAddresses,
   resetConnections,
 } from '@carillon/sockets/unstable'
@@ -16,6 +17,7 @@ const arp = new KernelArpSettings()
 export const kernelLoopback = (): Loopback => ({
   list: loopbackAddresses,
   change: changeLoopback,
+  addressRoutes: kernelAddressRoutes,
   arp,
   routes: (mark, isRouted) => new KernelLocalRoutes(mark, isRouted),
   fence: (...parameters) => new KernelFence(...parameters),

@@ -19,16 +19,13 @@ export interface AddressChange {
   readonly isSource?: boolean
   /** An IPv6 address is usable at once, without duplicate address detection. */
   readonly skipsDad?: boolean
-  /** An IPv6 address gets no route in the main table. */
-  readonly skipsRoute?: boolean
 }
 
 /** IFA_* attributes (linux/if_addr.h). */
-const attribute = { address: 1, local: 2, cacheInfo: 6, flags: 8, metric: 9 } as const
+const attribute = { address: 1, local: 2, cacheInfo: 6, metric: 9 } as const
 
 const SCOPE_HOST = 254
 const IFA_F_NODAD = 2
-const IFA_F_NOPREFIXROUTE = 0x200
 const FOREVER = 0xffffffff
 
 /**
@@ -36,19 +33,18 @@ const FOREVER = 0xffffffff
  * the host does not use a new address as the source of its own connections: IPv4 has scope "host", IPv6 is deprecated.
  */
 export function addressRequest(change: AddressChange, sequence: number): Uint8Array {
-  const { add, address, link, metric, lifetimeSeconds, replace, isSource, skipsDad, skipsRoute } = change
+  const { add, address, link, metric, lifetimeSeconds, replace, isSource, skipsDad } = change
   const isIPv4 = address.length === 4
   const head = new Uint8Array(8)
+  const addressFlags = skipsDad && !isIPv4 ? IFA_F_NODAD : 0
   const scope = isIPv4 && !isSource ? SCOPE_HOST : 0
-  head.set([isIPv4 ? linux.AF_INET : linux.AF_INET6, address.length * 8, 0, scope])
+  head.set([isIPv4 ? linux.AF_INET : linux.AF_INET6, address.length * 8, addressFlags, scope])
   new DataView(head.buffer).setInt32(4, link, littleEndian)
   const valid = lifetimeSeconds ?? FOREVER
   const preferred = isIPv4 || isSource ? valid : 0
-  const ipv6Flags = (skipsDad ? IFA_F_NODAD : 0) | (skipsRoute ? IFA_F_NOPREFIXROUTE : 0)
   const attributes: AttributeList = [
     [attribute.local, address],
     [attribute.address, address],
-    ...(add && !isIPv4 ? [[attribute.flags, ipv6Flags] as const] : []),
     ...(add && metric !== undefined ? [[attribute.metric, metric] as const] : []),
     ...(add && preferred !== FOREVER
       ? [[attribute.cacheInfo, concat([preferred, valid, 0, 0].map(u32))] as const]
