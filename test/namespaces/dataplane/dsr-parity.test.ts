@@ -172,7 +172,7 @@ describeLab('direct server return (DSR), compared with DNAT on the owner', ['nft
     await lab.setServices({ spec: { sessionAffinity: 'ClientIP' } })
     onTestFinished(() => lab.setServices())
     await lab.served('direct', ['2.1'], false)
-    // The rules for DSR are in another table, and can go first. A client is remembered only from now on.
+    // The rules for DSR are in another table, so their removal does not show that the rules which remember a client are loaded.
     await eventually(
       'the owner to have the rules for session affinity',
       () => lab.sh('n01', 'nft list table inet carillon'),
