@@ -65,6 +65,7 @@ describeLab('upgrades of the Debian package', ['dpkg-deb', 'curl', 'nsenter'], (
   it.each([
     ['0.4.0', '3c8d4dc1'],
     ['0.5.0', '8763a1d0'],
+    ['0.6.0', 'a4287757'],
   ])('from %s ask no question, and keep every edit', { timeout }, async (_, release) => {
     const [[current], released] = await Promise.all([debianPackages(), releasedPackage(release)])
     await using net = new LabNet('debup')
