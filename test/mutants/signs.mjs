@@ -1,4 +1,5 @@
 const monitor = 'packages/kubernetes/src/forwarding/forwarding-monitor.ts'
+const bootWait = 'packages/kubernetes/src/forwarding/boot-wait.ts'
 const history = 'packages/kubernetes/src/forwarding/kube-proxy-history.ts'
 const owners = 'packages/kubernetes/src/forwarding/reported-owners.ts'
 const advice = 'packages/kubernetes/src/forwarding/advice.ts'
@@ -92,9 +93,9 @@ export const signs = {
     {
       id: 'S12',
       bug: 'the first node to boot withholds its routes',
-      file: monitor,
-      from: '!isAlone() && ',
-      to: '',
+      file: bootWait,
+      from: 'else if (!isAlone())',
+      to: 'else if (true)',
     },
     {
       id: 'S13',
@@ -199,6 +200,48 @@ export const signs = {
       bug: 'a VIP that a node with a sign serves has the verdict `down`',
       file: verdict,
       from: ' && !isForwardingSign(failingCheck)',
+      to: '',
+    },
+    {
+      id: 'S28',
+      bug: 'a Local VIP stays with a terminating Pod after a boot',
+      file: bootWait,
+      from: 'return this.#readyElsewhere.has(serviceKey(service))',
+      to: 'return true',
+    },
+    {
+      id: 'S29',
+      bug: 'a rebooted node takes a Local VIP from a node with a ready Pod',
+      file: bootWait,
+      from: 'return this.#readyElsewhere.has(serviceKey(service))',
+      to: 'return false',
+    },
+    {
+      id: 'S30',
+      bug: 'a moment without peers ends the wait after a boot',
+      file: bootWait,
+      from: 'else if (this.#hasHadPeer)',
+      to: 'else if (false)',
+    },
+    {
+      id: 'S31',
+      bug: 'the first node to boot yields to the nodes that boot later',
+      file: bootWait,
+      from: 'else if (this.#hasHadPeer)',
+      to: 'else if (true)',
+    },
+    {
+      id: 'S32',
+      bug: 'a rebooted node takes VIPs for a second when it rejoins',
+      file: bootWait,
+      from: "if (this.#state === 'suspended') this.review()",
+      to: '',
+    },
+    {
+      id: 'S33',
+      bug: 'a Local Service stays on a node with a dead kube-proxy',
+      file: monitor,
+      from: 'failure === forwardingSigns.booting && ',
       to: '',
     },
   ],

@@ -116,7 +116,7 @@ export function nodeHealth(
       const nodePorts = new NodePortWatch({ node, clock, snapshot: () => source.current(), changed })
       return {
         start: () => nodePorts.start(),
-        failureOf: service => forwarding.failure ?? nodePorts.failureOf(service),
+        failureOf: service => forwarding.failureOf(service) ?? nodePorts.failureOf(service),
         [Symbol.dispose]() {
           reported = undefined
           ownerUpdates.cancel()
@@ -149,6 +149,9 @@ export function nodeHealth(
       })
       // A node that has become ineligible must release its VIPs at once.
       started.events.on('plan:changed', updateOwners)
+      started.events.on('plan:changed', () => {
+        if (livePeers().length > 0) forwarding.peerIsAlive()
+      })
       await forwarding.start(membership)
     },
   }

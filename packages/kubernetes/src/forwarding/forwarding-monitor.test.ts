@@ -1,5 +1,6 @@
 import type { SourceEvents } from '@carillon/core'
-import { emptySnapshot, type Node, type Snapshot } from '@carillon/model'
+import { forwardingSigns } from '@carillon/core/unstable'
+import { type EndpointSlice, emptySnapshot, type Node, type Service, type Snapshot } from '@carillon/model'
 import { FakeClock, seededRandom } from '@carillon/runtime/testing'
 import { EventEmitter } from 'eventemitter3'
 import { describe, expect, it } from 'vitest'
@@ -75,6 +76,7 @@ async function cluster({ hasKubeProxy = true, booted = '', objects = webOn('b') 
   return { ...facts, monitors, all, history, run, start }
 }
 
+const booting = 'a: its Pod network does not work yet after the boot'
 const lost = { reachesApi: false, isWatchFailing: true }
 
 describe('a node yields', () => {
@@ -116,11 +118,50 @@ describe('a node yields', () => {
     },
   )
 
-  it('after a boot only while it has a live peer', async () => {
-    const { a, history, run } = await cluster({ booted: 'a' })
+  it('after a boot only until it finds itself the first node of its cluster', async () => {
+    const { a, monitors, history, run } = await cluster({ booted: 'a' })
     a.isAlone = true
     await run(2)
-    expect(history).toEqual(['a: its Pod network does not work yet after the boot', 'a: forwards'])
+    expect(history).toEqual([booting, 'a: forwards'])
+
+    a.isAlone = false
+    monitors.get('a')?.peerIsAlive()
+    await run(2)
+    expect(history).toHaveLength(2)
+  })
+
+  it('again at once when its peers return, until the minute after its boot has passed', async () => {
+    const { a, monitors, history, run } = await cluster({ booted: 'a' })
+    monitors.get('a')?.peerIsAlive()
+    a.isAlone = true
+    await run(20)
+    expect(history).toEqual([booting, 'a: forwards'])
+
+    a.isAlone = false
+    monitors.get('a')?.peerIsAlive()
+    expect(history).toEqual([booting, 'a: forwards', booting])
+    await run(29)
+    expect(history).toHaveLength(3)
+    await run(2)
+    expect(history).toEqual([booting, 'a: forwards', booting, 'a: forwards'])
+  })
+
+  it.each([
+    ['the minute has passed', 51, webOn('b')],
+    ['no Service has needed the Pod network', 2, webOn('a')],
+  ])('not again when its peers return, if %s meanwhile', async (_, seconds, meanwhile) => {
+    const objects = webOn('b')
+    const { a, monitors, history, run } = await cluster({ booted: 'a', objects })
+    monitors.get('a')?.peerIsAlive()
+    a.isAlone = true
+    Object.assign(objects, meanwhile)
+    await run(seconds)
+
+    Object.assign(objects, webOn('b'))
+    a.isAlone = false
+    monitors.get('a')?.peerIsAlive()
+    await run(2)
+    expect(history).toEqual([booting, 'a: forwards'])
   })
 
   it('for a minute after a boot, if a Service has a Pod on another node', async () => {
@@ -130,6 +171,47 @@ describe('a node yields', () => {
     expect(history).toEqual(['a: its Pod network does not work yet after the boot'])
     await run(2)
     expect(history.at(-1)).toBe('a: forwards')
+  })
+})
+
+describe('a Local Service', () => {
+  const metadata = {
+    namespace: 'default',
+    name: 'ingress',
+    labels: { 'kubernetes.io/service-name': 'ingress' },
+  }
+  const ingress = { metadata, spec: { externalTrafficPolicy: 'Local' } } as unknown as Service
+  const web = { metadata, spec: { externalTrafficPolicy: 'Cluster' } } as unknown as Service
+  const ready = (nodeName?: string) => ({ nodeName, conditions: {} })
+  const terminating = { nodeName: 'b', conditions: { ready: false, serving: true, terminating: true } }
+  const slicesWith = (...endpoints: object[]) =>
+    [...(webOn('b').endpointSlices ?? []), { metadata, addressType: 'IPv4', endpoints }] as EndpointSlice[]
+
+  it.each([
+    ['waits', 'a ready Pod on another node', [ready('a'), ready('b')]],
+    ['does not wait', 'its only Pod on the booted node', [ready('a')]],
+    ['does not wait', 'only a terminating Pod on another node', [ready('a'), terminating]],
+    ['does not wait', 'a ready endpoint on no node', [ready('a'), ready()]],
+  ])('%s after a boot with %s', async (effect, _, endpoints) => {
+    const objects = { ...webOn('b'), endpointSlices: slicesWith(ready('c')) }
+    const monitor = (await cluster({ booted: 'a', objects })).monitors.get('a')
+    expect(monitor?.failureOf(ingress)).toBe(forwardingSigns.booting)
+
+    objects.endpointSlices = slicesWith(...endpoints)
+    expect(monitor?.failureOf(ingress)).toBe(effect === 'waits' ? forwardingSigns.booting : undefined)
+    expect(monitor?.failureOf(web)).toBe(forwardingSigns.booting)
+  })
+
+  it.each([
+    ['apiServer', lost],
+    ['notReady', { isReady: false }],
+    ['kubeProxy', { kubeProxy: false }],
+  ] as const)('with its only Pod on a booted node has the sign %s', async (sign, change) => {
+    const objects = { ...webOn('b'), endpointSlices: slicesWith(ready('a')) }
+    const { a, monitors, run } = await cluster({ booted: 'a', objects })
+    Object.assign(a, change)
+    await run(22)
+    expect(monitors.get('a')?.failureOf(ingress)).toBe(forwardingSigns[sign])
   })
 })
 

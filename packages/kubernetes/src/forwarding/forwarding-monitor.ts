@@ -1,11 +1,11 @@
 import { forwardingSigns } from '@carillon/core/unstable'
-import type { Node } from '@carillon/model'
+import type { Node, Service } from '@carillon/model'
 import type { Clock, Membership } from '@carillon/runtime'
 import { Debounce, msUntilAligned } from '@carillon/runtime/unstable'
 import type { KubernetesSource } from '../source/kubernetes-source.ts'
+import { BootWait } from './boot-wait.ts'
 import { KubeProxyHistory } from './kube-proxy-history.ts'
 import { PeerProbes, type Probes } from './peer-probes.ts'
-import { needsPodNetwork } from './pod-network.ts'
 
 export interface ForwardingMonitorOptions {
   readonly node: string
@@ -24,7 +24,8 @@ export interface ForwardingMonitorOptions {
 
 type Gossip = Pick<Membership, 'events' | 'alive' | 'send' | 'receive'>
 
-type Sign = keyof typeof forwardingSigns
+/** The signs that a failure causes. `BootWait` has the remaining sign. */
+type Sign = Exclude<keyof typeof forwardingSigns, 'booting'>
 
 /** For how long a sign must last. An ordinary restart of a kubelet or of kube-proxy is shorter. */
 const graceMs = { apiServer: 10_000, notReady: 15_000, kubeProxy: 15_000 } as const
@@ -37,8 +38,6 @@ const maxReconnectMs = 60_000
 
 /** A speaker that starts this soon after its host counts as part of the boot. */
 const bootMs = 600_000
-/** The time for the CNI plugin to add its routes. No probe proves them: a Pod may use the host's network. */
-const bootWaitMs = 60_000
 
 export const isReady = ({ status }: Node): boolean =>
   !status.conditions.some(({ type, status }) => type === 'Ready' && status !== 'True')
@@ -65,6 +64,8 @@ export class ForwardingMonitor implements Disposable {
   #kubeProxy: KubeProxyHistory | undefined
   /** Until when a Node that has not been Ready since the start counts without a grace period. */
   #inheritsNotReadyUntil = Number.NEGATIVE_INFINITY
+  /** Undefined unless the host has just booted. */
+  #bootWait: BootWait | undefined
   #nodes: readonly Node[] = []
   /** The `failure` at the last call of `changed`. */
   #reported: string | undefined
@@ -80,7 +81,23 @@ export class ForwardingMonitor implements Disposable {
   get failure(): string | undefined {
     for (const [sign, reason] of Object.entries(forwardingSigns))
       if (this.#confirmed.has(sign as Sign)) return reason
+    if (this.#bootWait?.state === 'waiting') return forwardingSigns.booting
     return undefined
+  }
+
+  /** `failure`, if it concerns this Service. The speaker reads it again when the Service's endpoints change. */
+  failureOf(service: Service): string | undefined {
+    const { failure } = this
+    if (failure === forwardingSigns.booting && !this.#bootWait?.appliesTo(service)) return undefined
+    return failure
+  }
+
+  /** Call whenever a plan has a live peer. */
+  peerIsAlive(): void {
+    if (this.#isClosed || !this.#bootWait) return
+    const before = this.#bootWait.state
+    this.#bootWait.peerIsAlive()
+    if (this.#bootWait.state !== before) this.#report()
   }
 
   /** Whether the peers know changes that this node has missed. */
@@ -113,8 +130,8 @@ export class ForwardingMonitor implements Disposable {
     source.events.on('source:failed', this.#checkSoon)
 
     if (hostUptimeMs < bootMs) {
-      this.#confirmed.set('booting', clock.now())
-      this.#checkBoot()
+      this.#bootWait = new BootWait(this.#options)
+      this.#bootWait.review()
       this.#report()
     }
     this.#membersChanged()
@@ -169,12 +186,13 @@ export class ForwardingMonitor implements Disposable {
       this.#suspected.delete('notReady')
       this.#suspected.delete('kubeProxy')
     }
-    this.#checkBoot()
+    this.#bootWait?.review()
     this.#isInRound = false
 
     if (this.#isClosed) return
     this.#report()
-    const isIdle = this.#suspected.size + this.#confirmed.size === 0
+    const isBooting = this.#bootWait !== undefined && this.#bootWait.state !== 'over'
+    const isIdle = !isBooting && this.#suspected.size + this.#confirmed.size === 0
     this.#rounds.within(isIdle ? msUntilAligned(idleIntervalMs, clock.now()) : suspectIntervalMs)
   }
 
@@ -259,18 +277,8 @@ export class ForwardingMonitor implements Disposable {
     else this.#observe('kubeProxy', worksElsewhere === true)
   }
 
-  #checkBoot(): void {
-    const { node, clock, source, isAlone } = this.#options
-    const startedAt = this.#confirmed.get('booting')
-    if (startedAt === undefined) return
-    const isOver = clock.now() - startedAt >= bootWaitMs
-    // No peer can take the VIPs of a node that is alone, and its sign would withhold their routes.
-    const mustWait = !isAlone() && needsPodNetwork(source.current(), node)
-    if (isOver || !mustWait) this.#confirmed.delete('booting')
-  }
-
   /** Records a sign of this node. Only an unbroken series with evidence from a peer confirms it. */
-  #observe(sign: keyof typeof graceMs, isOnlyHere: boolean): void {
+  #observe(sign: Sign, isOnlyHere: boolean): void {
     if (!isOnlyHere) {
       this.#suspected.delete(sign)
       return

@@ -45,7 +45,7 @@ export class ControlPlane {
     this.#cluster.removed = nodes.some(node => node.has('removeService')) ? scenario.services[0] : undefined
     for (const service of scenario.services) {
       store.apply(serviceManifest(service, service === this.#cluster.removed))
-      const hosts = nodes.filter(node => node.runs(service))
+      const hosts = nodes.filter(node => node.podOf(service) !== 'absent')
       store.apply(sliceManifest(service, hosts))
     }
 

@@ -1,3 +1,4 @@
+import { segments } from '../site/site.ts'
 import type { Cluster } from './cluster.ts'
 import type { KubernetesNode } from './node.ts'
 import { type Fault, type FaultKind, nodeName } from './scenario.ts'
@@ -14,6 +15,16 @@ function reboot({ site }: Cluster, node: KubernetesNode, withoutRoutesMs = 0): r
   return [node.begin('reboot'), boot, () => site.clock.after(withoutRoutesMs, addRoutes), node.host.inhibit()]
 }
 
+/** The evicted Pods close their ports at once, and their endpoints stay `serving` until the fault ends. */
+function evictPods({ scenario }: Cluster, from: KubernetesNode, to: KubernetesNode): readonly End[] {
+  const services = scenario.services.filter(service => from.runs(service))
+  for (const service of services) {
+    from.setPod(service, 'terminating')
+    to.setPod(service, 'running')
+  }
+  return services.map(service => () => from.setPod(service, 'absent'))
+}
+
 /** Starts a fault, and returns the steps that end it. */
 function inject(cluster: Cluster, fault: Fault): readonly End[] {
   const node = cluster.node(nodeName(fault.node))
@@ -28,6 +39,11 @@ function inject(cluster: Cluster, fault: Fault): readonly End[] {
       return []
     case 'reboot':
       return reboot(cluster, node, fault.withoutRoutesMs)
+    case 'evictPods':
+      return evictPods(cluster, node, cluster.node(nodeName(fault.to ?? 0)))
+    case 'unplug':
+      // The watches outlast a short cut. A long cut needs `loseApiServer` too.
+      return [host.machine.unplug(segments.lan.link)]
     case 'stop':
       host.stop().catch((error: Error) => cluster.trace.violate('error', `${node.name}: ${error.message}`))
       return [host.inhibit()]

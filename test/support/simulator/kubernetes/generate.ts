@@ -16,6 +16,9 @@ const kinds: Readonly<Record<FaultKind, { readonly weight: number; readonly seco
   removeService: { weight: 0, seconds: [15, 30] },
   replacePods: { weight: 0, seconds: [1] },
   moveHealthPort: { weight: 0, seconds: [120] },
+  // Only written scenarios have these.
+  unplug: { weight: 0, seconds: [] },
+  evictPods: { weight: 0, seconds: [] },
 }
 
 const weightedKinds = (Object.keys(kinds) as FaultKind[]).flatMap(kind =>

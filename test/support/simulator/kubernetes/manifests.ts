@@ -38,7 +38,7 @@ export function serviceManifest(service: Service, isRemoved: boolean): Manifest 
   }
 }
 
-/** @param hosts the nodes that run the Service's Pods */
+/** @param hosts the nodes with a running or terminating Pod of the Service */
 export function sliceManifest(service: Service, hosts: readonly KubernetesNode[]): Manifest {
   const name = `web-${service.id}`
   return {
@@ -50,7 +50,9 @@ export function sliceManifest(service: Service, hosts: readonly KubernetesNode[]
     endpoints: hosts.map(node => ({
       addresses: [node.podIpOf(service)],
       nodeName: node.name,
-      conditions: { ready: node.isReady, serving: node.isReady },
+      conditions: node.runs(service)
+        ? { ready: node.isReady, serving: node.isReady }
+        : { ready: false, serving: node.isReady, terminating: true },
     })),
   }
 }

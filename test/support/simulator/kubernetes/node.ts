@@ -3,6 +3,8 @@ import type { FaultKind, Service } from './scenario.ts'
 
 type Condition = FaultKind | 'withoutRoutes'
 
+type PodState = 'running' | 'terminating' | 'absent'
+
 /** The true state of a Kubernetes node and of its data plane, whatever its speaker believes. */
 export class KubernetesNode {
   readonly number: number
@@ -16,6 +18,8 @@ export class KubernetesNode {
   proxyTargets: readonly KubernetesNode[] = []
   /** A condition appears once for each fault that causes it, because faults may overlap. */
   readonly #conditions: Condition[] = []
+  /** The Pods that differ from `Service.pods`. */
+  readonly #changedPods = new Map<Service, PodState>()
 
   constructor(number: number, host: SiteNode) {
     this.number = number
@@ -46,8 +50,17 @@ export class KubernetesNode {
     return this.host.phase === 'ready' && this.host.process?.mainThread.isRunning === true
   }
 
+  podOf(service: Service): PodState {
+    const initial = service.pods.includes(this.number) ? 'running' : 'absent'
+    return this.#changedPods.get(service) ?? initial
+  }
+
+  setPod(service: Service, state: PodState): void {
+    this.#changedPods.set(service, state)
+  }
+
   runs(service: Service): boolean {
-    return service.pods.includes(this.number)
+    return this.podOf(service) === 'running'
   }
 
   podIpOf({ id, hostNetwork }: Service): string {

@@ -36,6 +36,8 @@ export type FaultKind =
   | 'removeService'
   | 'replacePods'
   | 'moveHealthPort'
+  | 'unplug'
+  | 'evictPods'
 
 /** A fault, or a step of routine work. */
 export interface Fault {
@@ -47,6 +49,8 @@ export interface Fault {
   readonly ms: number
   /** After a `reboot`: how long the node has no routes to the Pods of other nodes. */
   readonly withoutRoutesMs?: number
+  /** With `evictPods`: the node on which the replacements are ready at once. */
+  readonly to?: number
 }
 
 export interface KubernetesScenario {

@@ -8,7 +8,7 @@ function* simpler(scenario: KubernetesScenario): Generator<KubernetesScenario> {
   if (services.length > 1)
     for (const i of services.keys()) yield { ...scenario, services: services.toSpliced(i, 1) }
 
-  const usedNodes = [...faults.map(({ node }) => node), ...services.flatMap(({ pods }) => pods)]
+  const usedNodes = [...faults.flatMap(({ node, to }) => [node, to]), ...services.flatMap(({ pods }) => pods)]
   if (!usedNodes.includes(nodes)) yield { ...scenario, nodes: nodes - 1 }
   for (const [option, value] of Object.entries(options)) if (value) yield { ...scenario, [option]: undefined }
   yield* withFewerPods(scenario)
