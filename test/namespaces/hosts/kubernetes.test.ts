@@ -315,6 +315,33 @@ describeLab(
         await remove('next')
       })
 
+      it('a speaker becomes ready only when it has sent its routes, and stays ready without the router', async () => {
+        const name = 'node-a'
+        const readiness = async (): Promise<{ readonly code: number; readonly waiting?: string }> => {
+          const { code, text } = await lab.speakers.httpGet(name, '/readyz')
+          return { code, ...(code !== 0 && { waiting: JSON.parse(text).waiting }) }
+        }
+        const session = async () => (await lab.speakers.status(name))?.sessions[0]
+
+        await frr.kill()
+        await restartSpeaker(name)
+        await eventually('the speaker to load BGP', session)
+        expect(await readiness()).toEqual({
+          code: 503,
+          waiting: 'waiting for BGP: the session with BGPPeer "frr" is not established',
+        })
+        expect((await lab.speakers.httpGet(name, '/healthz')).code).toBe(200)
+
+        await frr.start()
+        await eventually('the speaker to be ready', async () => (await readiness()).code === 200 || undefined)
+        expect(await session()).toMatchObject({ state: 'Established', routes: { announced: 2, pending: 0 } })
+        await expectRoutes(['10.77.0.100', 'fd77::100'])
+
+        await frr.kill()
+        await eventually('the session to end', async () => (await session())?.downSince)
+        expect(await readiness()).toEqual({ code: 200 })
+      })
+
       it('Services keep their IPs while controllers, speakers, the router and the API server restart in turn', async () => {
         await expectUnchanged(async () => {
           for (const name of ['controller-0', 'controller-1']) await restartController(name)

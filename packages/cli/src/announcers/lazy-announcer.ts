@@ -69,6 +69,10 @@ class LazyAnnouncer implements Delegated {
     this.#context = context
   }
 
+  get settings(): AnnouncerSettings | undefined {
+    return this.#settings
+  }
+
   async start(): Promise<void> {}
 
   configure(settings: AnnouncerSettings): void {
@@ -193,6 +197,11 @@ class LazyAnnouncer implements Delegated {
     await this.#loading
     if (first) await this.#announcer?.[Symbol.asyncDispose]()
   }
+}
+
+/** The settings of the last plan, also while the announcer is not loaded. Undefined for an announcer that is not lazy. */
+export function settingsOf(announcer: Announcer): AnnouncerSettings | undefined {
+  return announcer instanceof LazyAnnouncer ? announcer.settings : undefined
 }
 
 /** Wraps an announcer so that its code is loaded only when it is needed. */

@@ -16,6 +16,7 @@ import { openFeed } from '../dashboard/open-feed.ts'
 import { Timeline } from '../dashboard/timeline.ts'
 import { servedBy } from '../http/served.ts'
 import { releaseMemoryAfterWork } from '../idle-memory.ts'
+import { BgpWait } from '../kubernetes/bgp-wait.ts'
 import { parseClass } from '../kubernetes/classes.ts'
 import { recordEgressEvents } from '../kubernetes/egress-events.ts'
 import { excludedInterfaces } from '../kubernetes/excluded-interfaces.ts'
@@ -113,10 +114,12 @@ export async function speaker(options: SpeakerOptions): Promise<number> {
   let starting: Startup | undefined
   /** Egress and DSR state stays in the kernel for the next speaker process; only the last process removes it. */
   let isFlagUnused = async (_flag: '--egress' | '--direct-return'): Promise<boolean> => false
+  const bgpWait = new BgpWait(localSpeaker, { clock: systemClock, log })
   const more = (): object => ({
+    ready: localSpeaker.ready && bgpWait.waiting === undefined,
     source: source.status(),
     writers: reporter?.status() ?? [],
-    waiting: starting?.waiting ?? waitingForKey,
+    waiting: starting?.waiting ?? waitingForKey ?? bgpWait.waiting,
   })
   const served = servedBy(localSpeaker, more, feed, local.routeFailures, () => ({
     egress: egressStatus(source.current(), egress?.status()),
@@ -165,6 +168,7 @@ export async function speaker(options: SpeakerOptions): Promise<number> {
     log.info({ signal }, 'stopping: handing over all addresses')
   } finally {
     starting.stop()
+    bgpWait[Symbol.dispose]()
     const cleanUp = (): Promise<unknown> => {
       feed[Symbol.dispose]()
       return Promise.allSettled([leases, reporter, ...servers].map(part => part?.[Symbol.asyncDispose]()))

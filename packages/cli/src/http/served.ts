@@ -52,7 +52,7 @@ export interface HostStatus {
 /**
  * Builds the HTTP content of a speaker.
  *
- * @param extraReadiness adds fields to /readyz
+ * @param extraReadiness adds fields to /readyz, and may replace `ready`
  * @param failures corrects the status of selected Services
  * @param host adds fields to the status
  */
