@@ -247,6 +247,27 @@ describe('Egress', () => {
     expect(loaded).toEqual(removed)
   })
 
+  it('loads the rules of a new Pod one second after a slow load', async () => {
+    let current = planned(service('mail', { '10.244.0.5': 'a' }))
+    let delayMs = 0
+    const slowSnapshot = (): Snapshot => {
+      if (delayMs > 0) clock.advance(delayMs)
+      delayMs = 0
+      return current.snapshot
+    }
+    using egress = start('a', slowSnapshot)
+    egress.planned(current.plan)
+    delayMs = 8000
+    await settle()
+
+    current = planned(service('mail', { '10.244.0.5': 'a', '10.244.0.6': 'a' }))
+    egress.planned(current.plan)
+    await clock.advanceAsync(999)
+    expect(loaded).toHaveLength(1)
+    await clock.advanceAsync(1)
+    expect(loaded[1]).toContain('10.244.0.6')
+  })
+
   it('removes stale rules and the tunnel if no Service uses egress', async () => {
     const { snapshot, plan: first } = planned(service('mail', { '10.244.0.5': 'a' }, 'lan', false))
     using egress = start('a', () => snapshot)

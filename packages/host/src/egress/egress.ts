@@ -35,6 +35,8 @@ const id = 7946
 const validSeconds = 60
 const refreshMs = 20_000
 const retryMs = 2000
+/** New Pods and failovers wait for the cooldown after a load, which is slow on a busy node. */
+const maxCooldownMs = 1000
 /** Highest firewall mark for a node. Higher marks select routing tables. */
 const maxMark = 4000
 /** A Pod that sends nothing for this long, not even replies to kubelet probes, is reported as `unseen`. */
@@ -92,6 +94,7 @@ export class Egress implements Disposable {
     this.#task = new CoalescingTask({
       clock: options.clock,
       retryMs,
+      maxCooldownMs,
       work: () => this.#apply(),
       log: options.log,
       failureMessage: 'cannot set up the egress IPs; retrying',
