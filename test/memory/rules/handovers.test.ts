@@ -1,4 +1,5 @@
 import type { AnnouncerFactory } from '@carillon/core'
+import { RecordingMetrics } from '@carillon/runtime/testing'
 import { sleep } from '@carillon/runtime/unstable'
 import { arp, bgp, type CreateSpeakerOptions, defineAnnouncer, type VirtualAddress } from '@carillon/speaker'
 import { describe, expect, it } from 'vitest'
@@ -304,4 +305,78 @@ describe('with a single owner in BGP', () => {
       expect(serving()).toEqual(['b'])
     },
   )
+})
+
+describe.each([1, 100])('with %i VIPs that have a single owner in BGP', count => {
+  const addresses = Array.from({ length: count }, (_, i) => routedVip.replace(/\d+$/, `${i + 1}`))
+
+  /** The node a owns all VIPs. `plans` counts its plans, and `routes` the VIPs that the router has from it. */
+  async function withOwner(bgpDrainTimeMs: number, custom: readonly AnnouncerFactory[] = []) {
+    let plans = 0
+    const metrics = Object.assign(new RecordingMetrics(), {
+      histogram: (name: string) => ({ observe: () => name === 'carillon_plan_seconds' && plans++ }),
+    })
+    const site = new Site(1, async environment => {
+      const routing = bgp({ asn: 65_001, peers: [{ address: router.address, asn: routerAs }] })
+      const instance = await embedded(environment, {
+        announcers: [arp(), routing, ...custom],
+        rankRoutes: true,
+        bgpDrainTimeMs,
+        ...(environment.name === 'a' && { metrics }),
+      })
+      instance.speaker.setAddresses(
+        addresses.map(address => ({
+          address,
+          preferredNodes: ['a'],
+          bgp: { singleOwner: true },
+          ...(custom.length > 0 && { layer2: {} }),
+        })),
+      )
+      return instance
+    })
+    const router = new Router(site.addMachine('router'), site.clock)
+    await site.form(['a', 'b'], 5000)
+    const routes = () => addresses.filter(address => router.routes(address, site.node('a').address)).length
+    expect(routes()).toBe(count)
+
+    /** Checks that the owner computes no plan between 1 s and `endMs`, and then withdraws and finishes. */
+    async function expectIdleUntil(endMs: number, step: 'drain' | 'close'): Promise<void> {
+      let isDone = false
+      void site
+        .on('a')
+        .speaker[step]()
+        .then(() => (isDone = true))
+      await site.run(1000)
+      plans = 0
+      await site.run(endMs - 1100)
+      expect({ plans, routes: routes(), isDone }).toEqual({ plans: 0, routes: count, isDone: false })
+      await site.run(200)
+      expect(routes()).toBe(0)
+      await site.until('the call resolves', 2000, () => isDone)
+    }
+    return { site, router, expectIdleUntil }
+  }
+
+  describe.each(['drain', 'close'] as const)('%s computes no needless plan', step => {
+    it('until the drain time ends', async () => {
+      const { expectIdleUntil } = await withOwner(4000)
+      await expectIdleUntil(4000, step)
+    })
+
+    it('until the handover to a busy successor times out', async () => {
+      const { site, expectIdleUntil } = await withOwner(100)
+      site.clock.after(3200, site.node('b').process?.mainThread.pause() ?? expect.unreachable())
+      await expectIdleUntil(3000, step)
+    })
+
+    it('until the handover to a successor whose claims hang times out', async () => {
+      const provider = defineAnnouncer({
+        name: 'provider',
+        timeoutMs: 4000,
+        claim: (_, { node }) => node === 'b' && new Promise(() => {}),
+      })
+      const { expectIdleUntil } = await withOwner(100, [provider])
+      await expectIdleUntil(4000, step)
+    })
+  })
 })

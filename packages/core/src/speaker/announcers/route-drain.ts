@@ -1,3 +1,4 @@
+import { isDeepStrictEqual } from 'node:util'
 import type { Advertisement, PeerRoute, SessionStatus, Shutdown } from '@carillon/model'
 import type { Clock, Logger } from '@carillon/runtime'
 import { routeConvergenceMs, speakerSettings } from '@carillon/runtime/unstable'
@@ -43,6 +44,8 @@ export class RouteDrain implements Disposable {
   #phase: Phase = 'announcing'
   /** The routes of the last plan in which this node was not excluded. */
   #routes: readonly Advertisement[] = []
+  /** The last result of `routes` during a drain. */
+  #drainRoutes: readonly Advertisement[] = []
   /** The peers that keep the routes for a graceful restart. */
   #retaining = noPeers
   /** The drain time has passed, but a handover has not ended. */
@@ -68,11 +71,14 @@ export class RouteDrain implements Disposable {
       if (!this.#stopped) this.#enter('announcing')
       if (this.#phase === 'announcing') return planned
     }
-    return this.#routes.flatMap(route => {
+    const routes = this.#routes.flatMap(route => {
       const stays = this.#isOverdue ? this.#context.awaitsSuccessor(route) : this.#phase === 'draining'
       const peers = (route.options.peers as readonly PeerRoute[]).flatMap(peer => this.#drained(peer, stays))
       return peers.length === 0 ? [] : { ...route, options: { ...route.options, peers } }
     })
+    // New route objects count as changed announcements, for which a single owner schedules another plan.
+    if (!isDeepStrictEqual(routes, this.#drainRoutes)) this.#drainRoutes = routes
+    return this.#drainRoutes
   }
 
   #drained(route: PeerRoute, stays: boolean): readonly PeerRoute[] {
