@@ -77,7 +77,8 @@ export interface CreateSpeakerOptions<Data = unknown>
       rankRoutes: boolean
       /**
        * If an announcer has failed for an address for this many milliseconds, this node takes the lowest priority for that address
-       * for ten minutes. @default none: the owner keeps retrying
+       * for ten minutes. A failed periodic repeat of a successful `claim` does not count.
+       * @default none: the owner keeps retrying
        */
       failOverAfterMs: number
       /** Also elects nodes labelled `node.kubernetes.io/exclude-from-external-load-balancers`. */

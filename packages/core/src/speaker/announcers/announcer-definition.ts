@@ -1,5 +1,6 @@
 import type {
   Advertisement,
+  AnnouncementStatus,
   Announcer,
   AnnouncerRole,
   BuiltInFactory,
@@ -40,6 +41,7 @@ export interface AnnouncerDefinition<Data = unknown> extends Partial<AnnouncerRo
   /**
    * Points the address at this node, replacing any other owner. Must be idempotent, because it is repeated.
    * Throw to have it retried. A failing claim is `failed` in the status, and causes a failover only with `failOverAfterMs`.
+   * A failed periodic repeat of a successful claim causes none.
    */
   claim(address: string, context: TypedClaimContext<Data>): Promise<unknown> | unknown
   /**
@@ -92,6 +94,12 @@ export interface PostponesRelease {
 
 export const postponesRelease = (announcer: Announcer): announcer is Announcer & PostponesRelease =>
   'releaseDue' in announcer
+
+/**
+ * The `failed` statuses that report only a periodic repeat of a successful claim. The provider still routes
+ * such an address to this node, so the failure causes no failover. The flag is no part of the stable status.
+ */
+export const failedRepeats: WeakSet<AnnouncementStatus> = new WeakSet()
 
 const isDuration = (value: unknown): boolean => typeof value === 'number' && value > 0 && value < 2 ** 31
 const isFunction = (value: unknown): boolean => typeof value === 'function'

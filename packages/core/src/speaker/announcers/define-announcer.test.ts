@@ -3,7 +3,7 @@ import { FakeClock, MemoryNetwork, settle } from '@carillon/runtime/testing'
 import { describe, expect, it } from 'vitest'
 import { type AnnouncerUnderTest, announcerContract } from '../../testing/announcer-contract.ts'
 import { announcerContext } from './announcer-context.ts'
-import type { AnnouncerDefinition, ClaimContext } from './announcer-definition.ts'
+import { type AnnouncerDefinition, type ClaimContext, failedRepeats } from './announcer-definition.ts'
 import { defineAnnouncer } from './define-announcer.ts'
 
 const ip = (n: number, services = ['default/web']): Advertisement => ({
@@ -95,6 +95,80 @@ describe('the announcer contract', () => {
   it('accepts an announcer without reannounce if it has no external fixture', async () => {
     const create = () => ({ announcer: withoutReannounce(make().announcer), advertisement: ip })
     expect(await failedChecks(create)).toEqual([])
+  })
+})
+
+describe('a failed repeat of a successful claim', () => {
+  const error = new Error('HTTP 503')
+
+  /** The first claim has succeeded, and its repeat is in progress. `flags` has the flag of each later event. */
+  async function repeating() {
+    const under = setUp()
+    await under.announce(ip(1))
+    await under.finish()
+    await under.clock.advanceAsync(2000)
+    const flags: boolean[] = []
+    under.announcer.events.on('announcement:changed', status => flags.push(failedRepeats.has(status)))
+    return { ...under, flags }
+  }
+
+  it('is flagged, retried, and reported once as CLAIM_FAILED without a further field', async () => {
+    const { announcer, clock, calls, finish, flags } = await repeating()
+    for (const ms of [1000, 2000]) {
+      await finish(error)
+      await clock.advanceAsync(ms)
+    }
+    expect([calls.map(call => call.at), flags]).toEqual([[0, 2000, 3000, 5000], [true]])
+    expect(announcer.status()).toStrictEqual([
+      {
+        address: '10.0.0.1',
+        state: 'failed',
+        via: [],
+        error: expect.objectContaining({ code: 'CLAIM_FAILED' }),
+      },
+    ])
+  })
+
+  it('keeps its flag when another address is added', async () => {
+    const { announcer, finish } = await repeating()
+    await finish(error)
+    announcer.announce([ip(1), ip(2)])
+    await finish(error)
+    expect(announcer.status().map(status => failedRepeats.has(status))).toEqual([true, false])
+  })
+
+  describe.each<[string, (announcer: Announcer) => void]>([
+    ['reannounce()', announcer => announcer.reannounce?.()],
+    ['changed data', announcer => announcer.announce([{ ...ip(1), data: 2 }])],
+  ])('after %s', (_, restart) => {
+    it('loses its flag until a claim succeeds, although the message stays', async () => {
+      const { announcer, clock, finish, flags } = await repeating()
+      await finish(error)
+      restart(announcer)
+      await finish(error)
+      expect(flags).toEqual([true, false])
+
+      await clock.advanceAsync(1000)
+      await finish()
+      await clock.advanceAsync(2000)
+      await finish(error)
+      expect(flags).toEqual([true, false, false, true])
+    })
+
+    it('loses its flag while a hung call blocks the next claim', async () => {
+      const { announcer, clock, flags } = await repeating()
+      await clock.advanceAsync(10_000)
+      restart(announcer)
+      expect(flags).toEqual([true, false])
+    })
+
+    it('is not flagged because of a claim that began earlier', async () => {
+      const { announcer, finish, flags } = await repeating()
+      restart(announcer)
+      await finish()
+      await finish(error)
+      expect(flags).toEqual([false])
+    })
   })
 })
 

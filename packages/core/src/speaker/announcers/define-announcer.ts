@@ -23,6 +23,7 @@ import {
   checkDefinition,
   type DefinedFactory,
   defaultCallTimeoutMs,
+  failedRepeats,
   type PostponesRelease,
 } from './announcer-definition.ts'
 
@@ -41,7 +42,7 @@ interface Entry {
   claimed?: Advertisement | undefined
   /** Number of consecutive failed calls. */
   failures: number
-  /** Number of successful claims since the last `#restart`. */
+  /** Number of successful claims since the last `#restart`. Above 0, each call is a periodic repeat. */
   claims: number
   /** The call in progress. */
   call?: AbortController | undefined
@@ -118,6 +119,7 @@ class DefinedAnnouncer implements StandaloneAnnouncer, PostponesRelease {
       entry.call?.abort()
     }
     for (const { status } of added) this.#emit(status)
+    this.#unflagRestarted()
     this.#dispatch()
   }
 
@@ -134,6 +136,7 @@ class DefinedAnnouncer implements StandaloneAnnouncer, PostponesRelease {
   reannounce(): void {
     // A claim in progress is repeated too: it may have taken effect before the peer's call.
     for (const entry of this.#desired) this.#restart(entry)
+    this.#unflagRestarted()
     this.#dispatch()
   }
 
@@ -226,6 +229,18 @@ class DefinedAnnouncer implements StandaloneAnnouncer, PostponesRelease {
     else this.#queue.add(entry)
   }
 
+  /**
+   * After a `#restart`, the earlier success no longer shows where the provider routes the address, so a failed
+   * repeat counts as any other failure. The next call cannot report that, because a hung call may block it.
+   */
+  #unflagRestarted(): void {
+    for (const entry of this.#desired) {
+      const isRestarted = entry.claims === 0
+      // The flag belongs to the status object, so a copy lacks it.
+      if (isRestarted && failedRepeats.has(entry.status)) this.#setStatus(entry, { ...entry.status })
+    }
+  }
+
   #queueAfter(ms: number, entry: Entry): void {
     entry.cancelTimer = this.#context.clock.after(ms, () => {
       this.#queue.add(entry)
@@ -299,16 +314,13 @@ class DefinedAnnouncer implements StandaloneAnnouncer, PostponesRelease {
     this.#context.log[level]({ err: cause, announcer: this.name, address }, `cannot ${kind} the address`)
     if (kind === 'release' && (entry.isStale || !this.#desired.has(entry))) return
     const message = `${this.name} cannot ${kind} ${address}: ${redactUrlsIn(cause instanceof Error ? cause.message : String(cause))}`
-    this.#setStatus(
-      entry,
-      failed(address, new CarillonError('CLAIM_FAILED', message, { address }, { cause })),
-    )
+    const status = failed(address, new CarillonError('CLAIM_FAILED', message, { address }, { cause }))
+    if (entry.claims > 0) failedRepeats.add(status)
+    this.#setStatus(entry, status)
   }
 
   #setStatus(entry: Entry, status: AnnouncementStatus): void {
-    const { state, error } = entry.status
-    if (!this.#desired.has(entry) || (state === status.state && error?.message === status.error?.message))
-      return
+    if (!this.#desired.has(entry) || sameStatus(entry.status, status)) return
     entry.status = status
     this.#emit(status)
   }
@@ -338,6 +350,11 @@ function replaceAdvertisement(entry: Entry, advertisement: Advertisement): boole
   )
   entry.dataCopy = copyPlain(advertisement.data)
   return !isSame
+}
+
+function sameStatus(a: AnnouncementStatus, b: AnnouncementStatus): boolean {
+  if (failedRepeats.has(a) !== failedRepeats.has(b)) return false
+  return a.state === b.state && a.error?.message === b.error?.message
 }
 
 function failed(address: string, error: CarillonError): AnnouncementStatus {

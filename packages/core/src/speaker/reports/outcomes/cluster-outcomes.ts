@@ -4,7 +4,12 @@ import type { Clock, Membership } from '@carillon/runtime'
 import { cooldownFactor, Debounce, sameList, sameMap, VersionedMap } from '@carillon/runtime/unstable'
 import type { ImpliedLayer2 } from '../../options.ts'
 import { replannedAddresses } from '../replanned-addresses.ts'
-import { type LocalOutcome, localOutcomeReader, type OutcomeSources } from './local-outcome.ts'
+import {
+  type LocalOutcome,
+  localOutcomeReader,
+  type OutcomeSources,
+  withoutFailedRepeats,
+} from './local-outcome.ts'
 import { type Outcome, sameOutcome } from './outcome.ts'
 import { OutcomeExchange } from './outcome-exchange.ts'
 import { addressOfKey, isRouteKey, routeKeyOf, routeOutcomeReader } from './route-outcome.ts'
@@ -162,12 +167,16 @@ export class ClusterOutcomes implements SpeakerOutcomes, Disposable {
     const readRoute = routeOutcomeReader(sources, this.#sessionProblems, this.isRoutedOnly)
 
     const changes = new Map<string, LocalOutcome | undefined>()
+    /** The changes that affect only a failover, and so cause no message to the peers. */
+    const localChanges = new Map<string, LocalOutcome | undefined>()
     const routeChanges = new Map<string, Outcome | undefined>()
     for (const address of this.#unread) {
       const before = this.#own.get(address)
       const after = read(address, before)
       if (!sameOutcome(before, after) || !sameList(before?.keys ?? [], after?.keys ?? []))
         changes.set(address, after)
+      else if (!sameOutcome(withoutFailedRepeats(before), withoutFailedRepeats(after)))
+        localChanges.set(address, after)
 
       const key = routeKeyOf(address)
       const route = readRoute(address)
@@ -175,7 +184,7 @@ export class ClusterOutcomes implements SpeakerOutcomes, Disposable {
     }
 
     this.#unread.clear()
-    this.#own = this.#own.with(changes)
+    this.#own = this.#own.with(changes).with(localChanges)
     this.#reported = this.#reported.with(new Map([...changes, ...routeChanges]))
     if (affected.length > 0) this.#options.changed(affected)
   }

@@ -1,5 +1,6 @@
 import type { PeerRoute, Plan, Protocol, ServicePlan } from '@carillon/model'
 import type { Announcement } from '../../announcers/announcement.ts'
+import { failedRepeats } from '../../announcers/announcer-definition.ts'
 import { announced, type Outcome, severity } from './outcome.ts'
 
 /** What this node does for an address: the worst result of any announcer. */
@@ -7,6 +8,19 @@ export interface LocalOutcome extends Outcome {
   /** The keys for which this node has acquired the address. A later failure does not end that, because the node still has the address. */
   readonly keys: readonly string[]
 }
+
+/** By outcome, the result of `withoutFailedRepeats`. Only for outcomes that include a failed repeat. */
+const outcomesWithoutRepeats = new WeakMap<LocalOutcome, Outcome>()
+
+/**
+ * The outcome if each of the `failedRepeats` had succeeded: the worst result of the other announcers. It
+ * decides on a failover, and is neither shown nor sent to peers.
+ */
+export function withoutFailedRepeats(outcome: LocalOutcome | undefined): Outcome | undefined {
+  return outcome && (outcomesWithoutRepeats.get(outcome) ?? outcome)
+}
+
+type WorstOutcomes = { [protocol in Protocol]?: Outcome }
 
 export interface OutcomeSources {
   readonly plan: Plan | undefined
@@ -73,7 +87,9 @@ export function localOutcomeReader({
   }
 
   return (address, before) => {
-    const worst: { [protocol in Protocol]?: Outcome } = {}
+    const worst: WorstOutcomes = {}
+    const worstWithoutRepeats: WorstOutcomes = {}
+    let hasFailedRepeat = false
     const layer2 = findLayer2(address)
     const isArriving = layer2.some(isBeingSetUp)
     let keys = noKeys
@@ -91,10 +107,11 @@ export function localOutcomeReader({
           : ownKeys.filter(key => before?.keys.includes(key))
       if (isOwn && acquired.length > 0)
         keys = keys === noKeys ? acquired : [...new Set([...keys, ...acquired])]
-      const known = worst[protocol]
-      if (known && severity[outcome.state] <= severity[known.state]) return
-      // Local delivery alone announces nothing, so only its failure counts.
-      if (known || isOwn || outcome.state === 'failed') worst[protocol] = outcome
+      keepWorse(worst, protocol, outcome, isOwn)
+
+      const isFailedRepeat = failedRepeats.has(found.status)
+      if (isFailedRepeat) hasFailedRepeat = true
+      keepWorse(worstWithoutRepeats, protocol, isFailedRepeat ? announced : outcome, isOwn)
     }
 
     for (const found of layer2) {
@@ -107,9 +124,24 @@ export function localOutcomeReader({
       else if (worst.layer2 || service.owner === undefined) add('bgp', found, noKeys)
     }
     const outcome = combine(worst.layer2, worst.bgp)
+    if (!outcome) return undefined
     // A leading spread would give each outcome its own hidden class in V8.
-    return outcome && { keys, ...outcome }
+    const local: LocalOutcome = { keys, ...outcome }
+    if (hasFailedRepeat)
+      outcomesWithoutRepeats.set(
+        local,
+        combine(worstWithoutRepeats.layer2, worstWithoutRepeats.bgp) ?? announced,
+      )
+    return local
   }
+}
+
+/** @param isOwn false for an announcer of local delivery */
+function keepWorse(worst: WorstOutcomes, protocol: Protocol, outcome: Outcome, isOwn: boolean): void {
+  const known = worst[protocol]
+  if (known && severity[outcome.state] <= severity[known.state]) return
+  // Local delivery alone announces nothing, so only its failure counts.
+  if (known || isOwn || outcome.state === 'failed') worst[protocol] = outcome
 }
 
 /** A route that is being drained keeps its keys, but gets no new one, because its node is ineligible. */
