@@ -159,15 +159,27 @@ export const platformContract: Readonly<Record<string, (platform: PlatformUnderT
     }
   },
 
-  async 'the reply filter expires, but only after its address'(platform) {
-    const { interfaceVips: kernel, accepts, isResolved } = platform
+  async 'the reply filter outlasts its address, and expires two minutes after it was written'(platform) {
+    const { interfaceVips: kernel, accepts, isResolved, clock, sleep } = platform
     const vip = { address: '198.51.100.12', interface: 'eth0' }
+    const startedAt = clock.now()
     await kernel.setReplyFilter([vip], 4)
     await kernel.setAddress(vip, true)
     while (accepts(vip.address)) assert.equal(await isResolved(vip.address), false)
 
+    // A filter with enough time left is not written again. Otherwise, it would outlast the last wait below.
+    await sleep(startedAt + 60_000 - clock.now())
+    await kernel.setReplyFilter([vip], 4)
+
+    await sleep(startedAt + 110_000 - clock.now())
     await kernel.setAddress(vip, true)
-    await until(platform, () => isResolved(vip.address))
+    assert.equal(await isResolved(vip.address), false)
+
+    await sleep(startedAt + 120_000 - clock.now())
+    await until(platform, async () => {
+      await kernel.setAddress(vip, true)
+      return isResolved(vip.address)
+    })
   },
 
   async 'the ARP settings are written only if they differ'({ loopback: { arp } }) {

@@ -11,13 +11,28 @@ export interface InterfaceVip {
 /** The kernel removes the address unless it is added again within this time. */
 export const interfaceVipSeconds = 8
 
-/** Outlasts the address, because the kernel looks for expired addresses only about once a second. */
-export const replyFilterMs: number = 1000 * interfaceVipSeconds + 2000
+/** The address is gone this long after its last renewal: the kernel removes expired ones about once a second. */
+export const interfaceVipGoneMs: number = 1000 * interfaceVipSeconds + 2000
+
+/**
+ * The lifetime of a reply filter. It is long because each write is an nftables transaction, which is audited,
+ * and makes a running `nft` read the whole ruleset again.
+ */
+export const replyFilterMs = 120_000
+
+/**
+ * A reply filter with less time left is written again. It thus outlasts an address that is renewed in the same
+ * pass, even if the write waits some seconds for another program's transaction.
+ */
+export const replyFilterRenewalMs: number = interfaceVipGoneMs + 5000
 
 /** The kernel state of one speaker's VIPs with `onInterface`. */
 export interface InterfaceVipKernel {
   /** Adds, renews or removes the address. Removing a missing one is no error. */
   setAddress(vip: InterfaceVip, add: boolean): Promise<void>
-  /** Drops the kernel's own ARP or NDP replies for exactly these VIPs of the family, for `replyFilterMs`. */
+  /**
+   * Drops the kernel's own ARP or NDP replies for exactly these VIPs of the family. A filter that already does
+   * so for at least `replyFilterRenewalMs` keeps its expiry. Any other is written to last `replyFilterMs`.
+   */
   setReplyFilter(vips: readonly InterfaceVip[], family: Family): Promise<void>
 }

@@ -18,8 +18,10 @@ export { signalOfHost } from './host-signal.ts'
 export {
   type InterfaceVip,
   type InterfaceVipKernel,
+  interfaceVipGoneMs,
   interfaceVipSeconds,
   replyFilterMs,
+  replyFilterRenewalMs,
 } from './interface-vips.ts'
 export { dnsLookup, isNegativeAnswer, type JoinTarget, parseJoinTarget } from './join-target.ts'
 export { checkKnownOptions, checkMisspelledOptions } from './known-options.ts'

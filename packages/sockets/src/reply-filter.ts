@@ -1,8 +1,11 @@
 import { type CarillonError, type Family, parseAddress } from '@carillon/runtime'
-import { type InterfaceVip, replyFilterMs } from '@carillon/runtime/unstable'
+import { type InterfaceVip, replyFilterMs, replyFilterRenewalMs } from '@carillon/runtime/unstable'
+import type { ErrorContext } from './failure.ts'
 import { u32 } from './netlink/attributes.ts'
 import * as nft from './netlink/nftables.ts'
 import { commit } from './netlink/nftables-commit.ts'
+import { hasExpressions, hookOf, isDormant, remainingMsOf } from './netlink/nftables-objects.ts'
+import { readObjects } from './netlink/nftables-read.ts'
 
 const ARP_REPLY = Uint8Array.of(0, 2)
 const ICMPV6 = Uint8Array.of(58)
@@ -36,9 +39,19 @@ const protocols = {
   },
 } as const
 
+/** A reply filter as it should be in the kernel. */
+interface Filter {
+  readonly table: nft.Table
+  readonly family: nft.TableFamily
+  readonly hook: number
+  /** The expressions of each rule. */
+  readonly rules: readonly (readonly nft.Fields[])[]
+}
+
 /**
- * Drops the kernel's ARP or NDP replies for exactly these VIPs of one family, for `replyFilterMs`. The speaker's frames bypass
- * nftables. Each call writes the whole table, and so repairs a reload of the firewall. An empty list deletes the table.
+ * Drops the kernel's ARP or NDP replies for exactly these VIPs of one family. The speaker's frames bypass
+ * nftables. Each call reads the table, and writes it only if it differs or is about to expire, which also repairs
+ * a reload of the firewall. An empty list deletes the table.
  *
  * ```text
  * arp operation reply arp saddr ip 203.0.113.2 oifname eth1 0 @active drop
@@ -65,15 +78,18 @@ export async function setReplyFilter(
 
   // The only element of the set is the timer of all rules.
   const isActive = [...nft.loadMark(0), nft.isIn('active')]
-  const rules = vips.map(({ address, interface: name }) =>
-    table.addRule(
-      'replies',
-      ...isReplyFor(parseAddress(address)),
-      ...nft.leavesBy(name),
-      ...isActive,
-      nft.drop,
-    ),
-  )
+  const rules = vips.map(({ address, interface: name }) => [
+    ...isReplyFor(parseAddress(address)),
+    ...nft.leavesBy(name),
+    ...isActive,
+    nft.drop,
+  ])
+
+  // A failed read proves nothing, so the filter is written. If nftables is unusable, the write reports why.
+  const state = await readState({ table, family, hook, rules }, context).catch(() => 'outdated' as const)
+  if (state === 'current') return
+  if (state === 'dormant') await commit([table.activate()], context, family)
+
   const commands = [
     table.add(),
     table.addTimedSet('active', 1),
@@ -81,7 +97,33 @@ export async function setReplyFilter(
     table.addElement('active', u32(0), replyFilterMs),
     table.addChain('replies', hook),
     table.flushChain('replies'),
-    ...rules,
+    ...rules.map(rule => table.addRule('replies', ...rule)),
   ]
   await commit(commands, context, family)
+}
+
+/** Compares the kernel's table with the filter. A missing table is outdated. */
+async function readState(
+  { table, family, hook, rules }: Filter,
+  context: ErrorContext,
+): Promise<'current' | 'outdated' | 'dormant'> {
+  const queries = [
+    table.get(),
+    table.getChain('replies'),
+    table.getElement('active', u32(0)),
+    table.getRules('replies'),
+  ] as const
+  const [[foundTable], [chain], [element], foundRules] = await readObjects(queries, context, family)
+  if (foundTable && isDormant(foundTable)) return 'dormant'
+  if (!chain || !element || hookOf(chain) !== hook) return 'outdated'
+
+  const remainingMs = remainingMsOf(element)
+  if (remainingMs < replyFilterRenewalMs) return 'outdated'
+  // A restored element may have a longer timeout or none, and would then outlast a crash for too long.
+  if (remainingMs > replyFilterMs) return 'outdated'
+
+  if (foundRules.length !== rules.length) return 'outdated'
+  // `nft` encodes a saved rule differently, so a restored ruleset causes one write even if it is equivalent.
+  const hasSameRules = foundRules.every((rule, i) => hasExpressions(rule, rules[i] ?? []))
+  return hasSameRules ? 'current' : 'outdated'
 }

@@ -19,7 +19,7 @@ export {
   loopbackAddresses,
   type MarkedAddress,
 } from './loopback-addresses.ts'
-export { hasNative } from './native.ts'
+export { hasNative, native } from './native.ts'
 export type { ConnectionDetails, TrackedConnection } from './netlink/conntrack.ts'
 export { localTable } from './netlink/local-route.ts'
 export { primaryInterfaceName } from './primary-interface-name.ts'

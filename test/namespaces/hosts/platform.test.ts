@@ -5,6 +5,7 @@ import { runProgram } from '../../support/lab/program.ts'
 import { platformContract } from '../../support/platform-contract.ts'
 
 describeLab('the kernel and the addon', ['taskset', 'arping', 'ndisc6'], () => {
+  // One check waits two minutes for the reply filter to expire.
   test('meet the contract of the simulated machine', async () => {
     const host = new Namespace('platform')
     const neighbour = new Namespace('neighbour')
@@ -20,5 +21,5 @@ describeLab('the kernel and the addon', ['taskset', 'arping', 'ndisc6'], () => {
       host.remove()
       neighbour.remove()
     }
-  })
+  }, 300_000)
 })

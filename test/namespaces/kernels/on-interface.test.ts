@@ -5,6 +5,7 @@ import { eventually } from '../../support/eventually.ts'
 import { FileHosts } from '../../support/lab/file-hosts.ts'
 import { describeLab } from '../../support/lab/needs.ts'
 import { NeighbourRequests, requestKinds } from '../../support/lab/neighbour-requests.ts'
+import { printGeneration } from '../../support/lab/nftables-generation.ts'
 
 const node = 'node-a'
 const families = [
@@ -109,6 +110,22 @@ describeLab('a VIP on its interface', ['nft', 'ping', 'python3'], () => {
     }
   })
 
+  it('commits no nftables transaction while it renews the VIPs', async () => {
+    await serve()
+    // A new filter is far from its renewal, however long the earlier tests took.
+    await nft('flush', 'ruleset')
+    await waitForSingleReplies()
+    const generation = (): Promise<string> => site.lab.run(node, ...printGeneration)
+    const before = await generation()
+
+    // Only a renewal restores a removed address.
+    for (let pass = 0; pass < 3; pass++) {
+      await ip('address', 'del', `${families[0].vip}/32`, 'dev', 'eth0')
+      await eventually('the next renewal', () => isOnInterface(families[0].vip), Boolean)
+    }
+    expect(await generation()).toBe(before)
+  })
+
   it('restores the filter after `nft flush ruleset`', async () => {
     await serve()
     await nft('flush', 'ruleset')
@@ -141,7 +158,6 @@ describeLab('a VIP on its interface', ['nft', 'ping', 'python3'], () => {
       code: 0,
     })
 
-    // On a slow machine the filter has expired by now, but only the clean-up deletes its tables.
     expect(await nft('list', 'tables')).not.toContain('carillon-replies')
     await withManualAddresses(async () => {
       for (const { vip } of families) expect(await requests.replies('broadcast', vip, replyMs)).toEqual([mac])

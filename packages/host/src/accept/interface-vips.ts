@@ -4,8 +4,8 @@ import { type Clock, familyOf, type LinkAddress, type Logger } from '@carillon/r
 import {
   type InterfaceVip,
   type InterfaceVipKernel,
+  interfaceVipGoneMs,
   interfaceVipSeconds,
-  replyFilterMs,
   within,
 } from '@carillon/runtime/unstable'
 import type { KernelRefusal, ReportRefusals } from '../refusals/kernel-refusal.ts'
@@ -146,7 +146,7 @@ export class InterfaceVips implements AsyncDisposable {
   #repeatAfterExpiry(): void {
     const { clock, speaker } = this.#options
     this.#cancelRepeat?.()
-    this.#cancelRepeat = clock.after(replyFilterMs, () => {
+    this.#cancelRepeat = clock.after(interfaceVipGoneMs, () => {
       for (const announcer of speaker.announcers) if (announcer.speakers === 'one') announcer.reannounce?.()
     })
   }

@@ -30,7 +30,7 @@ export class ReplyFilter {
     return this.#failure
   }
 
-  /** Replaces the VIPs, and renews the filter. Never rejects. */
+  /** Replaces the VIPs, and repairs or renews the filter if necessary. Never rejects. */
   set(vips: readonly InterfaceVip[]): Promise<void> {
     this.#vips = vips
     if (!this.#isQueued) this.#updates = this.#updates.then(() => this.#update())

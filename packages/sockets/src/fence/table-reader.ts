@@ -29,7 +29,7 @@ export class TableReader {
         },
         error => this.#settleAll(error),
       )
-      check(this.#socket.send(query(command, 1)), 'read', context)
+      check(this.#socket.send(query(command, 1, 'inet')), 'read', context)
       this.#waiting.push(error => (error ? reject(error) : resolve()))
     })
   }

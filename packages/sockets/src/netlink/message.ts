@@ -75,11 +75,11 @@ export function* readMessages(bytes: Uint8Array): Generator<NetlinkMessage> {
 }
 
 /**
- * Parses attributes from `offset` on: `struct rtattr` is length (2), type (2), then the value, padded to 4
- * bytes. Throws `BAD_LENGTH`.
+ * Parses attributes from `offset` on, in their order: `struct rtattr` is length (2), type (2), then the value,
+ * padded to 4 bytes. Throws `BAD_LENGTH`.
  */
-export function readAttributes(body: DataView, offset: number): ReadonlyMap<number, DataView> {
-  const attributes = new Map<number, DataView>()
+export function readAttributeList(body: DataView, offset: number): readonly (readonly [number, DataView])[] {
+  const attributes: [number, DataView][] = []
   let at = offset
   while (at < body.byteLength) {
     const left = body.byteLength - at
@@ -87,10 +87,15 @@ export function readAttributes(body: DataView, offset: number): ReadonlyMap<numb
     const length = body.getUint16(at, littleEndian)
     if (length < 4 || length > left) throw truncated('attribute', length, left)
     // The two highest bits are flags: nested, and in network byte order.
-    attributes.set(body.getUint16(at + 2, littleEndian) & 0x3fff, part(body, at + 4, length - 4))
+    attributes.push([body.getUint16(at + 2, littleEndian) & 0x3fff, part(body, at + 4, length - 4)])
     at += align(length)
   }
   return attributes
+}
+
+/** Parses attributes from `offset` on, by their type. The last of a type wins. Throws `BAD_LENGTH`. */
+export function readAttributes(body: DataView, offset: number): ReadonlyMap<number, DataView> {
+  return new Map(readAttributeList(body, offset))
 }
 
 /** Returns a message body or an attribute after checking that it has at least `size` bytes. Throws `SHORT_READ`. */

@@ -3,7 +3,8 @@ import { littleEndian } from '../linux.ts'
 import { concat, request, u32 } from './attributes.ts'
 import { align } from './message.ts'
 
-type Value = number | bigint | string | Uint8Array | Fields | readonly Fields[]
+/** The value of an attribute. */
+export type Value = number | bigint | string | Uint8Array | Fields | readonly Fields[]
 
 /** Attributes by their number. Integers are big-endian, unlike in rtnetlink. An array is a list of NFTA_LIST_ELEM. */
 export interface Fields {
@@ -17,7 +18,7 @@ export type Command = readonly [kind: number, flags: number, fields: Fields]
 export type TableFamily = keyof typeof families
 
 const NESTED = 0x8000
-const [REQUEST, ACK, EXCL, CREATE, APPEND] = [0x1, 0x4, 0x200, 0x400, 0x800]
+const [REQUEST, ACK, EXCL, DUMP, CREATE, APPEND] = [0x1, 0x4, 0x200, 0x300, 0x400, 0x800]
 const [BATCH_BEGIN, BATCH_END, SUBSYSTEM] = [16, 17, 10]
 const families = { inet: 1, arp: 3, ip6: 10 } as const
 const LIST_ELEM = 1
@@ -82,10 +83,13 @@ export function transaction(commands: readonly Command[], sequence: number, fami
   return concat([limit(BATCH_BEGIN), ...messages, limit(BATCH_END)])
 }
 
-/** Encodes a query, which is no transaction and takes no lock. Its last response is an error or an acknowledgement. */
-export function query([kind, flags, fields]: Command, sequence: number): Uint8Array {
+/**
+ * Encodes a query, which is no transaction and takes no lock. Its last response is an error, an acknowledgement,
+ * or the end of a dump.
+ */
+export function query([kind, flags, fields]: Command, sequence: number, family: TableFamily): Uint8Array {
   const body = Buffer.alloc(maxQueryBytes)
-  body[0] = families.inet
+  body[0] = families[family]
   const length = writeFields(body, 4, fields)
   return request((SUBSYSTEM << 8) | kind, REQUEST | ACK | flags, body.subarray(0, length), [], sequence)
 }
@@ -110,6 +114,16 @@ export class Table {
     return [0, CREATE, { 1: this.name }]
   }
 
+  /** Clears the flag `dormant`. Linux refuses this in a transaction that also changes a base chain. */
+  activate(): Command {
+    return [0, 0, { 1: this.name, 2: 0 }]
+  }
+
+  /** For `query`. */
+  get(): Command {
+    return [1, 0, { 1: this.name }]
+  }
+
   delete(): Command {
     return [2, 0, { 1: this.name }]
   }
@@ -120,6 +134,16 @@ export class Table {
       CREATE,
       { 1: this.name, 3: chain, ...(hook !== undefined && { 4: { 1: hook, 2: priority }, 7: 'filter' }) },
     ]
+  }
+
+  /** For `query`. */
+  getChain(chain: string): Command {
+    return [4, 0, { 1: this.name, 3: chain }]
+  }
+
+  /** For `query`. The kernel visits only this chain, and lists no rules if the chain is missing. */
+  getRules(chain: string): Command {
+    return [7, DUMP, { 1: this.name, 2: chain }]
   }
 
   addRule(chain: string, ...expressions: readonly Fields[]): Command {

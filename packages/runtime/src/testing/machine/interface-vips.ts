@@ -5,7 +5,11 @@ import {
   type InterfaceVipKernel,
   interfaceVipSeconds,
   replyFilterMs,
+  replyFilterRenewalMs,
 } from '../../interface-vips.ts'
+
+const rulesOf = (vips: readonly InterfaceVip[]): string =>
+  vips.map(vip => `${vip.address}%${vip.interface}`).join()
 
 /** The VIPs that a simulated kernel has on other interfaces than lo, and the filter of its replies for them. */
 export class MemoryInterfaceVips implements InterfaceVipKernel {
@@ -26,7 +30,11 @@ export class MemoryInterfaceVips implements InterfaceVipKernel {
   }
 
   async setReplyFilter(vips: readonly InterfaceVip[], family: Family): Promise<void> {
-    this.#filters.set(family, { vips, expiresAt: this.#clock.now() + replyFilterMs })
+    const now = this.#clock.now()
+    const filter = this.#filters.get(family)
+    const hasSameRules = filter !== undefined && rulesOf(filter.vips) === rulesOf(vips)
+    if (hasSameRules && filter.expiresAt - now >= replyFilterRenewalMs) return
+    this.#filters.set(family, { vips, expiresAt: now + replyFilterMs })
   }
 
   has(address: string): boolean {
