@@ -57,13 +57,13 @@ export function nodeHealth(
 ): NodeHealth {
   let speaker: Speaker | undefined
   let advice: PeerAdvice | undefined
-  /** Set while this node has a sign. */
+  /** Set while `ForwardingMonitor.isInDoubt`. */
   let reported: ReportedOwners | undefined
   let owners: ReadonlyMap<string, string> | undefined
 
   /** Returns whether `owners` has changed. */
   function readOwners(): boolean {
-    if (speaker && advice && forwarding.failure !== undefined) {
+    if (speaker && advice && forwarding.isInDoubt) {
       reported ??= new ReportedOwners(speaker, clock, advice)
       ownerUpdates.within(pollMs)
     } else {
@@ -71,7 +71,9 @@ export function nodeHealth(
       advice?.request([])
     }
 
-    const read = reported?.read(forwarding.isStale)
+    // A suspended wait reads the reports too, so that a returning peer gets the time to send its first one.
+    const corrections = reported?.read(forwarding.isStale)
+    const read = forwarding.failure === undefined ? undefined : corrections
     // Even an empty map would replace the speaker's own corrections, which are valid unless it is stale.
     const next = forwarding.isStale || read?.size ? read : undefined
     if (sameMap(owners, next)) return false
@@ -96,7 +98,13 @@ export function nodeHealth(
       apiServer: () => source.answers(apiServerTimeoutMs),
       kubeProxy: probeKubeProxy,
     },
-    isAlone: () => speaker?.plan !== undefined && livePeers().length === 0,
+    livePeers() {
+      if (!speaker?.plan) return undefined
+      return livePeers().map(peer => ({
+        name: peer.name,
+        hasSign: hasSign(peer, 'apiServer', 'notReady', 'kubeProxy', 'booting'),
+      }))
+    },
     // The sign after a boot ends by itself.
     arePeersSuspect: () =>
       livePeers().length > 0 &&
@@ -149,9 +157,7 @@ export function nodeHealth(
       })
       // A node that has become ineligible must release its VIPs at once.
       started.events.on('plan:changed', updateOwners)
-      started.events.on('plan:changed', () => {
-        if (livePeers().length > 0) forwarding.peerIsAlive()
-      })
+      started.events.on('plan:changed', () => forwarding.planChanged())
       await forwarding.start(membership)
     },
   }

@@ -2,12 +2,19 @@ import { type EndpointSlice, type Service, type Snapshot, serviceKey } from '@ca
 import type { Clock } from '@carillon/runtime'
 import { needsPodNetwork, servicesReadyOnOtherNodes } from './pod-network.ts'
 
+/** A live peer. */
+export interface LivePeer {
+  readonly name: string
+  /** Whether the peer publishes any sign that it cannot forward. */
+  readonly hasSign: boolean
+}
+
 interface BootWaitOptions {
   readonly node: string
   readonly clock: Clock
   readonly source: { current(): Snapshot }
-  /** Whether this node has tried to join the cluster, and has no live peer. */
-  readonly isAlone: () => boolean
+  /** Undefined until this node has tried to join the cluster. */
+  readonly livePeers: () => readonly LivePeer[] | undefined
 }
 
 type BootWaitState = 'waiting' | 'suspended' | 'over'
@@ -26,6 +33,7 @@ const waitMs = 60_000
  *
  * - `waiting`: the node has the sign `booting`.
  * - `suspended`: the node has no sign, because no peer can take its VIPs, and a sign would withhold their routes.
+ *   A peer that returns with a new sign, as after its own reboot, cannot take them either.
  * - `over`: a minute has passed since the start, suspended or not; or no `Cluster` Service needs the Pod network;
  *   or the node is the first of its cluster. This state is final.
  */
@@ -33,7 +41,8 @@ export class BootWait {
   readonly #options: BootWaitOptions
   readonly #endsAt: number
   #state: BootWaitState = 'waiting'
-  #hasHadPeer = false
+  /** The peers that were alive in the state `waiting`, as they were last seen. */
+  readonly #formerPeers = new Map<string, LivePeer>()
   /** The input of `#readyElsewhere`. */
   #slices: readonly EndpointSlice[] | undefined
   #readyElsewhere: ReadonlySet<string> = new Set()
@@ -50,21 +59,30 @@ export class BootWait {
   /** Call about once a second. */
   review(): void {
     if (this.#state === 'over') return
-    const { node, clock, source, isAlone } = this.#options
+    const { node, clock, source, livePeers } = this.#options
 
     if (clock.now() >= this.#endsAt) this.#state = 'over'
     else if (!needsPodNetwork(source.current(), node)) this.#state = 'over'
-    else if (!isAlone()) this.#state = 'waiting'
-    else if (this.#hasHadPeer) this.#state = 'suspended'
+    else if (livePeers()?.length !== 0) this.planChanged()
+    else if (this.#formerPeers.size > 0) this.#state = 'suspended'
     // The first node of a cluster already serves its VIPs when its peers boot, and must keep them.
     else this.#state = 'over'
   }
 
-  /** Call whenever a plan has a live peer. */
-  peerIsAlive(): void {
-    this.#hasHadPeer = true
-    // A rejoining node takes its VIPs back sooner than the next review.
-    if (this.#state === 'suspended') this.review()
+  /** Call after each plan, because a rejoining node takes its VIPs back sooner than the next `review`. */
+  planChanged(): void {
+    if (this.#state === 'over') return
+    const { clock, livePeers } = this.#options
+    const peers = livePeers() ?? []
+
+    if (this.#state === 'suspended' && peers.some(peer => !this.#hasNewSign(peer)))
+      this.#state = clock.now() < this.#endsAt ? 'waiting' : 'over'
+    if (this.#state === 'waiting') for (const peer of peers) this.#formerPeers.set(peer.name, peer)
+  }
+
+  /** After a common boot, all nodes have a sign. A node that stayed suspended would then attract all VIPs. */
+  #hasNewSign({ name, hasSign }: LivePeer): boolean {
+    return hasSign && !this.#formerPeers.get(name)?.hasSign
   }
 
   /**

@@ -18,7 +18,7 @@ function webOn(nodeName: string, { spec = {}, ready = true } = {}): Partial<Snap
 }
 
 /** Three nodes. A test changes their facts, and reads each failure that any of them has ever reported. */
-async function cluster({ hasKubeProxy = true, booted = '', objects = webOn('b') } = {}) {
+async function cluster({ hasKubeProxy = true, booted = '', objects = webOn('b'), isAlone = false } = {}) {
   const clock = new FakeClock()
   const receivers = new Map<string, (message: Uint8Array) => void>()
   const history: string[] = []
@@ -27,7 +27,8 @@ async function cluster({ hasKubeProxy = true, booted = '', objects = webOn('b') 
     reachesApi: true,
     isWatchFailing: false,
     isReady: true,
-    isAlone: false,
+    isAlone,
+    hasSuspectPeer: false,
     kubeProxy: hasKubeProxy,
   })
   const facts = { a: factsOf('a'), b: factsOf('b'), c: factsOf('c') }
@@ -54,7 +55,7 @@ async function cluster({ hasKubeProxy = true, booted = '', objects = webOn('b') 
         reopen: () => {},
       },
       probes: { apiServer: async () => own.reachesApi, kubeProxy: async () => own.kubeProxy },
-      isAlone: () => own.isAlone,
+      livePeers: () => (own.isAlone ? [] : [{ name: 'peer', hasSign: own.hasSuspectPeer }]),
       arePeersSuspect: () => names.every(name => name === node || monitors.get(name)?.failure !== undefined),
       hostUptimeMs: node === booted ? 40_000 : 86_400_000,
       changed: () => history.push(`${node}: ${monitor.failure ?? 'forwards'}`),
@@ -118,27 +119,14 @@ describe('a node yields', () => {
     },
   )
 
-  it('after a boot only until it finds itself the first node of its cluster', async () => {
-    const { a, monitors, history, run } = await cluster({ booted: 'a' })
-    a.isAlone = true
-    await run(2)
-    expect(history).toEqual([booting, 'a: forwards'])
-
-    a.isAlone = false
-    monitors.get('a')?.peerIsAlive()
-    await run(2)
-    expect(history).toHaveLength(2)
-  })
-
   it('again at once when its peers return, until the minute after its boot has passed', async () => {
     const { a, monitors, history, run } = await cluster({ booted: 'a' })
-    monitors.get('a')?.peerIsAlive()
     a.isAlone = true
     await run(20)
     expect(history).toEqual([booting, 'a: forwards'])
 
     a.isAlone = false
-    monitors.get('a')?.peerIsAlive()
+    monitors.get('a')?.planChanged()
     expect(history).toEqual([booting, 'a: forwards', booting])
     await run(29)
     expect(history).toHaveLength(3)
@@ -152,16 +140,28 @@ describe('a node yields', () => {
   ])('not again when its peers return, if %s meanwhile', async (_, seconds, meanwhile) => {
     const objects = webOn('b')
     const { a, monitors, history, run } = await cluster({ booted: 'a', objects })
-    monitors.get('a')?.peerIsAlive()
     a.isAlone = true
     Object.assign(objects, meanwhile)
     await run(seconds)
 
     Object.assign(objects, webOn('b'))
     a.isAlone = false
-    monitors.get('a')?.peerIsAlive()
+    monitors.get('a')?.planChanged()
     await run(2)
     expect(history).toEqual([booting, 'a: forwards'])
+  })
+
+  it('again only once a peer that has returned with a new sign has lost it', async () => {
+    const { a, history, run } = await cluster({ booted: 'a' })
+    a.isAlone = true
+    await run(2)
+    Object.assign(a, { isAlone: false, hasSuspectPeer: true })
+    await run(5)
+    expect(history).toEqual([booting, 'a: forwards'])
+
+    a.hasSuspectPeer = false
+    await run(1)
+    expect(history).toEqual([booting, 'a: forwards', booting])
   })
 
   it('for a minute after a boot, if a Service has a Pod on another node', async () => {
@@ -216,6 +216,14 @@ describe('a Local Service', () => {
 })
 
 describe('no node yields', () => {
+  it('after a boot if it is the first node of its cluster, even when a peer joins', async () => {
+    const { a, monitors, history, run } = await cluster({ booted: 'a', isAlone: true })
+    a.isAlone = false
+    monitors.get('a')?.planChanged()
+    await run(2)
+    expect(history).toEqual([])
+  })
+
   it.each([
     ['there is no Service', {}],
     ['the only Pod is on the booted node', webOn('a')],

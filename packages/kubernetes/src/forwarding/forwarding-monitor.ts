@@ -3,7 +3,7 @@ import type { Node, Service } from '@carillon/model'
 import type { Clock, Membership } from '@carillon/runtime'
 import { Debounce, msUntilAligned } from '@carillon/runtime/unstable'
 import type { KubernetesSource } from '../source/kubernetes-source.ts'
-import { BootWait } from './boot-wait.ts'
+import { BootWait, type LivePeer } from './boot-wait.ts'
 import { KubeProxyHistory } from './kube-proxy-history.ts'
 import { PeerProbes, type Probes } from './peer-probes.ts'
 
@@ -13,8 +13,8 @@ export interface ForwardingMonitorOptions {
   readonly random: () => number
   readonly source: Pick<KubernetesSource, 'events' | 'current' | 'status' | 'reopen'>
   readonly probes: Probes
-  /** Whether this node has tried to join the cluster, and has no live peer. */
-  readonly isAlone: () => boolean
+  /** Undefined until this node has tried to join the cluster. */
+  readonly livePeers: () => readonly LivePeer[] | undefined
   /** Whether this node has live peers, and all of them have a sign. A remembered sign then does not count. */
   readonly arePeersSuspect: () => boolean
   readonly hostUptimeMs: number
@@ -92,11 +92,16 @@ export class ForwardingMonitor implements Disposable {
     return failure
   }
 
-  /** Call whenever a plan has a live peer. */
-  peerIsAlive(): void {
+  /** Whether this node has a sign, or gets the sign after its boot back when a peer returns. */
+  get isInDoubt(): boolean {
+    return this.failure !== undefined || this.#bootWait?.state === 'suspended'
+  }
+
+  /** Call after each plan. */
+  planChanged(): void {
     if (this.#isClosed || !this.#bootWait) return
     const before = this.#bootWait.state
-    this.#bootWait.peerIsAlive()
+    this.#bootWait.planChanged()
     if (this.#bootWait.state !== before) this.#report()
   }
 

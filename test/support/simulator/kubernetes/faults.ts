@@ -25,6 +25,11 @@ function evictPods({ scenario }: Cluster, from: KubernetesNode, to: KubernetesNo
   return services.map(service => () => from.setPod(service, 'absent'))
 }
 
+function loseRouter({ site }: Cluster, { name }: KubernetesNode): End {
+  const pair = [name, 'router']
+  return site.network.impair({ cut: true }, ({ from, to }) => pair.includes(from) && pair.includes(to))
+}
+
 /** Starts a fault, and returns the steps that end it. */
 function inject(cluster: Cluster, fault: Fault): readonly End[] {
   const node = cluster.node(nodeName(fault.node))
@@ -44,6 +49,8 @@ function inject(cluster: Cluster, fault: Fault): readonly End[] {
     case 'unplug':
       // The watches outlast a short cut. A long cut needs `loseApiServer` too.
       return [host.machine.unplug(segments.lan.link)]
+    case 'loseRouter':
+      return [loseRouter(cluster, node)]
     case 'stop':
       host.stop().catch((error: Error) => cluster.trace.violate('error', `${node.name}: ${error.message}`))
       return [host.inhibit()]

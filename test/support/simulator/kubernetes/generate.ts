@@ -18,6 +18,7 @@ const kinds: Readonly<Record<FaultKind, { readonly weight: number; readonly seco
   moveHealthPort: { weight: 0, seconds: [120] },
   // Only written scenarios have these.
   unplug: { weight: 0, seconds: [] },
+  loseRouter: { weight: 0, seconds: [] },
   evictPods: { weight: 0, seconds: [] },
 }
 

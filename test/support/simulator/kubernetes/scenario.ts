@@ -37,6 +37,7 @@ export type FaultKind =
   | 'replacePods'
   | 'moveHealthPort'
   | 'unplug'
+  | 'loseRouter'
   | 'evictPods'
 
 /** A fault, or a step of routine work. */
