@@ -319,12 +319,18 @@ importers:
 
   packages/library:
     dependencies:
+      '@carillon/gossip':
+        specifier: ^0.6.0
+        version: link:../gossip
       '@carillon/group':
         specifier: ^0.6.0
         version: link:../group
       '@carillon/runtime':
         specifier: ^0.6.0
         version: link:../runtime
+      '@carillon/sockets':
+        specifier: ^0.6.0
+        version: link:../sockets
       '@carillon/speaker':
         specifier: ^0.6.0
         version: link:../speaker

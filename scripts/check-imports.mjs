@@ -33,7 +33,7 @@ const siblings = {
   host: ['runtime', 'model', 'core', 'dhcp', 'sockets'],
   group: ['runtime', 'gossip', 'kubernetes', 'sockets', 'test-apiserver'],
   speaker: ['runtime', 'model', 'core', 'gossip', 'arp', 'bgp', 'host', 'sockets'],
-  library: ['runtime', 'group', 'speaker'],
+  library: ['runtime', 'gossip', 'sockets', 'group', 'speaker'],
   web: ['runtime', 'model', 'core'],
   cli: [
     'runtime',

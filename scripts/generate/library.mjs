@@ -129,36 +129,16 @@ export function optionTable(declarations, heading) {
 /** @param {...string} cells */
 const row = (...cells) => `| ${cells.join(' | ')} |`
 
-/**
- * The packages whose errors the functions of `carillon` throw, each with those codes. Without a list, all.
- *
- * @type {[folder: string, codes?: string[]][]}
- */
-const thrownCodes = [
-  ['speaker'],
-  ['group'],
-  ['runtime', ['BAD_OPTIONS', 'CLAIM_FAILED', 'SOURCE_UNREADABLE', 'THREAD_ENDED']],
-  ['gossip', ['BAD_KEY', 'KEY_FILE_UNREADABLE', 'MESSAGE_TOO_LARGE']],
-  ['sockets', ['EADDRINUSE', 'EPERM', 'SOCKETS_UNAVAILABLE']],
-]
-
 export async function codesTable() {
-  /** A later package replaces the meaning of a code. @type {Map<string, string>} */
-  const meanings = new Map()
-  for (const [folder, listed] of thrownCodes) {
-    const { codes } = await import(pathToFileURL(at('packages', folder, 'dist/index.js')).href)
-    for (const code of listed ?? Object.keys(codes)) {
-      if (!(code in codes)) throw new Error(`scripts/generate/library.mjs: ${folder} has no code ${code}`)
-      meanings.set(code, codes[code])
-    }
-  }
-
-  const rows = [...meanings].map(([code, meaning]) => row(`\`${code}\``, cell(meaning))).sort()
+  const { codes } = await import(pathToFileURL(at('packages/library/dist/index.js')).href)
+  const rows = Object.entries(codes)
+    .map(([code, meaning]) => row(`\`${code}\``, cell(meaning)))
+    .sort()
   return `## Error codes
 
 Errors are instances of \`CarillonError\`, with a stable \`code\`. Invalid arguments and unknown options throw a \`TypeError\`, and announcers throw
-\`BAD_OPTIONS\` for them. \`join\` and the announcer packages only warn about an unknown option. Each package exports all its codes as \`codes\`, which the
-API reference lists.
+\`BAD_OPTIONS\` for them. \`join\` and the announcer packages only warn about an unknown option. \`carillon\` exports this table as \`codes\`. Each other package
+exports its own codes under that name, and the API reference lists them.
 
 ${['| Code | Meaning |', '|---|---|', ...rows].join('\n')}`
 }

@@ -7,7 +7,6 @@ export {
   type AnswerHandler,
   type AskOptions,
   type ContextPropagation,
-  codes,
   Group,
   type GroupEvents,
   type GroupMember,
@@ -92,3 +91,4 @@ export {
   type VirtualAddress,
   type VirtualAddressGroup,
 } from '@carillon/speaker'
+export { codes } from './codes.ts'
