@@ -162,7 +162,7 @@ groups:
         annotations:
           summary: "{{ or $labels.pod $labels.instance }} has API writes pending for ten minutes ({{ $labels.writer }}): see /readyz for the reason"
       - alert: CarillonAddressConflict
-        expr: increase(carillon_layer2_conflicts[5m]) > 0 or on (instance) carillon_address_faults{code="conflict"} > 0
+        expr: max_over_time(carillon_address_faults{code="conflict"}[5m]) > 0
         labels:
           severity: critical
         annotations:

@@ -172,10 +172,9 @@ spec:
             severity: warning
           annotations:
             summary: "{{ or $labels.pod $labels.instance }} has API writes pending for ten minutes ({{ $labels.writer }}): see /readyz for the reason"
-        # increase() misses the first conflict, which creates the series, and a device may claim an IP only once. The gauge covers this
-        # case.
+        # The fault is a confirmed conflict. A device may claim the IP only now and then, so the window keeps the alert from flapping.
         - alert: CarillonAddressConflict
-          expr: increase(carillon_layer2_conflicts[5m]) > 0 or on (instance) carillon_address_faults{code="conflict"} > 0
+          expr: max_over_time(carillon_address_faults{code="conflict"}[5m]) > 0
           labels:
             severity: critical
           annotations:

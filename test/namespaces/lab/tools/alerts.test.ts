@@ -212,14 +212,15 @@ describe('Prometheus alerts', () => {
     fires('CarillonKernelRefused', 5, true, faults('kernel'))
     fires('CarillonDSRPathFailed', 5, true, faults('dsrPath'))
     fires('CarillonAddressUnreachable', 5, false, faults('unannounced'))
-    fires('CarillonAddressConflict', 5, true, [
-      { series: 'carillon_layer2_conflicts{ip="10.0.0.1"}', values: '0 0 0 4x10' },
+    fires('CarillonAddressConflict', 5, true, faults('conflict'))
+    fires('CarillonAddressConflict', 5, false, faults('silent'))
+    // Stray frames increase the counter, but confirm no conflict.
+    fires('CarillonAddressConflict', 5, false, [
+      { series: 'carillon_layer2_conflicts{ip="10.0.0.1"}', values: '0 0 0 2x10' },
     ])
-    // The counter first appears with the first conflict, so Prometheus sees no increase.
-    fires('CarillonAddressConflict', 5, true, [
-      { series: 'carillon_layer2_conflicts{ip="10.0.0.1"}', values: '_ _ 3x10' },
-      ...faults('conflict'),
-    ])
+    const brief = [{ series: 'carillon_address_faults{code="conflict"}', values: '_ 1 0x10' }]
+    fires('CarillonAddressConflict', 5, true, brief)
+    fires('CarillonAddressConflict', 7, false, brief)
   })
 })
 
