@@ -8,6 +8,7 @@ import type { FlagOrigins } from '../command-line/command.ts'
 import type { DoctorOptions } from '../command-line/flags/doctor.ts'
 import { readConfig } from '../config/read-config.ts'
 import { checkBareInterfaces } from '../doctor/bare-interfaces.ts'
+import { checkCilium } from '../doctor/cilium.ts'
 import { checkClock } from '../doctor/clock.ts'
 import { collectContext, type DoctorContext } from '../doctor/context.ts'
 import { type Finding, findingsOf } from '../doctor/finding.ts'
@@ -106,6 +107,7 @@ export async function doctor(
       ])
     const findings = [
       ...checkSpeaker(status, status ? undefined : await serviceFailure()),
+      ...checkCilium(status, all),
       ...checkPrivileges(await effectiveCapabilities()),
       checkRealTime(realTime),
       ...checkKernel(kernel),

@@ -14,10 +14,12 @@ import type { SpeakerOptions } from '../command-line/flags/in-cluster.ts'
 import { withAnnouncers } from '../compose.ts'
 import { openFeed } from '../dashboard/open-feed.ts'
 import { Timeline } from '../dashboard/timeline.ts'
+import { directReturnOn, egressOn } from '../ebpf-data-plane.ts'
 import { servedBy } from '../http/served.ts'
 import { releaseMemoryAfterWork } from '../idle-memory.ts'
 import { BgpWait } from '../kubernetes/bgp-wait.ts'
 import { parseClass } from '../kubernetes/classes.ts'
+import { recordDirectReturnEvents } from '../kubernetes/direct-return-events.ts'
 import { recordEgressEvents } from '../kubernetes/egress-events.ts'
 import { excludedInterfaces } from '../kubernetes/excluded-interfaces.ts'
 import { openListeners } from '../kubernetes/listeners.ts'
@@ -122,8 +124,10 @@ export async function speaker(options: SpeakerOptions): Promise<number> {
     waiting: starting?.waiting ?? waitingForKey ?? bgpWait.waiting,
   })
   const served = servedBy(localSpeaker, more, feed, local.routeFailures, () => ({
-    egress: egressStatus(source.current(), egress?.status()),
-    directReturn: directReturnStatus(source.current(), direct),
+    egress: egressOn(localSpeaker.links, egressStatus(source.current(), egress?.status())),
+    directReturn: direct
+      ? directReturnOn(localSpeaker.links, direct.status())
+      : directReturnStatus(source.current(), undefined),
     losses: local.reconciler.losses(),
     leases: leases.status(),
     sourceFailure: sourceFailure(source.status()),
@@ -134,11 +138,12 @@ export async function speaker(options: SpeakerOptions): Promise<number> {
     clock: systemClock,
     log,
   })
+  const recordings: Disposable[] = []
   const context = { clock: systemClock, log, stopped }
   starting = startInPod(access, options.podName, context, async pod => {
     reporter = new SpeakerReporter({ ...common, ...pod, speaker: localSpeaker, source, log, metrics })
     reporter.start()
-    if (egress) {
+    if (egress || direct) {
       const recorder = new EventRecorder({
         ...common,
         component: 'metallb-speaker',
@@ -146,7 +151,9 @@ export async function speaker(options: SpeakerOptions): Promise<number> {
         log,
         metrics,
       })
-      recordEgressEvents({ node, speaker: localSpeaker, source, egress, recorder })
+      const recording = { node, clock: systemClock, speaker: localSpeaker, source, recorder }
+      if (egress) recordings.push(recordEgressEvents({ ...recording, egress }))
+      if (direct) recordings.push(recordDirectReturnEvents({ ...recording, direct }))
     }
     if (!direct && (await expireDirectRules(network).catch(() => false)))
       log.warn(
@@ -168,7 +175,7 @@ export async function speaker(options: SpeakerOptions): Promise<number> {
     log.info({ signal }, 'stopping: handing over all addresses')
   } finally {
     starting.stop()
-    bgpWait[Symbol.dispose]()
+    for (const part of [bgpWait, ...recordings]) part[Symbol.dispose]()
     const cleanUp = (): Promise<unknown> => {
       feed[Symbol.dispose]()
       return Promise.allSettled([leases, reporter, ...servers].map(part => part?.[Symbol.asyncDispose]()))

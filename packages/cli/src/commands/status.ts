@@ -2,6 +2,7 @@ import type { ServiceStatus, SpeakerStatus } from '@carillon/core'
 import { abbreviate, groupRoutes } from '../announcement-lines.ts'
 import type { QueryOptions } from '../command-line/flags/queries.ts'
 import { dhcpLeaseLines } from '../dhcp-lease-lines.ts'
+import { ebpfWarnings } from '../ebpf-data-plane.ts'
 import { eligibilityLines } from '../eligibility-lines.ts'
 import { faultLines, leftTo } from '../faults.ts'
 import { membershipLines } from '../membership-lines.ts'
@@ -45,6 +46,7 @@ function show(current: SpeakerStatus, terminal: Printer): void {
   for (const line of verdictLines(current.services, current, terminal)) terminal.print(line)
   for (const line of hintLines(current.services)) terminal.print(line)
   for (const line of faultLines(current, terminal)) terminal.print(line)
+  for (const text of ebpfWarnings(current)) terminal.print(`${paint(terminal, 'yellow', 'warning')}: ${text}`)
   for (const line of membershipLines(current, terminal)) terminal.print(line)
   for (const line of problemLines(current.problems, terminal)) terminal.print(line)
   if (current.unanswered)

@@ -13,6 +13,12 @@ const refusals: Readonly<Record<EgressRefusal, string>> = {
 
 const switchedOff = 'egress is not enabled: start all speakers with --egress'
 
+const noOwner = 'no node holds the egress IP, so outbound connections fail'
+
+/** Whether a Service only lacks an address or an owner, as each new Service does. */
+export const awaitsEgressIp = ({ because }: EgressStatus): boolean =>
+  because === refusals.noAddress || because === noOwner
+
 const bypassReason = (pods: readonly string[]): string =>
   `no packet of ${pods.join(', ')} has reached the egress rules of its node: either the Pod is idle, or the CNI plugin bypasses netfilter and you need the plugin's own egress gateway`
 
@@ -27,7 +33,7 @@ export function egressStatus(snapshot: Snapshot, egress: EgressState | undefined
     const because =
       egress?.error?.message ??
       (egress ? refusal && refusals[refusal] : switchedOff) ??
-      (lost ? 'no node holds the egress IP, so outbound connections fail' : undefined) ??
+      (lost ? noOwner : undefined) ??
       (unseen.length > 0 ? bypassReason(unseen.map(({ address }) => address)) : undefined)
     const pods = own.map(({ address, source }) => ({ address, source }))
     return { service, pods, ...(because !== undefined && { because }) }
