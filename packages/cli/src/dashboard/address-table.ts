@@ -1,5 +1,5 @@
 import type { VipVerdict } from '@carillon/core'
-import type { Plan, ServicePlan, SilenceReason } from '@carillon/model'
+import type { Plan, ServicePlan } from '@carillon/model'
 import { isHostVip } from '@carillon/model/unstable'
 import type { Link } from '@carillon/runtime'
 import { localAddressFor, sameList } from '@carillon/runtime/unstable'
@@ -9,13 +9,11 @@ import { groupName } from '../service-name.ts'
 /** Since when the placement at index `place` of a Service has had its owner; undefined without an owner. */
 export type SinceOf = (service: string, place: number) => Date | undefined
 
-/** A Service that no node announces, or without an address. */
-export interface Unserved {
+/** A Service without an address. */
+export interface PendingService {
+  /** `namespace/name`, or the IP of a host's VIP. */
   readonly service: string
-  /** Why it has no address. */
-  readonly reason?: { readonly code: string; readonly message: string }
-  /** The most common reason why nodes do not announce it; absent if no advertisement selects its pool. */
-  readonly because?: SilenceReason
+  readonly reason: { readonly code: string; readonly message: string }
 }
 
 /** Maximum number of nodes whose node verdict for layer 2 is evaluated for a Service; a sample is enough. */
@@ -41,22 +39,31 @@ function interfacesOf(
   return (selected === 'all' ? inSubnet.map(({ name }) => name) : selected).join(', ') || 'all'
 }
 
-/** The most common reason why nodes do not announce a Service; undefined if a node announces it. */
-function mainReason(service: ServicePlan, nodes: readonly string[]): SilenceReason | undefined {
-  const counts = new Map<SilenceReason, number>()
-  for (const protocol of service.protocols)
-    for (const node of protocol === 'bgp' ? nodes : nodes.slice(0, maxNodeVerdicts)) {
-      const nodeVerdict = service.verdict(node, protocol)
-      if (nodeVerdict.speak) return undefined
-      counts.set(nodeVerdict.because, (counts.get(nodeVerdict.because) ?? 0) + 1)
-    }
-  return [...counts].sort((a, b) => b[1] - a[1])[0]?.[0]
+/** Whether the plan has a node that announces the Service. */
+function isAnnounced(service: ServicePlan, nodes: readonly string[]): boolean {
+  if (service.owner !== undefined) return true
+  return service.protocols.some(protocol => {
+    const sample = protocol === 'bgp' ? nodes : nodes.slice(0, maxNodeVerdicts)
+    return sample.some(node => service.verdict(node, protocol).speak)
+  })
+}
+
+function pendingServices(plan: Plan): readonly PendingService[] {
+  const found: PendingService[] = []
+  for (const { displayName, state, reason } of plan.services.values()) {
+    if (state !== 'pending') continue
+    found.push({
+      service: displayName,
+      reason: reason ?? { code: 'noIPAllocated', message: 'it has no address' },
+    })
+  }
+  return found.sort((a, b) => (a.service < b.service ? -1 : 1))
 }
 
 /** The dashboard's table of addresses. Unchanged rows keep their identity. */
 export class AddressTable {
   #rows = new Map<string, AddressRow>()
-  #unserved: readonly Unserved[] = []
+  #pending: readonly PendingService[] = []
   #owned: ReadonlyMap<string, number> = new Map()
   #totals: Totals = { services: 0, pending: 0, addresses: 0, announced: 0 }
 
@@ -65,8 +72,8 @@ export class AddressTable {
     return [...this.#rows.values()]
   }
 
-  get unserved(): readonly Unserved[] {
-    return this.#unserved
+  get pending(): readonly PendingService[] {
+    return this.#pending
   }
 
   /** Number of addresses by node. */
@@ -93,8 +100,7 @@ export class AddressTable {
     const rows = new Map<string, AddressRow>()
     const changed: AddressRow[] = []
     const owned = new Map<string, number>()
-    const unserved = this.#findUnserved(plan)
-    const silent = new Set(unserved.map(({ service }) => service))
+    const nodes = [...plan.nodes.keys()].sort()
     let announced = 0
     const counts: Partial<Record<VipVerdict['state'], number>> = {}
     for (const { address, services, node, decidedBy, advertisement } of plan.addresses.values()) {
@@ -121,21 +127,21 @@ export class AddressTable {
         ...(longer ? { longer } : {}),
       }
       if (node !== undefined) owned.set(node, (owned.get(node) ?? 0) + 1)
-      if (services.some(key => !silent.has(key))) announced++
+      const sharing = services.flatMap(key => plan.services.get(key) ?? [])
+      if (sharing.some(each => isAnnounced(each, nodes))) announced++
       const before = this.#rows.get(address)
       const kept = before && same(before, row) ? before : row
       if (kept !== before) changed.push(row)
       rows.set(address, kept)
     }
     const gone = [...this.#rows.keys()].filter(address => !rows.has(address))
-    const pending = unserved.filter(({ reason }) => reason !== undefined).length
     this.#rows = rows
-    this.#unserved = unserved
+    this.#pending = pendingServices(plan)
     this.#owned = owned
     const services = [...plan.services.values()].filter(({ state }) => state !== 'ignored').length
     this.#totals = {
       services,
-      pending,
+      pending: this.#pending.length,
       addresses: rows.size,
       announced,
       ...(verdicts.size > 0 && { verdicts: counts }),
@@ -145,26 +151,5 @@ export class AddressTable {
 
   clear(): void {
     this.#rows = new Map()
-  }
-
-  #findUnserved(plan: Plan): readonly Unserved[] {
-    const found: Unserved[] = []
-    const nodes = [...plan.nodes.keys()].sort()
-    for (const service of plan.services.values()) {
-      const { key, state, reason, owner, protocols } = service
-      if (state === 'pending') {
-        found.push({
-          service: key,
-          reason: reason ?? { code: 'noIPAllocated', message: 'it has no address' },
-        })
-      } else if (state === 'assigned' && owner === undefined) {
-        if (protocols.length === 0) found.push({ service: key })
-        else {
-          const because = mainReason(service, nodes)
-          if (because !== undefined) found.push({ service: key, because })
-        }
-      }
-    }
-    return found.sort((a, b) => (a.service < b.service ? -1 : 1))
   }
 }

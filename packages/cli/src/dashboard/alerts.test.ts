@@ -1,12 +1,15 @@
+import type { AddressFault, VipVerdict } from '@carillon/core'
 import type { NodeRow } from '@carillon/web'
 import { expect, it } from 'vitest'
+import { type ProblemGroup, problemGroups } from '../verdict-lines.ts'
 import { type AlertContext, findAlerts } from './alerts.ts'
 
 const nothing: AlertContext = {
   node: 'a',
   problems: [],
   source: undefined,
-  unserved: [],
+  pending: [],
+  servicesOf: () => [],
   nodes: [],
   sessions: [],
   pools: [],
@@ -56,11 +59,11 @@ it('reports ineligible nodes, except those excluded by a label', () => {
 
 it('groups Services that are pending for the same reason, with advice', () => {
   const reason = { code: 'AllocationFailed', message: 'pool "lan" has no IPv4 address left. Add addresses' }
-  const unserved = ['a', 'b', 'c', 'd', 'e'].map(name => ({ service: `shop/${name}`, reason }))
+  const pending = ['a', 'b', 'c', 'd', 'e'].map(name => ({ service: `shop/${name}`, reason }))
   expect(
     findAlerts({
       ...nothing,
-      unserved: [...unserved, { service: 'shop/x', reason: { ...reason, message: 'other' } }],
+      pending: [...pending, { service: 'shop/x', reason: { ...reason, message: 'other' } }],
     }),
   ).toMatchObject([
     {
@@ -74,59 +77,83 @@ it('groups Services that are pending for the same reason, with advice', () => {
 })
 
 it('limits the number of distinct reasons', () => {
-  const unserved = Array.from({ length: 100 }, (_, i) => ({
+  const pending = Array.from({ length: 100 }, (_, i) => ({
     service: `shop/s${i}`,
     reason: { code: 'AllocationFailed', message: `no ${i}` },
   }))
-  const all = findAlerts({ ...nothing, unserved })
+  const all = findAlerts({ ...nothing, pending })
   expect(all).toHaveLength(41)
   expect(all.at(-1)).toMatchObject({ title: '60 more Services have no address', count: 60 })
 })
 
-it('reports unannounced Services with the most common reason', () => {
-  expect(
-    findAlerts({
-      ...nothing,
-      unserved: [
-        { service: 'shop/a', because: 'noEndpoints' },
-        { service: 'shop/b', because: 'noEndpoints' },
-        { service: 'shop/c' },
-      ],
-    }),
-  ).toMatchObject([
+const unannounced = (address: string, cause = 'all nodes are down'): AddressFault => ({
+  address,
+  code: 'unannounced',
+  message: `no node announces ${address}: ${cause}`,
+  advice: 'repair it',
+  foundBy: 'a',
+  since: '',
+})
+const down = (faults: readonly AddressFault[], fields: Partial<VipVerdict> = {}): readonly ProblemGroup[] =>
+  problemGroups(
+    faults.map(({ address, message, advice }) => ({
+      address,
+      state: 'down',
+      cause: 'noEligibleNode',
+      message,
+      advice,
+      nodes: [],
+      ...fields,
+    })),
+  )
+const one = unannounced('10.0.0.1')
+const two = unannounced('10.0.0.2')
+
+it.each([
+  ['a verdict', { vipProblems: down([one]) }],
+  ['a fault', { faults: [one] }],
+  ['a verdict and a fault', { vipProblems: down([one]), faults: [one] }],
+  [
+    'a fault and a verdict in other words',
+    { vipProblems: down([one], { cause: 'announcementFailed', message: 'no session' }), faults: [one] },
+  ],
+])("shows one error with the speaker's cause for an outage with %s", (_, context) => {
+  expect(findAlerts({ ...nothing, ...context })).toMatchObject([
+    { severity: 'error', title: 'No node announces 10.0.0.1', detail: one.message, advice: one.advice },
+  ])
+})
+
+it('names all Services of a shared IP', () => {
+  expect(found({ faults: [one], servicesOf: () => ['shop/a', 'shop/b'] })).toEqual([
+    ['error', 'No node announces 10.0.0.1 (shop/a, shop/b)'],
+  ])
+})
+
+it('groups VIPs with the same cause and names their Services, also if only some have a fault', () => {
+  const servicesOf = (address: string): readonly string[] => [address === one.address ? 'shop/a' : 'shop/b']
+  expect(findAlerts({ ...nothing, vipProblems: down([one, two]), faults: [one], servicesOf })).toMatchObject([
     {
-      title: '2 Services are not announced',
-      detail: 'no endpoint of the Service can serve: shop/a, shop/b',
+      title: 'No node announces 2 addresses',
+      detail: `10.0.0.1 (shop/a), 10.0.0.2 (shop/b). ${one.message}`,
+      count: 2,
     },
-    { title: 'shop/c is not announced', detail: 'no advertisement selects the pool' },
   ])
 })
 
-it('reports no Service as unannounced while this node is isolated', () => {
-  const verdict = { state: 'unknown', cause: 'isolated', message: 'x', advice: 'y', nodes: [] } as const
-  const subject = '10.0.0.9 is in an unknown state'
-  expect(
-    found({
-      unserved: [{ service: 'shop/a', because: 'cannotAnnounce' }],
-      vipProblems: [{ verdict, addresses: ['10.0.0.9'], subject }],
-    }),
-  ).toEqual([['warning', subject]])
+it.each(['unannounced', 'failed'] as const)('keeps %s faults with different causes apart', code => {
+  const faults = [one, unannounced('10.0.0.2', 'another cause')].map(fault => ({ ...fault, code }))
+  expect(findAlerts({ ...nothing, faults })).toMatchObject(faults.map(({ message }) => ({ detail: message })))
 })
 
-it('keeps the error for an unannounced VIP when this node loses its last peer', () => {
-  const address = '10.0.0.9'
-  const since = '2026-01-01T00:00:00Z'
-  const known: Partial<AlertContext> = {
-    unserved: [{ service: 'shop/a', because: 'cannotAnnounce' }],
-    faults: [{ address, code: 'unannounced', message: 'm', advice: 'a', foundBy: 'a', since }],
-  }
-  expect(found(known)).toEqual([['error', 'shop/a is not announced']])
-  const verdict = { state: 'unknown', cause: 'isolated', message: 'x', advice: 'y', nodes: [] } as const
-  const subject = '10.0.0.9 is in an unknown state'
-  expect(found({ ...known, vipProblems: [{ verdict, addresses: [address], subject }] })).toEqual([
-    ['error', 'No node announces 10.0.0.9'],
-    ['warning', subject],
-  ])
+it('shows no error for a VIP whose list of nodes is empty on purpose', () => {
+  expect(found({ vipProblems: down([one], { cause: 'noNodes' }) })).toEqual([])
+})
+
+it('shows only a known outage as an error while this node is isolated', () => {
+  const vipProblems = down([one], { state: 'unknown', cause: 'isolated', message: 'no peer answers' })
+  const warning = ['warning', '10.0.0.1 is in an unknown state']
+  expect(found({ vipProblems })).toEqual([warning])
+  expect(found({ vipProblems, faults: [one] })).toEqual([['error', 'No node announces 10.0.0.1'], warning])
 })
 
 it('reports nodes, errors first', () => {
@@ -218,6 +245,7 @@ it('groups the addresses that a node does not answer for, and reports a conflict
     }) as const
   const faults = [fault('10.0.0.1', 'silent'), fault('10.0.0.2', 'silent'), fault('10.0.0.3', 'conflict')]
   expect(found({ faults: [...faults, fault('10.0.0.4', 'unannounced')] })).toEqual([
+    ['error', 'No node announces 10.0.0.4'],
     ['error', 'a does not answer for 2 addresses'],
     ['error', 'Another device uses 10.0.0.3'],
   ])

@@ -1,13 +1,14 @@
 import type { AddressFault, IneligibleReason, SpeakerStatus } from '@carillon/core'
 import { isForwardingSign } from '@carillon/core/unstable'
-import { type Problem, reasonText } from '@carillon/model'
+import type { Problem } from '@carillon/model'
 import type { Alert, NodeRow, PoolRow, SessionRow } from '@carillon/web'
 import { abbreviate } from '../announcement-lines.ts'
 import { groupBy } from '../group-by.ts'
 import type { SourceFailure } from '../source-failure.ts'
 import { unreportedReasons } from '../unreported-reasons.ts'
 import type { ProblemGroup } from '../verdict-lines.ts'
-import type { Unserved } from './address-table.ts'
+import type { PendingService } from './address-table.ts'
+import { findOutages, type Outage } from './outages.ts'
 
 /** State that is checked for problems. */
 export interface AlertContext {
@@ -15,7 +16,9 @@ export interface AlertContext {
   readonly node: string
   readonly problems: readonly Problem[]
   readonly source: SourceFailure | undefined
-  readonly unserved: readonly Unserved[]
+  readonly pending: readonly PendingService[]
+  /** The Services that use an address. None for the VIP of a host. */
+  readonly servicesOf: (address: string) => readonly string[]
   readonly vipProblems?: readonly ProblemGroup[]
   /** See `SpeakerStatus.cutOff`. */
   readonly isCutOff?: boolean
@@ -38,12 +41,41 @@ const single = (fields: Omit<Alert, 'count'>): Alert => ({ ...fields, count: 1 }
 
 const names = (all: readonly string[]): string => abbreviate(all, 8)
 
-/** Unannounced addresses are skipped: `serviceAlerts` reports them with their Services. So are causes that `faultAlerts` reports. */
+/** Equal for messages that differ only in the VIP. */
+const causeOf = ({ address, message, advice }: Outage): string =>
+  `${message.replaceAll(address, '')}; ${advice}`
+
+/** One error for each cause of unannounced VIPs. */
+function* outageAlerts({ vipProblems = [], faults = [], servicesOf }: AlertContext): Iterable<Alert> {
+  const label = ({ address }: Outage): string => {
+    const services = servicesOf(address)
+    return services.length === 0 ? address : `${address} (${names(services)})`
+  }
+  const byCause = groupBy([...findOutages(vipProblems, faults).values()], causeOf)
+  for (const [cause, group] of [...byCause].slice(0, maxListed)) {
+    const [first] = group
+    const many = group.length > 1
+    yield {
+      id: `outage ${cause}`,
+      severity: 'error',
+      title: `No node announces ${many ? `${group.length} addresses` : label(first)}`,
+      detail: `${many ? `${names(group.map(label))}. ` : ''}${first.message}`,
+      advice: first.advice,
+      search: first.address,
+      count: group.length,
+    }
+  }
+}
+
+/** Skips what `outageAlerts` and `faultAlerts` report. */
 function* verdictAlerts({ vipProblems = [], faults = [] }: AlertContext): Iterable<Alert> {
   const reported = new Set(faults.map(({ message }) => message))
+  const outages = findOutages(vipProblems, faults)
   for (const { verdict, subject, addresses } of vipProblems.slice(0, maxListed)) {
-    const { state, cause, message, advice } = verdict
-    if (cause === 'noEligibleNode' || reported.has(message)) continue
+    const { state, message, advice } = verdict
+    if (reported.has(message)) continue
+    // The verdict may word an outage differently than its fault, as when all BGP sessions are down.
+    if (state === 'down' && addresses.every(address => outages.has(address))) continue
     yield {
       id: `verdict ${state} ${message}`,
       severity: state === 'down' ? 'error' : 'warning',
@@ -242,14 +274,8 @@ function* missingSpeakerAlerts({ nodes }: AlertContext): Iterable<Alert> {
   }
 }
 
-/** An isolated node cannot tell whether a peer announces a Service. `verdictAlerts` reports that unknown state. */
-const knowsAnnouncers = ({ vipProblems = [] }: AlertContext): boolean =>
-  vipProblems.every(({ verdict }) => verdict.cause !== 'isolated')
-
-function* serviceAlerts(context: AlertContext): Iterable<Alert> {
-  const { unserved } = context
-  const pending = unserved.filter(({ reason }) => reason !== undefined)
-  const byReason = groupBy(pending, ({ reason }) => `${reason?.code} ${reason?.message}`)
+function* pendingAlerts({ pending }: AlertContext): Iterable<Alert> {
+  const byReason = groupBy(pending, ({ reason }) => `${reason.code} ${reason.message}`)
   const groups = Array.from(byReason, ([key, group]): Alert => {
     const [{ service, reason }] = group
     const many = group.length > 1
@@ -257,7 +283,7 @@ function* serviceAlerts(context: AlertContext): Iterable<Alert> {
       id: `pending ${many ? key : service}`,
       severity: 'warning',
       title: many ? `${group.length} Services have no address` : `${service} has no address`,
-      detail: `${many ? `${names(group.map(item => item.service))}. ` : ''}${reason?.code}: ${reason?.message}`,
+      detail: `${many ? `${names(group.map(item => item.service))}. ` : ''}${reason.code}: ${reason.message}`,
       count: group.length,
     }
   })
@@ -270,24 +296,6 @@ function* serviceAlerts(context: AlertContext): Iterable<Alert> {
       title: `${more} more Services have no address`,
       detail: 'for other reasons; "carillon status" lists them all',
       count: more,
-    }
-  }
-  if (!knowsAnnouncers(context)) return
-  const silent = unserved.filter(({ reason }) => reason === undefined)
-  for (const [key, group] of groupBy(silent, ({ because }) => because ?? '')) {
-    const [{ because, service }] = group
-    const meaning = because && reasonText(because, 'layer2')
-    const many = group.length > 1
-    yield {
-      id: `silent ${key}`,
-      severity: 'error',
-      title: many ? `${group.length} Services are not announced` : `${service} is not announced`,
-      detail: `${meaning ? meaning.sentence : 'no advertisement selects the pool'}${many ? `: ${names(group.map(item => item.service))}` : ''}`,
-      advice: meaning
-        ? meaning.advice
-        : 'Create an L2Advertisement or a BGPAdvertisement, or add the pool to one.',
-      search: service,
-      count: group.length,
     }
   }
 }
@@ -331,9 +339,13 @@ function* poolAlerts({ pools }: AlertContext): Iterable<Alert> {
   }
 }
 
+/** The faults that `outageAlerts` does not report. */
+type NodeFault = AddressFault & { readonly code: Exclude<AddressFault['code'], 'unannounced'> }
+
+const isNodeFault = (fault: AddressFault): fault is NodeFault => fault.code !== 'unannounced'
+
 /** Alert titles by fault code, for one address or several. */
-const faultTitles: Readonly<Record<AddressFault['code'], (node: string, addresses: string) => string>> = {
-  unannounced: (_, addresses) => `No node announces ${addresses}`,
+const faultTitles: Readonly<Record<NodeFault['code'], (node: string, addresses: string) => string>> = {
   failed: (node, addresses) => `${node} cannot announce ${addresses}`,
   silent: (node, addresses) => `${node} does not answer for ${addresses}`,
   conflict: (_, addresses) => `Another device uses ${addresses}`,
@@ -345,11 +357,13 @@ const faultTitles: Readonly<Record<AddressFault['code'], (node: string, addresse
   misdirected: (node, addresses) => `The network does not deliver traffic for ${addresses} to ${node}`,
 }
 
-/** Unannounced addresses are skipped while `serviceAlerts` reports them. */
-function* faultAlerts(context: AlertContext): Iterable<Alert> {
-  const { faults = [] } = context
-  const reported = knowsAnnouncers(context) ? faults.filter(({ code }) => code !== 'unannounced') : faults
-  for (const [key, group] of groupBy(reported, ({ code, node }) => `${code} ${node}`)) {
+/** One error for each cause on each node. */
+function* faultAlerts({ faults = [] }: AlertContext): Iterable<Alert> {
+  const byCause = groupBy(
+    faults.filter(isNodeFault),
+    fault => `${fault.code} ${fault.node} ${causeOf(fault)}`,
+  )
+  for (const [key, group] of byCause) {
     const [{ address, code, node = 'a node', on, message, advice }] = group
     const many = group.length > 1
     yield {
@@ -374,8 +388,9 @@ function* faultAlerts(context: AlertContext): Iterable<Alert> {
 export function findAlerts(context: AlertContext): readonly Alert[] {
   const all = [
     isolationAlerts,
+    outageAlerts,
     verdictAlerts,
-    serviceAlerts,
+    pendingAlerts,
     faultAlerts,
     sourceAlerts,
     problemAlerts,

@@ -1,9 +1,10 @@
 import type { SpeakerStatus } from '@carillon/core'
 import { witnessDetail } from '@carillon/core/unstable'
 import { explain, type Placement, type Plan, type SilenceReason } from '@carillon/model'
-import { explainRanking } from '@carillon/model/unstable'
+import { explainRanking, isHostVip, rewordedReason } from '@carillon/model/unstable'
 import { definedFields } from '@carillon/runtime/unstable'
 import type { AddressRow, ExplanationResponse, NotAnnouncedReason } from '@carillon/web'
+import { listedReasons } from '../host/reasons.ts'
 
 /** Maximum length of a failover order, including the owner. */
 const maxSuccession = 4
@@ -40,10 +41,12 @@ export function explanation(
   const witnesses = new Set(
     services[0]?.silent.filter(({ detail }) => detail === witnessDetail).map(({ node }) => node),
   )
+  const rewording = isHostVip(service) ? listedReasons : {}
   const silent = new Map<string, NotAnnouncedReason & { readonly nodes: string[] }>()
-  for (const { protocol, node, verdict, meaning } of explained.nodes) {
-    if (verdict.speak || !meaning || witnesses.has(node)) continue
+  for (const { protocol, node, verdict } of explained.nodes) {
+    if (verdict.speak || witnesses.has(node)) continue
     const { because }: { because: SilenceReason } = verdict
+    const meaning = rewordedReason(rewording, because, protocol)
     const group = silent.get(`${protocol} ${because}`)
     if (group) group.nodes.push(node)
     else silent.set(`${protocol} ${because}`, { protocol, nodes: [node], because, ...meaning })

@@ -18,6 +18,7 @@ import { EventLog, eventText } from './event-log.ts'
 import { EventStream } from './event-stream.ts'
 import { explanation, successions } from './explanation.ts'
 import { nodeRows, sessionRows } from './node-rows.ts'
+import { writtenServices } from './outages.ts'
 import { Subscription } from './subscription.ts'
 import type { Timeline } from './timeline.ts'
 
@@ -163,17 +164,18 @@ export class Feed implements Disposable {
     const { node, version, startedAt, configuration, members, pools, problems, faults, cutOff } =
       speaker.overview()
     const standing = gossip?.standing() ?? 'confirmed'
-    const { owned, totals, unserved } = this.#table
+    const { owned, totals, pending } = this.#table
     const nodes = nodeRows({ plan: speaker.plan, members, owned, reportOf: name => reports.of(name) })
     const sessions = sessionRows(nodes)
     const found: readonly Alert[] = findAlerts({
       node,
       problems,
       source: trouble?.(),
-      unserved,
+      pending,
       vipProblems: problemGroups(
         Array.from(this.#verdicts ?? [], ([address, verdict]) => ({ address, ...verdict })),
       ),
+      servicesOf: address => writtenServices(speaker.plan, address),
       isCutOff: cutOff === true,
       faults,
       nodes,

@@ -2,7 +2,7 @@ import type { JSX } from 'preact'
 import { useMemo } from 'preact/hooks'
 import type { FailoverOrderCache } from './failover-order-cache.ts'
 import { duration, truncatedList } from './format.ts'
-import { type AddressOrder, type IndexedAddress, sortAddresses } from './indexed-address.ts'
+import { type AddressOrder, type IndexedAddress, isHostVip, sortAddresses } from './indexed-address.ts'
 import type { Store } from './store.ts'
 import { type Column, type Sorting, Table } from './table.tsx'
 import { VerdictLabel } from './verdict-label.tsx'
@@ -91,16 +91,19 @@ export function AddressesView(
       name: 'service',
       title: 'Service',
       sortable: true,
-      cell: ({ row }) => (
-        <>
-          <ServiceName of={row.services[0] ?? ''} />
-          {row.services.length > 1 && (
-            <span class="quiet" title={row.services.join(', ')}>
-              {` +${row.services.length - 1}`}
-            </span>
-          )}
-        </>
-      ),
+      cell: ({ row }) =>
+        isHostVip(row) ? (
+          <span class="quiet absent">–</span>
+        ) : (
+          <>
+            <ServiceName of={row.services[0] ?? ''} />
+            {row.services.length > 1 && (
+              <span class="quiet" title={row.services.join(', ')}>
+                {` +${row.services.length - 1}`}
+              </span>
+            )}
+          </>
+        ),
     },
     { name: 'verdict', title: 'Verdict', sortable: true, cell: ({ row }) => <VerdictLabel {...row} /> },
     { name: 'pool', title: 'Pool', sortable: true, cell: ({ row }) => row.pool },
@@ -170,8 +173,7 @@ export function AddressesView(
       ),
     },
   ]
-  // The names that `--address` generates mean nothing to the user.
-  const isGenerated = items.length > 0 && items.every(({ row }) => row.interfaces !== undefined)
+  const isGenerated = items.length > 0 && items.every(({ row }) => isHostVip(row))
   const hidden = [
     ...(isGenerated ? ['service', 'pool'] : ['interfaces']),
     ...(items.some(({ row }) => row.syncGroup) ? [] : ['group']),

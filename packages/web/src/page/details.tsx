@@ -2,6 +2,7 @@ import type { JSX } from 'preact'
 import { useEffect, useRef, useState } from 'preact/hooks'
 import type { Candidate, ExplanationResponse } from '../api.ts'
 import { duration, number, truncatedList } from './format.ts'
+import { isHostVip } from './indexed-address.ts'
 import type { Store } from './store.ts'
 import { VerdictLabel } from './verdict-label.tsx'
 
@@ -151,8 +152,12 @@ export function Details({ store, address, close }: DetailsProps): JSX.Element {
       </header>
       {row && (
         <p>
-          {row.services.join(', ')} <span class="quiet">from pool</span> {row.pool}
-          <br />
+          {!isHostVip(row) && (
+            <>
+              {row.services.join(', ')} <span class="quiet">from pool</span> {row.pool}
+              <br />
+            </>
+          )}
           {row.owner !== undefined && row.since !== undefined && (
             <>
               <b>{row.owner}</b> <span class="quiet">has held it for{row.longer ? ' more than' : ''}</span>{' '}

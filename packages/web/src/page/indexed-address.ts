@@ -59,3 +59,6 @@ export function sortAddresses(
   const sign = descending ? -1 : 1
   return [...rows].sort((a, b) => sign * order(a, b) || compareText(a.key, b.key))
 }
+
+/** Whether the Service and the pool of a row are generated. Their names mean nothing to the user. */
+export const isHostVip = (row: AddressRow): boolean => row.interfaces !== undefined
