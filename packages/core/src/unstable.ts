@@ -31,6 +31,7 @@ export { PoolGauges } from './speaker/reports/pool-gauges.ts'
 export { witnessDetail } from './speaker/reports/status.ts'
 export {
   findServiceMistakes,
+  mistakeVerdict,
   type ServiceMistake,
   subnetsIn,
 } from './speaker/reports/verdicts/service-mistakes.ts'

@@ -112,7 +112,10 @@ export async function speaker(options: SpeakerOptions): Promise<number> {
     isHostStopping: () => host.begun(),
   })
   const { speaker: localSpeaker, egress, direct } = local
-  const feed = openFeed(local, Timeline.of(localSpeaker), { trouble: () => sourceFailure(source.status()) })
+  const feed = openFeed(local, Timeline.of(localSpeaker), {
+    trouble: () => sourceFailure(source.status()),
+    kubernetesSnapshot: () => source.current(),
+  })
   let starting: Startup | undefined
   /** Egress and DSR state stays in the kernel for the next speaker process; only the last process removes it. */
   let isFlagUnused = async (_flag: '--egress' | '--direct-return'): Promise<boolean> => false

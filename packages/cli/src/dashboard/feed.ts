@@ -1,5 +1,5 @@
 import type { Speaker } from '@carillon/core'
-import type { Plan } from '@carillon/model'
+import type { Plan, Snapshot } from '@carillon/model'
 import type { Clock } from '@carillon/runtime'
 import type { GossipHealth, Reports } from '@carillon/speaker/unstable'
 import type {
@@ -11,7 +11,7 @@ import type {
   PartsEvent,
 } from '@carillon/web'
 import type { SourceFailure } from '../source-failure.ts'
-import { problemGroups } from '../verdict-lines.ts'
+import { type AddressVerdict, problemGroups } from '../verdict-lines.ts'
 import { AddressTable } from './address-table.ts'
 import { findAlerts } from './alerts.ts'
 import { EventLog, eventText } from './event-log.ts'
@@ -19,6 +19,7 @@ import { EventStream } from './event-stream.ts'
 import { explanation, successions } from './explanation.ts'
 import { nodeRows, sessionRows } from './node-rows.ts'
 import { writtenServices } from './outages.ts'
+import { serviceVerdicts } from './service-verdicts.ts'
 import { Subscription } from './subscription.ts'
 import type { Timeline } from './timeline.ts'
 
@@ -32,6 +33,8 @@ export interface FeedOptions {
   readonly trouble?: () => SourceFailure | undefined
   /** Whether all pools stand for the VIPs of a host. */
   readonly arePoolsGenerated?: () => boolean
+  /** Absent outside Kubernetes, where a Service has no verdict of its own. */
+  readonly kubernetesSnapshot?: () => Snapshot
   readonly clock: Clock
   /** Distinguishes the event ids of this process. */
   readonly epoch: string
@@ -75,6 +78,7 @@ export class Feed implements Disposable {
   #plans: number
   #plan: Plan | undefined
   #verdicts: Speaker['verdicts'] | undefined
+  #serviceVerdicts: readonly AddressVerdict[] = []
   #changed = true
   #cancel: (() => void) | undefined
   #next = { tick: 0, parts: 0, beat: 0, poll: 0, sleep: 0 }
@@ -150,6 +154,8 @@ export class Feed implements Disposable {
     if (!plan || (plan === this.#plan && verdicts === this.#verdicts)) return { rows: [], gone: [] }
     this.#plan = plan
     this.#verdicts = verdicts
+    const snapshot = this.#options.kubernetesSnapshot?.()
+    this.#serviceVerdicts = snapshot ? serviceVerdicts(plan, snapshot, verdicts) : []
     return this.#table.update(
       plan,
       (service, place) => speaker.placedSince(service, place),
@@ -172,9 +178,10 @@ export class Feed implements Disposable {
       problems,
       source: trouble?.(),
       pending,
-      vipProblems: problemGroups(
-        Array.from(this.#verdicts ?? [], ([address, verdict]) => ({ address, ...verdict })),
-      ),
+      vipProblems: problemGroups([
+        ...Array.from(this.#verdicts ?? [], ([address, verdict]) => ({ address, ...verdict })),
+        ...this.#serviceVerdicts,
+      ]),
       servicesOf: address => writtenServices(speaker.plan, address),
       isCutOff: cutOff === true,
       faults,

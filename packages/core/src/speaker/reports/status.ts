@@ -18,8 +18,8 @@ import type { SpeakerEvent } from '../speaker-event.ts'
 import type { IneligibleReason } from './eligibility/ineligible-reason.ts'
 import type { Faults } from './faults/faults.ts'
 import type { OwnerTracker } from './owner-tracker.ts'
-import type { ServiceMistake } from './verdicts/service-mistakes.ts'
-import { type VipVerdict, verdictSeverity } from './verdicts/vip-verdict.ts'
+import { mistakeVerdict, type ServiceMistake } from './verdicts/service-mistakes.ts'
+import type { VipVerdict } from './verdicts/vip-verdict.ts'
 
 /** The status of a speaker and its cluster; `carillon status --json`, `/api/v1/status`. Dates are ISO 8601. */
 export interface SpeakerStatus {
@@ -296,10 +296,8 @@ function servicesOf(parts: StatusParts): readonly ServiceStatus[] {
   const verdictOf = (address: string, service: string): NonNullable<ServiceStatus['verdicts']> => {
     const verdict = verdicts?.get(address)
     if (!verdict) return []
-    const mistake = mistakes?.get(service)
-    if (!mistake || mistake.state === 'hint') return [{ address, ...verdict }]
-    if (verdictSeverity[verdict.state] >= verdictSeverity[mistake.state]) return [{ address, ...verdict }]
-    return [{ address, service, ...mistake, nodes: mistake.state === 'down' ? [] : verdict.nodes }]
+    const own = mistakeVerdict(mistakes?.get(service), verdict)
+    return [own ? { address, service, ...own } : { address, ...verdict }]
   }
   const all = [...plan.nodes.keys()].sort(compareText)
   const complete = of !== undefined || selected.length * all.length <= maxNodeVerdicts

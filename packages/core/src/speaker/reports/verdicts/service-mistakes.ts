@@ -7,7 +7,7 @@ import {
   serviceKey,
 } from '@carillon/model'
 import { chosenEndpoints, SegmentIndex, serviceOf } from '@carillon/model/unstable'
-import type { VipVerdict } from './vip-verdict.ts'
+import { type VipVerdict, verdictSeverity } from './vip-verdict.ts'
 
 /** Why clients may not reach a Kubernetes Service, although its VIP is announced. */
 export type ServiceMistake = Pick<VipVerdict, 'message' | 'advice'> &
@@ -105,4 +105,14 @@ export function findServiceMistakes(plan: Plan, snapshot: Snapshot): ReadonlyMap
     if (mistake) mistakes.set(planned.key, mistake)
   }
   return mistakes
+}
+
+/** The verdict of a Service whose mistake is worse than the verdict of its VIP. Otherwise undefined. */
+export function mistakeVerdict(
+  mistake: ServiceMistake | undefined,
+  ofVip: VipVerdict,
+): VipVerdict | undefined {
+  if (!mistake || mistake.state === 'hint') return undefined
+  if (verdictSeverity[ofVip.state] >= verdictSeverity[mistake.state]) return undefined
+  return { ...mistake, nodes: mistake.state === 'down' ? [] : ofVip.nodes }
 }
