@@ -1,7 +1,7 @@
 import { inspect } from 'node:util'
 import type { Logger } from '@carillon/runtime'
 import { checkMisspelledOptions } from '@carillon/runtime/unstable'
-import type { AskOptions } from './requests.ts'
+import type { AskOptions } from './messages/requests.ts'
 
 const askOptionNames: readonly string[] = ['signal', 'timeoutMs']
 

@@ -1,6 +1,6 @@
 import type { Gossip, KeyFile } from '@carillon/gossip'
 import type { Clock, Logger } from '@carillon/runtime'
-import type { Elections } from './elections.ts'
+import type { Elections } from './elections/elections.ts'
 
 /**
  * The components of a group.

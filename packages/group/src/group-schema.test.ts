@@ -2,7 +2,7 @@
 import { expectTypeOf, it } from 'vitest'
 import { Group } from './group.ts'
 import { join } from './join.ts'
-import type { MemberData } from './member-data.ts'
+import type { MemberData } from './members/member-data.ts'
 
 interface Load {
   http: number

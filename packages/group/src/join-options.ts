@@ -3,10 +3,14 @@ import { inspect } from 'node:util'
 import { type GossipOptions, profiles } from '@carillon/gossip'
 import { canonicalAddress, type Endpoint, type LoggerLike } from '@carillon/runtime'
 import { isRecord, redactUrl } from '@carillon/runtime/unstable'
-import { checkElectionOptions, type ElectionOptions, electionOptionNames } from './election-options.ts'
+import {
+  checkElectionOptions,
+  type ElectionOptions,
+  electionOptionNames,
+} from './elections/election-options.ts'
 import type { DataOf, GroupSchema } from './group-schema.ts'
-import { checkData } from './member-data.ts'
-import type { ContextPropagation } from './tracing.ts'
+import { checkData } from './members/member-data.ts'
+import type { ContextPropagation } from './messages/tracing.ts'
 
 /** Options of `join`, including the gossip options. */
 export interface JoinOptions<Schema extends GroupSchema = GroupSchema>

@@ -6,7 +6,7 @@ import { decodeNodeMetadata, elect, failoverOrder, parseResource, plan, rank } f
 import type { Group } from '@carillon/group'
 import { describe, expect, it } from 'vitest'
 import { Ring } from '../../../packages/gossip/src/detector/ring.ts'
-import { taskKey } from '../../../packages/group/src/task-claims.ts'
+import { taskKey } from '../../../packages/group/src/task-claims/task-claims.ts'
 import { endless, MemoryGroups } from '../../../packages/group/src/test-support/memory-groups.ts'
 import { listBuckets } from '../../../packages/host/src/direct-return/buckets/bucket.ts'
 import { BucketTables } from '../../../packages/host/src/direct-return/buckets/bucket-table.ts'

@@ -1,7 +1,7 @@
 import type { Clock } from '@carillon/runtime'
 import { beforeEach, expect, it } from 'vitest'
 import type { Group } from '../group.ts'
-import { taskKey } from '../task-claims.ts'
+import { taskKey } from '../task-claims/task-claims.ts'
 import { endless, MemoryGroups } from '../test-support/memory-groups.ts'
 import { ranked, TermLog } from '../test-support/term-log.ts'
 

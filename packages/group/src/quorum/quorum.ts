@@ -1,6 +1,6 @@
 import type { Clock, Logger } from '@carillon/runtime'
 import { sleep } from '@carillon/runtime/unstable'
-import { quorumLeaseClock } from '../suspend-aware-clock.ts'
+import { quorumLeaseClock } from '../elections/suspend-aware-clock.ts'
 import type { Frame, Transport } from '../transport.ts'
 import { QuorumLeaseHolder } from './quorum-lease-holder.ts'
 import { isQuorumLeaseRequest, isQuorumLeaseResponse } from './quorum-lease-messages.ts'

@@ -3,7 +3,7 @@ import type { Clock } from '@carillon/runtime'
 import { beforeEach, describe, expect, it } from 'vitest'
 import type { Group } from '../group.ts'
 import type { JoinOptions } from '../join-options.ts'
-import type { LeaderTerm } from '../task.ts'
+import type { LeaderTerm } from '../tasks/task.ts'
 import { MemoryGroups } from '../test-support/memory-groups.ts'
 import { TermLog } from '../test-support/term-log.ts'
 

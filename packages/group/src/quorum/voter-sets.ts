@@ -1,7 +1,7 @@
 import type { Logger } from '@carillon/runtime'
-import { claimId } from '../election-claims.ts'
-import type { PeerWithTaskClaims } from '../task-claim-index.ts'
-import type { TaskClaims } from '../task-claims.ts'
+import { claimId } from '../elections/election-claims.ts'
+import type { PeerWithTaskClaims } from '../task-claims/task-claim-index.ts'
+import type { TaskClaims } from '../task-claims/task-claims.ts'
 
 /** The `quorum` option, with each name replaced by its `claimId`. Without voters, every member votes. */
 interface VoterSet {

@@ -9,8 +9,8 @@ import {
 import type { Group } from '../group.ts'
 import { join } from '../join.ts'
 import type { JoinOptions } from '../join-options.ts'
-import type { Task } from '../task.ts'
-import { encodeTaskClaims, type TaskClaims } from '../task-claims.ts'
+import { encodeTaskClaims, type TaskClaims } from '../task-claims/task-claims.ts'
+import type { Task } from '../tasks/task.ts'
 
 const decoder = new TextDecoder()
 

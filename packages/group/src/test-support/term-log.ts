@@ -1,4 +1,4 @@
-import type { LeadOptions } from '../election-options.ts'
+import type { LeadOptions } from '../elections/election-options.ts'
 import type { Group } from '../group.ts'
 
 /** Records the terms of the task `db` as `+member` at the start and `-member` at the abort. */

@@ -1,7 +1,7 @@
-import { decodeDocument } from '../../../../packages/group/src/document.ts'
-import { decodeTaskClaims } from '../../../../packages/group/src/task-claims.ts'
+import { decodeDocument } from '../../../../packages/group/src/members/document.ts'
+import { versionInfoOf } from '../../../../packages/group/src/members/version-info.ts'
+import { decodeTaskClaims } from '../../../../packages/group/src/task-claims/task-claims.ts'
 import { MemoryGroups } from '../../../../packages/group/src/test-support/memory-groups.ts'
-import { versionInfoOf } from '../../../../packages/group/src/version-info.ts'
 import { assertUnpolluted, kindsOf, type Parser, textOf } from '../parser.ts'
 
 /** Sends the input as a gossip user message to a new group in memory. The outcome is the group's reaction. */

@@ -1,0 +1,55 @@
+import { elect } from '@carillon/runtime'
+import { expect, it } from 'vitest'
+import type { Group } from '../group.ts'
+import { MemoryGroups } from '../test-support/memory-groups.ts'
+import { Placement } from './placement.ts'
+
+const membersOf = (count: number, protocolVersion = 2): { name: string; protocolVersion: number }[] =>
+  Array.from({ length: count }, (_, i) => ({ name: `worker-${i}`, protocolVersion }))
+const keys = Array.from({ length: 10_000 }, (_, i) => `customer-${i}`)
+
+it('shards keys evenly, and moves only the keys of a member that leaves', () => {
+  const all = membersOf(100)
+  const before = new Placement(all)
+  const after = new Placement(all.filter(({ name }) => name !== 'worker-7'))
+  const counts = new Map<string, number>()
+  for (const key of keys) {
+    const owner = before.first(key) as string
+    counts.set(owner, (counts.get(owner) ?? 0) + 1)
+    const [first, second] = before.order(key)
+    expect(first).toBe(owner)
+    expect(after.first(key)).toBe(owner === 'worker-7' ? second : owner)
+  }
+  expect(counts.size).toBe(100)
+  expect(Math.min(...counts.values())).toBeGreaterThan(60)
+  expect(Math.max(...counts.values())).toBeLessThan(145)
+})
+
+it('picks the same owner from a subset as a group of only that subset would', () => {
+  for (const protocolVersion of [0, 2]) {
+    const all = new Placement(membersOf(10, protocolVersion))
+    const few = new Placement(membersOf(4, protocolVersion))
+    const names = new Set(membersOf(4).map(({ name }) => name))
+    for (const key of keys.slice(0, 100)) expect(all.first(key, names)).toBe(few.first(key))
+  }
+})
+
+it('agrees on the legacy hash while some members run the first release', async () => {
+  const cluster = new MemoryGroups()
+  const groups = (await cluster.joinAll(2)) as [Group, Group]
+  const agree = (): string[] => {
+    const [owners = [], others] = groups.map(group => keys.slice(0, 200).map(key => group.owner(key)))
+    expect(others).toEqual(owners)
+    return owners
+  }
+  const alone = agree()
+  const old = await cluster.joinReleased('n3')
+  const candidates = ['n1', 'n2', 'n3'].map(node => ({ node }))
+  expect(agree()).toEqual(keys.slice(0, 200).map(key => elect(key, candidates)))
+  expect(groups[0].owners('customer-1', 2)[0]).toBe(groups[0].owner('customer-1'))
+  await cluster.run(old.gossip.leave())
+  const candidatesLeft = ['n1', 'n2'].map(node => ({ node }))
+  expect(agree()).toEqual(keys.slice(0, 200).map(key => elect(key, candidatesLeft)))
+  await cluster.clock.advanceAsync(6000)
+  expect(agree()).toEqual(alone)
+})
