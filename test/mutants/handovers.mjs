@@ -6,7 +6,7 @@ const stop = 'packages/speaker/src/node/hand-over.ts'
 const embedded = 'packages/speaker/src/embedded-speaker.ts'
 const observer = 'packages/speaker/src/states/observer.ts'
 const ownership = 'packages/speaker/src/ownership.ts'
-const delivery = 'packages/host/src/accept/address-reconciler.ts'
+const delivery = 'packages/host/src/accept/loopback/address-reconciler.ts'
 
 /** @type {import('./mutant.mjs').MutantSet} */
 export const handovers = {

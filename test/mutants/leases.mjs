@@ -3,7 +3,7 @@ const vip = 'packages/speaker/src/leases/leased-vip.ts'
 const sessions = 'packages/speaker/src/leases/leased-vip-sessions.ts'
 const quorumLeases = 'packages/speaker/src/leases/quorum-leases.ts'
 const termFence = 'packages/speaker/src/term-fence.ts'
-const addresses = 'packages/host/src/accept/leased-addresses.ts'
+const addresses = 'packages/host/src/accept/loopback/leased-addresses.ts'
 const check = 'packages/host/src/health/leased-vip-check.ts'
 const election = 'packages/core/src/speaker/election/reconciler.ts'
 

@@ -13,7 +13,7 @@ export {
   firewallsIn,
   /** @deprecated Internal to Carillon; has no public replacement. */
   isOpen,
-} from './accept/firewall.ts'
+} from './accept/forward/firewall.ts'
 export {
   /** @deprecated Use `LocalDelivery`. */
   LocalDelivery as Acceptance,

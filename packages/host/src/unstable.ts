@@ -6,17 +6,17 @@
 
 export { acceptInThread } from './accept/accept-thread.ts'
 export { usualGossipPort, usualLifetimeSeconds } from './accept/delivery-backend.ts'
-export { firewallsIn, isOpen, isUnknown } from './accept/firewall.ts'
-export { InterfaceVips } from './accept/interface-vips.ts'
-export { unreadableMatch } from './accept/iptables-matches.ts'
-export { kernelLoopback } from './accept/kernel-loopback.ts'
-export { LeasedAddresses } from './accept/leased-addresses.ts'
+export { firewallsIn, isOpen, isUnknown } from './accept/forward/firewall.ts'
+export { unreadableMatch } from './accept/forward/iptables-matches.ts'
+export { kernelLoopback } from './accept/loopback/kernel-loopback.ts'
+export { LeasedAddresses } from './accept/loopback/leased-addresses.ts'
+export { InterfaceVips } from './accept/on-interface/interface-vips.ts'
+export { type RoutedVip, VipRoutes } from './accept/on-interface/vip-routes.ts'
 export {
   type KernelDeliveryOptions,
   openKernelDelivery,
   openSimulatedDelivery,
 } from './accept/open-local-delivery.ts'
-export { type RoutedVip, VipRoutes } from './accept/vip-routes.ts'
 export { childEnvironment } from './child-environment.ts'
 export { DhcpAddresses } from './dhcp/dhcp-addresses.ts'
 export { expireDirectRules } from './direct-return/rules/expiry.ts'

@@ -10,17 +10,17 @@ import {
   threadConnector,
   vipThreadModule,
 } from '@carillon/runtime/unstable'
+import { usualLifetimeSeconds } from './delivery-backend.ts'
 import {
   type AcceptedAddresses,
   AddressReconciler,
   type AddressState,
   type ReconcilerEvents,
   type ReconcilerSettings,
-} from './address-reconciler.ts'
-import { usualLifetimeSeconds } from './delivery-backend.ts'
-import { kernelLoopback } from './kernel-loopback.ts'
-import { RenewalWatch } from './renewal-watch.ts'
-import { type RouteUpdate, routedLifetimeSeconds } from './routed-vips.ts'
+} from './loopback/address-reconciler.ts'
+import { kernelLoopback } from './loopback/kernel-loopback.ts'
+import { RenewalWatch } from './loopback/renewal-watch.ts'
+import { type RouteUpdate, routedLifetimeSeconds } from './loopback/routed-vips.ts'
 
 const workerModule = { url: vipThreadModule('accept-thread', import.meta.url), serve }
 

@@ -1,7 +1,7 @@
 import { once } from 'node:events'
 import { createServer } from 'node:net'
 import { CarillonError } from '@carillon/runtime'
-import { markedPort } from './arp-settings.ts'
+import { markedPort } from './loopback/arp-settings.ts'
 
 /**
  * Locks the addresses and rules that are marked with this gossip port. Two speakers can bind the same port on different

@@ -2,7 +2,7 @@ import type { EndpointSlice, Plan, Service, ServicePlan, Snapshot } from '@caril
 import { directReturnOf } from '@carillon/model/unstable'
 import type { Family } from '@carillon/runtime'
 import { hashOf, sameList } from '@carillon/runtime/unstable'
-import { limitsOf, type UnlistedFamily } from '../accept/source-ranges.ts'
+import { limitsOf, type UnlistedFamily } from '../accept/nftables/source-ranges.ts'
 import {
   servicesByKey,
   slicesByService,

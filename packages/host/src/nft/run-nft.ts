@@ -3,7 +3,7 @@ import { mkdtemp, rm, writeFile } from 'node:fs/promises'
 import { release, tmpdir } from 'node:os'
 import { join } from 'node:path'
 import type { CarillonError } from '@carillon/runtime'
-import { markUnreadableMatches } from '../accept/iptables-matches.ts'
+import { markUnreadableMatches } from '../accept/forward/iptables-matches.ts'
 import { nftError, nftStartError } from './nft-error.ts'
 
 /** Runs `nft -f -` with this input, and resolves to its output. */

@@ -1,6 +1,6 @@
 import { familyOf, formatMac } from '@carillon/runtime'
 import { nextHopTo, tunnelMacOf } from '@carillon/sockets/unstable'
-import { listed } from '../../accept/nft-table.ts'
+import { listed } from '../../accept/nftables/nft-table.ts'
 import { tunnelPort } from '../../egress/tunnel.ts'
 import { bucketCount } from '../buckets/bucket.ts'
 import { connectionLabel } from '../buckets/own-bucket-claims.ts'

@@ -1,4 +1,4 @@
-import { listed } from '../../accept/nft-table.ts'
+import { listed } from '../../accept/nftables/nft-table.ts'
 import { directTable, type RulesPart } from './syntax.ts'
 
 /** A map element needs about 1 kB. */

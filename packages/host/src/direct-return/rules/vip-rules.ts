@@ -1,5 +1,5 @@
 import { createHash } from 'node:crypto'
-import { listed } from '../../accept/nft-table.ts'
+import { listed } from '../../accept/nftables/nft-table.ts'
 import type { TargetEndpoint } from '../../accept/targets.ts'
 import { bucketCount, listBuckets } from '../buckets/bucket.ts'
 import type { BucketTable } from '../buckets/bucket-table.ts'

@@ -1,5 +1,5 @@
 import { CarillonError } from '@carillon/runtime'
-import type { RunNft } from '../nft/run-nft.ts'
+import type { RunNft } from '../../nft/run-nft.ts'
 import { inTableOf, noRules, ownChain, tableNameOf } from './nft-table.ts'
 
 type Owner = 'none' | 'carillon' | 'foreign'

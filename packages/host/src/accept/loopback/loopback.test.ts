@@ -4,7 +4,7 @@ import type { ArpSettings } from '@carillon/runtime/unstable'
 import type { KernelChange } from '@carillon/sockets'
 import type { LoopbackChange } from '@carillon/sockets/unstable'
 import { beforeEach, describe, expect, it } from 'vitest'
-import { KernelReconciler } from '../reconciler/kernel-reconciler.ts'
+import { KernelReconciler } from '../../reconciler/kernel-reconciler.ts'
 import { LoopbackBackend } from './loopback.ts'
 
 /** A loopback interface with addresses and their metrics. */

@@ -1,7 +1,7 @@
 import { type Clock, formatAddress, type Link, maskAddress, parseAddress } from '@carillon/runtime'
 import { setVipRoute, type VipRoute, vipRouteSeconds } from '@carillon/sockets/unstable'
-import type { KernelRefusal, ReportRefusals } from '../refusals/kernel-refusal.ts'
-import type { LocalDelivery } from './local-delivery.ts'
+import type { KernelRefusal, ReportRefusals } from '../../refusals/kernel-refusal.ts'
+import type { LocalDelivery } from '../local-delivery.ts'
 
 /** The routes that belong to a VIP. */
 export interface RoutedVip {

@@ -1,4 +1,4 @@
-import { usualGossipPort } from './delivery-backend.ts'
+import { usualGossipPort } from '../delivery-backend.ts'
 
 /** The contents of Carillon's nftables table. */
 export interface Rules {

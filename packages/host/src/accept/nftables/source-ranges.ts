@@ -1,7 +1,7 @@
 import { type AddressRange, numberToAddress, type Snapshot } from '@carillon/model'
 import { parseSourceRange } from '@carillon/model/unstable'
 import { type Family, familyOf, formatAddress } from '@carillon/runtime'
-import { portsOf, type ServedAddress, servicesByKey } from './targets.ts'
+import { portsOf, type ServedAddress, servicesByKey } from '../targets.ts'
 
 /** The clients that a Service allows on one address. */
 export interface SourceRangeLimit {

@@ -8,7 +8,7 @@ import {
   interfaceVipSeconds,
   within,
 } from '@carillon/runtime/unstable'
-import type { KernelRefusal, ReportRefusals } from '../refusals/kernel-refusal.ts'
+import type { KernelRefusal, ReportRefusals } from '../../refusals/kernel-refusal.ts'
 import { ReplyFilter } from './reply-filter.ts'
 
 interface InterfaceVipsOptions {

@@ -1,8 +1,8 @@
 import { type Clock, formatEndpoint } from '@carillon/runtime'
-import { defaultTiming } from '../health/check.ts'
-import { CheckLoop } from '../health/check-loop.ts'
-import type { HealthProbe } from '../health/probe.ts'
-import type { Target, TargetEndpoint } from './targets.ts'
+import { defaultTiming } from '../../health/check.ts'
+import { CheckLoop } from '../../health/check-loop.ts'
+import type { HealthProbe } from '../../health/probe.ts'
+import type { Target, TargetEndpoint } from '../targets.ts'
 
 export interface EndpointWatchOptions {
   readonly clock: Clock

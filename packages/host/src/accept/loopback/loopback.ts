@@ -4,9 +4,11 @@ import { type CarillonError, type Clock, familyOf, type Logger } from '@carillon
 import type { RouteRetention } from '@carillon/runtime/unstable'
 import { type ArpSettings, type Loopback, sameList } from '@carillon/runtime/unstable'
 import { localTable } from '@carillon/sockets/unstable'
-import type { KernelReconciler } from '../reconciler/kernel-reconciler.ts'
-import type { KernelRefusal } from '../refusals/kernel-refusal.ts'
-import type { OpenInThread } from './accept-thread.ts'
+import type { KernelReconciler } from '../../reconciler/kernel-reconciler.ts'
+import type { KernelRefusal } from '../../refusals/kernel-refusal.ts'
+import type { OpenInThread } from '../accept-thread.ts'
+import type { DeliveryBackend } from '../delivery-backend.ts'
+import { servedAddresses } from '../targets.ts'
 import {
   type AcceptedAddresses,
   AddressReconciler,
@@ -14,9 +16,7 @@ import {
   type ReconcilerEvents,
 } from './address-reconciler.ts'
 import { decodeMark, encodeMark, type Mark, markedPort, settingsToRestore, strict } from './arp-settings.ts'
-import type { DeliveryBackend } from './delivery-backend.ts'
 import type { LeasedAddresses } from './leased-addresses.ts'
-import { servedAddresses } from './targets.ts'
 
 /** The fence around all VIPs of a delivery. It is disposed after they have left this host. */
 export interface DeliveryFence extends AsyncDisposable {

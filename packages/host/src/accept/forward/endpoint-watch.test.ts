@@ -1,7 +1,7 @@
 import { FakeClock } from '@carillon/runtime/testing'
 import { expect, it } from 'vitest'
+import { type Target, withoutFailed } from '../targets.ts'
 import { EndpointWatch } from './endpoint-watch.ts'
-import { type Target, withoutFailed } from './targets.ts'
 
 const far = (address: string) => ({ address, port: 80, far: true })
 const [first, second] = [far('10.0.0.1'), far('10.0.0.2')]

@@ -2,10 +2,10 @@ import { Allocator, emptySnapshot, type Plan, Planner, parseConfig } from '@cari
 import { CarillonError, silentLogger } from '@carillon/runtime'
 import { FakeClock } from '@carillon/runtime/testing'
 import { expect, it } from 'vitest'
-import { KernelReconciler } from '../reconciler/kernel-reconciler.ts'
-import { planned, served } from '../test-support/planned.ts'
+import { KernelReconciler } from '../../reconciler/kernel-reconciler.ts'
+import { planned, served } from '../../test-support/planned.ts'
+import { LocalDelivery } from '../local-delivery.ts'
 import { ForwardBackend } from './forward.ts'
-import { LocalDelivery } from './local-delivery.ts'
 
 const drops = `table ip filter {
 	chain FORWARD {

@@ -2,7 +2,7 @@ import { existsSync, readdirSync, readFileSync, writeFileSync } from 'node:fs'
 import { CarillonError } from '@carillon/runtime'
 import type { ArpSettings, ArpSettingsFile } from '@carillon/runtime/unstable'
 import { setLinkArp } from '@carillon/sockets/unstable'
-import { usualGossipPort } from './delivery-backend.ts'
+import { usualGossipPort } from '../delivery-backend.ts'
 
 const folder = '/proc/sys/net/ipv4/conf'
 

@@ -1,7 +1,7 @@
 import type { CarillonError, Clock, Logger } from '@carillon/runtime'
-import { type RunNft, runNft } from '../nft/run-nft.ts'
-import type { KernelReconciler } from '../reconciler/kernel-reconciler.ts'
-import { resourceIds } from '../reconciler/managed-resource.ts'
+import { type RunNft, runNft } from '../../nft/run-nft.ts'
+import type { KernelReconciler } from '../../reconciler/kernel-reconciler.ts'
+import { resourceIds } from '../../reconciler/managed-resource.ts'
 import {
   countersIn,
   inTableOf,

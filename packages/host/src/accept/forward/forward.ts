@@ -2,17 +2,13 @@ import type { Plan, Snapshot } from '@carillon/model'
 import { CarillonError } from '@carillon/runtime'
 import { sleep } from '@carillon/runtime/unstable'
 import type { TrackedConnection } from '@carillon/sockets/unstable'
-import { toHostError } from '../host-error.ts'
-import { type RunNft, runNft } from '../nft/run-nft.ts'
-import type { KernelRefusal } from '../refusals/kernel-refusal.ts'
-import type { DeliveryBackend } from './delivery-backend.ts'
-import { EndpointWatch, type EndpointWatchOptions } from './endpoint-watch.ts'
-import { type Firewall, firewallsIn, isOpen } from './firewall.ts'
-import { missingSettings } from './forwarding-settings.ts'
-import { NftLoader } from './nft-loader.ts'
-import { counters, type ForwardingRules, forwardingRules } from './rules.ts'
-import type { SourceRangeOptions } from './source-range-backend.ts'
-import { staleEntryFilter } from './stale-conntrack.ts'
+import { toHostError } from '../../host-error.ts'
+import { type RunNft, runNft } from '../../nft/run-nft.ts'
+import type { KernelRefusal } from '../../refusals/kernel-refusal.ts'
+import type { DeliveryBackend } from '../delivery-backend.ts'
+import { NftLoader } from '../nftables/nft-loader.ts'
+import { counters, type ForwardingRules, forwardingRules } from '../nftables/rules.ts'
+import type { SourceRangeOptions } from '../nftables/source-range-backend.ts'
 import {
   type ServedAddress,
   servedAddresses,
@@ -20,7 +16,11 @@ import {
   type TargetEndpoint,
   targetsOf,
   withoutFailed,
-} from './targets.ts'
+} from '../targets.ts'
+import { EndpointWatch, type EndpointWatchOptions } from './endpoint-watch.ts'
+import { type Firewall, firewallsIn, isOpen } from './firewall.ts'
+import { missingSettings } from './forwarding-settings.ts'
+import { staleEntryFilter } from './stale-conntrack.ts'
 
 export interface ForwardOptions extends SourceRangeOptions {
   readonly node: string

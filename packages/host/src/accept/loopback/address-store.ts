@@ -1,9 +1,9 @@
 import { type CarillonError, familyOf } from '@carillon/runtime'
 import type { Loopback, LoopbackChange, MarkedAddress } from '@carillon/runtime/unstable'
+import { usualLifetimeSeconds } from '../delivery-backend.ts'
 import { AnchoredRoutes } from './anchored-routes.ts'
 import { decodeMark } from './arp-settings.ts'
 import { attemptChanges, type Errors } from './attempt-changes.ts'
-import { usualLifetimeSeconds } from './delivery-backend.ts'
 import type { RoutedVips } from './routed-vips.ts'
 
 /** How a speaker marks its addresses, and how long they outlast it. */

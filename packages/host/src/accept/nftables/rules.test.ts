@@ -7,10 +7,10 @@ import {
   type Snapshot,
 } from '@carillon/model'
 import { describe, expect, it } from 'vitest'
+import { type ServedAddress, targetsOf } from '../targets.ts'
 import { noRules } from './nft-table.ts'
 import * as rules from './rules.ts'
 import { limitsOf } from './source-ranges.ts'
-import { type ServedAddress, targetsOf } from './targets.ts'
 
 const web: Service = {
   apiVersion: 'v1',

@@ -1,12 +1,12 @@
 import { createHash } from 'node:crypto'
 import type { Snapshot } from '@carillon/model'
 import { type Family, familyOf, formatEndpoint } from '@carillon/runtime'
-import { type FamilySyntax, isNotSyn, syntaxes } from '../direct-return/rules/syntax.ts'
-import { quotedDevices } from '../direct-return/tunnels.ts'
+import { type FamilySyntax, isNotSyn, syntaxes } from '../../direct-return/rules/syntax.ts'
+import { quotedDevices } from '../../direct-return/tunnels.ts'
+import type { Destinations } from '../forward/stale-conntrack.ts'
+import type { ServedAddress, Target, TargetEndpoint } from '../targets.ts'
 import { chain, type Elements, listed, makeRules, noRules, ownChain, type Rules } from './nft-table.ts'
 import { limitsOf, type SourceRangeLimit } from './source-ranges.ts'
-import type { Destinations } from './stale-conntrack.ts'
-import type { ServedAddress, Target, TargetEndpoint } from './targets.ts'
 
 const families = Object.values(syntaxes)
 

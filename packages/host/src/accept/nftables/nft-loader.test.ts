@@ -2,7 +2,7 @@ import { CarillonError } from '@carillon/runtime'
 import { FakeClock, RecordingLogger, settle } from '@carillon/runtime/testing'
 import type { KernelChange } from '@carillon/sockets'
 import { beforeEach, describe, expect, it } from 'vitest'
-import { KernelReconciler } from '../reconciler/kernel-reconciler.ts'
+import { KernelReconciler } from '../../reconciler/kernel-reconciler.ts'
 import { NftLoader } from './nft-loader.ts'
 import { makeRules, noRules, presenceCheck, type Rules } from './nft-table.ts'
 
