@@ -1,7 +1,7 @@
 import type { ErrorContext } from './failure.ts'
 import { native } from './native.ts'
 import { dump } from './netlink/dump.ts'
-import { setInetConf } from './netlink/tunnel.ts'
+import { setInetConf } from './netlink/link-request.ts'
 
 const context: ErrorContext = { operation: 'settings of an interface (rtnetlink)', needs: 'CAP_NET_ADMIN' }
 

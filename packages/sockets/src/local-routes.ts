@@ -5,6 +5,7 @@ import { native } from './native.ts'
 import { addressRequest } from './netlink/address-request.ts'
 import { changeInBatches } from './netlink/batch.ts'
 import { type Dump, dump } from './netlink/dump.ts'
+import { linkRequest, removeLink } from './netlink/link-request.ts'
 import {
   addIdleLink,
   type LocalRouteOwner,
@@ -13,7 +14,6 @@ import {
   readLinkMac,
   readLocalRoute,
 } from './netlink/local-route.ts'
-import { linkRequest, removeLink } from './netlink/tunnel.ts'
 
 const context: ErrorContext = { operation: 'local routes (rtnetlink)', needs: 'CAP_NET_ADMIN' }
 

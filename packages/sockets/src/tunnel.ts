@@ -6,25 +6,13 @@ import type { KernelChange } from './kernel-changes.ts'
 import { native } from './native.ts'
 import { type Dump, dump } from './netlink/dump.ts'
 import { exchange } from './netlink/exchange.ts'
+import { addLinkAddress } from './netlink/link-address.ts'
+import { linkRequest, removeLink, setLooseRpFilter, setUp } from './netlink/link-request.ts'
+import { addMarkRule, type MarkRule, readMark, removeMarkRule, rulesRequest } from './netlink/mark-rule.ts'
 import { kinds } from './netlink/message.ts'
 import { addRoute, forwardLookupRequest, putRoute, removeRoute, tableOf } from './netlink/route.ts'
 import { mainTable } from './netlink/rule.ts'
-import {
-  addLinkAddress,
-  addMarkRule,
-  addVxlan,
-  linkRequest,
-  type MarkRule,
-  putVtep,
-  type RemoteVtep,
-  readMark,
-  readVxlan,
-  removeLink,
-  removeMarkRule,
-  rulesRequest,
-  setLooseRpFilter,
-  setUp,
-} from './netlink/tunnel.ts'
+import { addVxlan, putVtep, type RemoteVtep, readVxlan } from './netlink/vxlan.ts'
 
 const families = [4, 6] as const
 const defaultPrefix = { 4: '0.0.0.0/0', 6: '::/0' } as const

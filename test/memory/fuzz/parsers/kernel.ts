@@ -5,6 +5,7 @@ import { nftablesEvent, routingChange } from '../../../../packages/sockets/src/k
 import { readMarkedAddress } from '../../../../packages/sockets/src/loopback-addresses.ts'
 import { readConnection } from '../../../../packages/sockets/src/netlink/connection.ts'
 import { readConntrackEntry } from '../../../../packages/sockets/src/netlink/conntrack.ts'
+import { readMark } from '../../../../packages/sockets/src/netlink/mark-rule.ts'
 import {
   type NetlinkMessage,
   readErrno,
@@ -14,7 +15,7 @@ import {
 import { readNeighbour } from '../../../../packages/sockets/src/netlink/neighbour.ts'
 import { linkOf, readReplaceableRoute, tableOf } from '../../../../packages/sockets/src/netlink/route.ts'
 import { LinkTable } from '../../../../packages/sockets/src/netlink/table.ts'
-import { readMark, readVxlan } from '../../../../packages/sockets/src/netlink/tunnel.ts'
+import { readVxlan } from '../../../../packages/sockets/src/netlink/vxlan.ts'
 import { defaultLink4, defaultLink6 } from '../../../../packages/sockets/src/routing/default-route.ts'
 import { coded, kindsOf, type Parser, textOf } from '../parser.ts'
 
