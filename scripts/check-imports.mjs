@@ -177,6 +177,8 @@ function checkImport(name, folder, file, { from, typeOnly, names }, declared) {
 
   if (from.startsWith('.')) {
     const target = join(dirname(file), from)
+    // An imported test file registers its tests again, or not, depending on the order of the files.
+    if (from.endsWith('.test.ts')) report(file, `${from} is a test; move its fixtures to test-support/`)
     // Fixtures are not published, so the tests of other packages import them by path.
     if (isTest && within(at('packages/model/src/test-support'), target)) return
     if (!within(join(folder, 'src'), target) && !/\.(json|node)$/.test(from))
@@ -210,7 +212,8 @@ function checkImport(name, folder, file, { from, typeOnly, names }, declared) {
           `wire/ may not import ${symbol} from runtime; only the exports of ${wireFiles.join(', ')}`,
         )
   } else if (wireRoot !== undefined && !isTest) report(file, `wire/ may not import ${from}`)
-  if (!declared.includes(dependency) && !(isTest && rootDevDependencies.includes(dependency)))
+  const isUnpublished = isTest || inside[0] === 'test-support'
+  if (!declared.includes(dependency) && !(isUnpublished && rootDevDependencies.includes(dependency)))
     report(file, `${dependency} is not among the dependencies in packages/${name}/package.json`)
 }
 

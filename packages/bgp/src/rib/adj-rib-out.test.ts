@@ -1,10 +1,10 @@
 import { formatAddress, parseAddress } from '@carillon/runtime'
 import fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
+import { describeAttributes, PeerModel } from '../test-support/peer-model.ts'
 import type { Dialect, RouteFamily } from '../wire/index.ts'
 import { AdjRibOut } from './adj-rib-out.ts'
 import type { PathAttributes } from './path-attributes.ts'
-import { describeAttributes, PeerModel } from './peer.test.ts'
 import { attributesOf, type SessionParameters } from './session-parameters.ts'
 
 interface Route {

@@ -1,8 +1,8 @@
 import fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
+import { RouterEnd, routerOpen, SessionLab } from '../test-support/scripted-router.ts'
 import { encodeMessage } from '../wire/index.ts'
 import type { OpenMessage } from '../wire/message.ts'
-import { RouterEnd, routerOpen, SessionLab } from './scripted-router.test.ts'
 
 const marker = new Uint8Array(16).fill(0xff)
 const frame = (length: number, type: number, ...body: readonly number[]): Uint8Array =>

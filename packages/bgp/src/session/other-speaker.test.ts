@@ -1,7 +1,7 @@
 import type { Stream } from '@carillon/runtime'
 import { describe, expect, it } from 'vitest'
+import { routerOpen, SessionLab } from '../test-support/scripted-router.ts'
 import { encodeMessage } from '../wire/index.ts'
-import { routerOpen, SessionLab } from './scripted-router.test.ts'
 
 const router = '10.0.0.254'
 

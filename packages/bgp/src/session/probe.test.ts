@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest'
-import { routerOpen, SessionLab } from './scripted-router.test.ts'
+import { routerOpen, SessionLab } from '../test-support/scripted-router.ts'
 
 const router = '10.0.0.254'
 

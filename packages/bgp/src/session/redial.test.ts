@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest'
+import { routerOpen, SessionLab } from '../test-support/scripted-router.ts'
 import { notification } from '../wire/index.ts'
-import { routerOpen, SessionLab } from './scripted-router.test.ts'
 
 /** An established session, whose first connection has `stuck.retransmissions`. */
 async function established() {

@@ -2,10 +2,10 @@ import { FakeClock } from '@carillon/runtime/testing'
 import { describe, expect, it } from 'vitest'
 import { metricNames } from '../speaker/metrics.ts'
 import type { BgpPeer } from '../speaker/peer.ts'
+import { peer, RouterEnd, restartableOpen, routerOpen, SessionLab } from '../test-support/scripted-router.ts'
 import { hardResetReason } from '../wire/index.ts'
 import type { Message, OpenMessage, RouteRefreshMessage } from '../wire/message.ts'
 import type { BfdObserver, BfdState, BfdTarget } from './bfd-watch.ts'
-import { peer, RouterEnd, restartableOpen, routerOpen, SessionLab } from './scripted-router.test.ts'
 
 const keepalive: Message = { type: 'keepalive' }
 const refresh = (afi: number): RouteRefreshMessage => ({

@@ -1,7 +1,7 @@
 import { CarillonError } from '@carillon/runtime'
 import fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
-import { arbitraryDialect, arbitraryMessage } from './arbitraries.test.ts'
+import { arbitraryDialect, arbitraryMessage } from '../test-support/arbitraries.ts'
 import { decodeMessage, encodeMessage } from './codec.ts'
 import { WireFault } from './fault.ts'
 import { writeHeader } from './header.ts'

@@ -1,7 +1,7 @@
 import { Writer } from '@carillon/runtime'
 import fc from 'fast-check'
 import { describe, expect, test } from 'vitest'
-import { arbitraryMessage } from './arbitraries.test.ts'
+import { arbitraryMessage } from '../test-support/arbitraries.ts'
 import { decodeMessage, encodeMessage, type PacketMessage } from './messages.ts'
 
 const ascii = (text: string): number[] => [...Buffer.from(text, 'latin1')]

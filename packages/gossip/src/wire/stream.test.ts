@@ -1,7 +1,7 @@
 import fc from 'fast-check'
 import { describe, expect, test } from 'vitest'
 import { Keyring } from '../keys/keyring.ts'
-import { arbitraryRequest } from './arbitraries.test.ts'
+import { arbitraryRequest } from '../test-support/arbitraries.ts'
 import { compress } from './compress.ts'
 import { dropCauses } from './drop-cause.ts'
 import { seal } from './encrypt.ts'
