@@ -3,7 +3,15 @@ import { setTimeout as pause } from 'node:timers/promises'
 import { afterAll, beforeAll, expect, it } from 'vitest'
 import { clientAddresses } from '../../support/cluster/segment.ts'
 import { describeLab } from '../../support/lab/needs.ts'
-import { IngressCluster, type Outcome, type Variant, variants, vipOf } from './support/ingress-cluster.ts'
+import { EndpointWatch } from './support/endpoint-watch.ts'
+import {
+  IngressCluster,
+  type Outcome,
+  serviceNameOf,
+  type Variant,
+  variants,
+  vipOf,
+} from './support/ingress-cluster.ts'
 
 const programs = [
   'kubernetes',
@@ -46,7 +54,9 @@ describeLab('Traefik, set up as in docs/kubernetes/ingress.md', programs, () => 
   ): Promise<Readonly<Record<Variant, Outcome>>> {
     await lab.settle()
     const outcomes = await lab.observeVariants(event)
-    stdout.write(`${name}: ${JSON.stringify(outcomes)}\n`)
+    stdout.write(
+      `${name}: ${JSON.stringify(outcomes, (key, value) => (key === 'failedAt' ? undefined : value))}\n`,
+    )
     return outcomes
   }
 
@@ -110,15 +120,23 @@ describeLab('Traefik, set up as in docs/kubernetes/ingress.md', programs, () => 
   })
 
   // A port closes before the EndpointSlice changes. Until then, the Pod gets all requests with Local, and half of them with Cluster.
-  it.each([
-    ['rollout', () => lab.rollOut()],
-    ['drain', () => lab.drain()],
-  ])(
-    'fails the requests of at most a second with Local in a %s without a grace period',
-    async (name, event) => {
-      const outcomes = await observe(`${name} without a grace period`, event)
-      expect(outcomes.Local.failed).toBeLessThanOrEqual(requestsPerSecond)
-      expect(outcomes['Local, DSR'].failed).toBeLessThanOrEqual(requestsPerSecond)
-    },
-  )
+  it('fails the requests of at most a second with Local in a rollout without a grace period', async () => {
+    const outcomes = await observe('rollout without a grace period', () => lab.rollOut())
+    expect(outcomes.Local.failed).toBeLessThanOrEqual(requestsPerSecond)
+    expect(outcomes['Local, DSR'].failed).toBeLessThanOrEqual(requestsPerSecond)
+  })
+
+  // Kubernetes can delay the EndpointSlice event by a second, and no speaker learns of the drain before it.
+  it('with Local in a drain without a grace period, fails the requests of at most a second after the EndpointSlice event', async () => {
+    await lab.settle()
+    using watch = await EndpointWatch.start(lab.cluster, variants.map(serviceNameOf))
+    const outcomes = await observe('drain without a grace period', () => lab.drain())
+
+    for (const variant of ['Local', 'Local, DSR'] as const) {
+      const eventAt = watch.endedAt.get(serviceNameOf(variant)) ?? expect.fail(`${variant} had no event`)
+      const failedLater = outcomes[variant].failedAt.filter(at => at >= eventAt)
+      stdout.write(`${variant}: ${failedLater.length} failed after the EndpointSlice event\n`)
+      expect(failedLater.length, variant).toBeLessThanOrEqual(requestsPerSecond)
+    }
+  })
 })

@@ -1,3 +1,4 @@
+import type { ChildProcess } from 'node:child_process'
 import { execFile, execFileSync } from 'node:child_process'
 import { mkdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { basename, delimiter, join } from 'node:path'
@@ -185,6 +186,14 @@ export class KubernetesCluster extends ScenarioCluster implements AsyncDisposabl
     const config = this.kubeconfig()
     const words = ['netns', 'exec', this.net.namespace('client'), join(this.#programs, 'kubectl')]
     return execute('ip', [...words, `--kubeconfig=${config}`, ...args], input)
+  }
+
+  /** Starts a kubectl that keeps running, such as a watch. The caller kills it. */
+  startKubectl(...args: readonly string[]): ChildProcess {
+    return this.net.spawn('client', join(this.#programs, 'kubectl'), [
+      `--kubeconfig=${this.kubeconfig()}`,
+      ...args,
+    ])
   }
 
   /** Runs Helm as the cluster's administrator. Throws if Helm fails. */

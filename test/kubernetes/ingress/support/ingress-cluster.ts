@@ -28,6 +28,8 @@ export interface Outcome {
   readonly failed: number
   /** Milliseconds from the start of the event until the last failed request was opened. */
   readonly lastFailureMs: number
+  /** When each failed request was opened, as `Date.now()`. */
+  readonly failedAt: readonly number[]
   /** The number of failed requests for each error. */
   readonly errors: Readonly<Record<string, number>>
 }
@@ -55,12 +57,20 @@ function serviceOf(name: string, address: string, variant: Variant): object {
 
 const serviceNames = ['ingress', 'ingress-local', 'ingress-plain', 'ingress-plain-local']
 
+export const serviceNameOf = (variant: Variant): string => serviceNames[variants.indexOf(variant)] ?? ''
+
 function outcomeOf(connections: readonly Connection[], since: number): Outcome {
   const failed = connections.filter(({ failure }) => failure !== undefined)
   const lastFailureMs = Math.max(0, ...failed.map(({ at }) => at - since))
   const errors: Record<string, number> = {}
   for (const { failure = '' } of failed) errors[failure] = (errors[failure] ?? 0) + 1
-  return { requests: connections.length, failed: failed.length, lastFailureMs, errors }
+  return {
+    requests: connections.length,
+    failed: failed.length,
+    failedAt: failed.map(({ at }) => at),
+    lastFailureMs,
+    errors,
+  }
 }
 
 /** Three nodes that are set up as docs/kubernetes/ingress.md describes. Traefik starts on n2 and n3, and n3 is tainted. */
@@ -108,7 +118,7 @@ export class IngressCluster implements AsyncDisposable {
       ...values,
     )
     await cluster.apply(
-      ...variants.map((variant, i) => serviceOf(serviceNames[i] ?? '', vipOf(variant), variant)),
+      ...variants.map(variant => serviceOf(serviceNameOf(variant), vipOf(variant), variant)),
     )
     await this.settle()
   }
