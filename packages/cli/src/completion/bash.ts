@@ -1,4 +1,4 @@
-import { commands, quote, steps, values } from './posix.ts'
+import { commands, quote, subcommandPatterns, values } from './posix.ts'
 import type { Branch, Value } from './tree.ts'
 
 function found(value: Value): string {
@@ -22,7 +22,7 @@ _${name}() {
   COMPREPLY=()
   for ((at = 1; at < COMP_CWORD; at++)); do
     case "$path \${COMP_WORDS[at]}" in
-    ${steps(branches)}) path="$path \${COMP_WORDS[at]}" ;;
+    ${subcommandPatterns(branches)}) path="$path \${COMP_WORDS[at]}" ;;
     esac
   done
   case "$path $previous" in

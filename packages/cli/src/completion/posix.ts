@@ -4,7 +4,7 @@ import type { Branch, Value } from './tree.ts'
 export const quote = (text: string): string => `'${text.replaceAll("'", "'\\''")}'`
 
 /** `case` patterns that match the path of every subcommand. */
-export const steps = (branches: readonly Branch[]): string =>
+export const subcommandPatterns = (branches: readonly Branch[]): string =>
   branches
     .slice(1)
     .map(({ path }) => quote(path.join(' ')))

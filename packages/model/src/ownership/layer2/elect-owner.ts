@@ -12,8 +12,8 @@ import type { TopCandidates } from './top-candidates.ts'
 /** Inputs that override the result of an election. */
 export interface ElectionOverrides {
   /**
-   * Sticky owners, by the first address of a Service: each keeps its address while it is a candidate. All
-   * nodes must have the same; MetalLB's speakers do not support it.
+   * The sticky owners, by the first address of a Service. A sticky owner keeps its address while it is a
+   * candidate. All nodes must pass the same map; MetalLB's speakers do not support it.
    *
    * @default none: the election alone decides
    */
@@ -31,8 +31,8 @@ export interface ElectionOverrides {
    */
   readonly nodeAddresses?: NodeAddresses
   /**
-   * For each address, the winner that nodes with a divergent election config (`apart`) elected among
-   * themselves.
+   * For each address, the winner of the separate election among the nodes with a divergent election
+   * config (`ClusterInputs.apart`).
    *
    * @default none
    */
@@ -63,62 +63,70 @@ export function electOwner(
   election: Election,
   overrides: ElectionOverrides,
 ): Winner | undefined {
-  const { nodeAddresses, incumbents, claimants, rivals } = overrides
+  // The fields keep their released names.
+  const {
+    nodeAddresses,
+    incumbents: stickyOwners,
+    claimants: preferredOwners,
+    rivals: divergentWinners,
+  } = overrides
   const { group: candidates, address: key, sync } = election
   // A node would become unreachable if another node announced its IP.
   if (nodeAddresses?.has(address)) return undefined
 
-  const incumbent = incumbents && (sync ? sync.syncGroup.incumbentAmong(incumbents) : incumbents.get(key))
-  const preferred = claimants?.get(key)
-  const mustYield = preferred?.isFinal && preferred.node !== incumbent
+  const stickyOwner =
+    stickyOwners && (sync ? sync.syncGroup.incumbentAmong(stickyOwners) : stickyOwners.get(key))
+  const preferred = preferredOwners?.get(key)
+  const mustYield = preferred?.isFinal && preferred.node !== stickyOwner
   let winner: Winner | undefined
   // 1. A sticky owner keeps the address while no candidate has a higher priority.
-  if (incumbent !== undefined && !mustYield && candidates.retains(incumbent))
-    winner = { node: incumbent, score: Number.POSITIVE_INFINITY, head: 0 }
+  if (stickyOwner !== undefined && !mustYield && candidates.retains(stickyOwner))
+    winner = { node: stickyOwner, score: Number.POSITIVE_INFINITY, head: 0 }
   // 2. Spreading and the placement of several addresses choose among the candidates with the highest score.
   if (preferred) winner ??= preferredWinner(preferred, candidates.electorate)
   // 3. Otherwise the hash chooses among them, as in MetalLB.
-  if (election.node !== undefined) winner ??= new Elected(election.node, candidates.topScore, key)
+  if (election.node !== undefined) winner ??= new ElectedNode(election.node, candidates.topScore, key)
 
   // The owner of a sync group may be unable to announce this member, which then has no owner.
   if (winner && !canHold(election, winner.node)) winner = undefined
   // Nodes with a divergent election config have elected their own winner. The better of the two owns the address.
-  return better(winner, rivals?.get(address))
+  return better(winner, divergentWinners?.get(address))
 }
 
 /**
  * The node that `electOwner` chooses once `owner` has failed. All nodes get the same result, also while their
  * election configs differ. The rule for sticky owners does not apply, because only `owner` holds the address.
  *
- * @param electorate the top candidates before the failure. The default is those of the engine's latest plan.
+ * @param topCandidates the candidates with the highest score before the failure. The default is those of the engine's latest plan.
  */
 export function electSuccessor(
   address: string,
   election: Election,
   owner: string,
-  { claimants, rivals }: { readonly [Key in 'claimants' | 'rivals']?: ElectionOverrides[Key] | undefined },
-  electorate: TopCandidates = election.group.electorate,
+  overrides: { readonly [Key in 'claimants' | 'rivals']?: ElectionOverrides[Key] | undefined },
+  topCandidates: TopCandidates = election.group.electorate,
 ): Winner | undefined {
+  const { claimants: preferredOwners, rivals: divergentWinners } = overrides
   const { address: key, sync } = election
-  const candidates = electorate.without(owner)
+  const candidates = topCandidates.without(owner)
   // Spreading precomputes failovers only up to a limit. Above it, the winner of the hash is an estimate.
-  const afterFailure = claimants?.without ? claimants.without(owner) : claimants
+  const afterFailure = preferredOwners?.without ? preferredOwners.without(owner) : preferredOwners
   const preferred = afterFailure?.get(key)
 
   let winner = preferred && preferredWinner(preferred, candidates)
   if (candidates.best.length > 0) winner ??= new HashWinner(candidates.best, candidates.score, key)
 
   // The winner's name costs hashes, so it is read only if a candidate cannot announce this group member.
-  const mayBeUnable = sync && !candidates.best.every(node => canHold(election, node))
-  if (winner && mayBeUnable && !canHold(election, winner.node)) winner = undefined
-  return lazyBetter(winner, rivalWithout(rivals?.get(address), owner))
+  const mayBeIneligible = sync && !candidates.best.every(node => canHold(election, node))
+  if (winner && mayBeIneligible && !canHold(election, winner.node)) winner = undefined
+  return lazyBetter(winner, rivalWithout(divergentWinners?.get(address), owner))
 }
 
 /** Whether a node that wins the election can announce the address. */
 export const canHold = ({ sync }: Election, node: string): boolean => !sync || sync.own.isCandidate(node)
 
 /** The winner of an election. The digest is computed lazily, because most winners are never compared with a rival. */
-class Elected implements Winner {
+class ElectedNode implements Winner {
   readonly node: string
   readonly score: number
   readonly #address: string
@@ -140,15 +148,15 @@ export function electionFor(
   elections: readonly Election[],
   assignment: Assignment,
 ): Election | undefined {
-  const held = heldOf(assignment)
+  const poolIps = heldOf(assignment)
   const { addresses, poolAddresses = addresses } = assignment
-  if (elections.length === held.length)
-    return elections[held.indexOf(poolAddresses[addresses.indexOf(address)] ?? '')]
+  if (elections.length === poolIps.length)
+    return elections[poolIps.indexOf(poolAddresses[addresses.indexOf(address)] ?? '')]
   const family = familyOf(address)
   return elections.find(({ group, sync }) => (sync?.own ?? group).family === family)
 }
 
-const none: readonly never[] = []
+const noOwners: readonly never[] = []
 /** Interned, because most Services have one of a few owner lists. */
 const sharedOwners = new Interner<readonly (string | undefined)[]>()
 
@@ -158,7 +166,7 @@ export function ownersOf(
   assignment: Assignment,
   overrides: ElectionOverrides,
 ): readonly (string | undefined)[] {
-  if (elections.length === 0) return none
+  if (elections.length === 0) return noOwners
   const owners = assignment.addresses.map(address => {
     const election = electionFor(address, elections, assignment)
     return election && electOwner(address, election, overrides)?.node

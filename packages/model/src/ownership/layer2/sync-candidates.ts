@@ -5,14 +5,20 @@ import type { ElectionScope, SyncScope } from './election-scope.ts'
 import { canAnnounce } from './eligibility.ts'
 import { priorityStep, rankNode } from './ranking.ts'
 
-/** Whether the node's link to the clients of a member is down. */
-function isLinkDown({ ads, family, surroundings }: ElectionScope, facts: NodeFacts): boolean {
-  const { unable, lost } = facts.inability ?? {}
-  if (unable?.[dutyOf(family)] !== undefined) return false
-  const isLostSubnet = (text: string): boolean =>
-    text.includes('/') && !everyAddress.includes(text) && lost?.has(text) === true
+/** Whether the node's link to the clients of one member of a sync group is down. */
+function isLinkDown({ ads, family, surroundings: subnets }: ElectionScope, facts: NodeFacts): boolean {
+  // The gossip fields keep their released names.
+  const { unable: unavailableRoles, lost: deprioritized } = facts.inability ?? {}
+  // A node that cannot announce this IP family at all reveals nothing about a single link.
+  if (unavailableRoles?.[dutyOf(family)] !== undefined) return false
+
+  // The set also has the ranges of failing health checks and the prefixes of a cordon, which are no subnets.
+  const isSubnet = (range: string): boolean => range.includes('/') && !everyAddress.includes(range)
+  if (subnets[family].some(range => isSubnet(range) && deprioritized?.has(range))) return true
+
+  // An advertisement selects the node, but none of its interfaces is usable.
   const isSelected = ads.some(({ matcher }) => matcher.score(facts.labels) !== undefined)
-  return surroundings[family].some(isLostSubnet) || (isSelected && !canAnnounce(ads, family, facts))
+  return isSelected && !canAnnounce(ads, family, facts)
 }
 
 /** Whether the node's link to the clients of any member is down. */
@@ -22,8 +28,8 @@ export const hasLinkDown = ({ members }: Pick<SyncScope, 'members'>, facts: Node
 /**
  * Computes the candidates of a sync group: the nodes that are candidates for any member.
  *
- * An isolated node with a link down is not a candidate. Gossip probably used that link, so a peer is taking over the
- * members there, and cannot take the other members while this node answers for them.
+ * An isolated node with a link down is not a candidate. Gossip probably used that link, so the members on
+ * that link fail over to a peer, which cannot announce the other members while this node answers for them.
  */
 export function syncCandidatesFor(scope: SyncScope, cluster: Cluster): CandidateSet {
   const scores = new Map<string, number>()
