@@ -3,7 +3,7 @@ import type { Source } from '@carillon/core'
 import type { Check, HostHealth } from '@carillon/host'
 import { type DhcpAddresses, InterfaceVips, selects, VipRoutes } from '@carillon/host/unstable'
 import { type Logger, systemClock } from '@carillon/runtime'
-import { within } from '@carillon/runtime/unstable'
+import { sameMap, within } from '@carillon/runtime/unstable'
 import { interfaceVipKernel } from '@carillon/sockets/unstable'
 import type { QuorumLeases, SpeakerNode } from '@carillon/speaker/unstable'
 import type { RunSettings } from './run-settings.ts'
@@ -35,6 +35,10 @@ export class RunningSettings implements ChangingObjects {
   namedHosts: readonly string[]
   #settings: RunSettings
   #objects: readonly object[] = []
+  /** The inputs of `#objects`. */
+  #builtFrom:
+    | { readonly settings: RunSettings; readonly leases: ReadonlyMap<string, string> | undefined }
+    | undefined
   #onInterfaces: InterfaceVips | undefined
   #routes: VipRoutes | undefined
   #onFollow = (_: Followed): void => {}
@@ -86,7 +90,14 @@ export class RunningSettings implements ChangingObjects {
   }
 
   read(): readonly object[] {
-    const objects = objectsOf(this.#settings, this.#dhcp?.current)
+    const settings = this.#settings
+    const leases = this.#dhcp?.current
+    // The source reads every 30 s, and building the objects of many VIPs would dominate an idle host's CPU time.
+    if (this.#builtFrom?.settings === settings && sameMap(this.#builtFrom.leases, leases))
+      return this.#objects
+    this.#builtFrom = { settings, leases }
+
+    const objects = objectsOf(settings, leases)
     if (!isDeepStrictEqual(objects, this.#objects)) this.#objects = objects
     return this.#objects
   }
