@@ -18,6 +18,19 @@ const threadModules = [
   'runtime/dist/thread/worker.js',
 ]
 
+const mainEntry = 'library/dist/index.js'
+
+/** The entry points that load only the modules that they import. Each one splits the main entry point further. */
+const leanEntries = new Set([
+  mainEntry,
+  'arp/dist/index.js',
+  'bgp/dist/index.js',
+  'gossip/dist/index.js',
+  // The BFD thread imports this entry point by URL.
+  'sockets/dist/index.js',
+  ...threadModules,
+])
+
 /**
  * Modules locate the addon, the dashboard and the threads relative to their own URL, so each is given the URL that it had.
  * If a program bundles the package again, there is no such place, and the module sees the URL of that bundle.
@@ -53,6 +66,25 @@ const keepPlaces = {
 }
 
 /**
+ * esbuild writes a chunk for each set of entry points that share modules, and Node spends time on each chunk.
+ * An entry point that reaches all modules of the main one does not split them. So this plugin wraps each entry
+ * point that is not lean in a module that also imports the main one.
+ *
+ * @type {import('../../packages/cli/node_modules/esbuild/lib/main.js').Plugin}
+ */
+const shareMainChunks = {
+  name: 'share main chunks',
+  setup({ onLoad, onResolve }) {
+    const namespace = 'with-main'
+    onResolve({ filter: /^with-main:/ }, ({ path }) => ({ path: path.slice('with-main:'.length), namespace }))
+    onLoad({ filter: /./, namespace }, ({ path }) => ({
+      contents: `export {} from './${mainEntry}'; export * from './${path}'`,
+      resolveDir: lib,
+    }))
+  },
+}
+
+/**
  * Writes `ip-address` and its licence to one file in lib/, to which the source maps refer, and returns its path.
  * Loading its separate modules would slow down every import of the package.
  *
@@ -84,9 +116,11 @@ export async function bundleLibrary(packages, exported) {
   const entries = [...new Set([...exported, ...threadModules])]
   /** @param {string} entry */
   const nameOf = entry => entry.replace(/\/dist|(\/index)?\.js$/g, '').replaceAll('/', '.')
+  /** @param {string} entry */
+  const sourceOf = entry => (leanEntries.has(entry) ? `./${entry}` : `with-main:${entry}`)
   await esbuild.build({
     absWorkingDir: lib,
-    entryPoints: entries.map(entry => ({ in: `./${entry}`, out: nameOf(entry) })),
+    entryPoints: entries.map(entry => ({ in: sourceOf(entry), out: nameOf(entry) })),
     outdir: 'bundle',
     bundle: true,
     splitting: true,
@@ -102,7 +136,7 @@ export async function bundleLibrary(packages, exported) {
     charset: 'ascii',
     sourcemap: true,
     sourcesContent: false,
-    plugins: [keepPlaces],
+    plugins: [keepPlaces, shareMainChunks],
     logLevel: 'warning',
   })
   for (const name of packages) removeModules(join(lib, name, 'dist'))
