@@ -896,13 +896,13 @@ describe('BFD', () => {
   })
 
   it('is closed after the session, so that the router receives the true reason', async () => {
-    let received: string | undefined
+    const lastMessageAtEachClose: (string | undefined)[] = []
     let ends: readonly RouterEnd[] = []
     const lab = new SessionLab({
       bfd: (target, observer) => {
         const watch = new Watch(target, observer)
         watch.ending = () => {
-          received = ends[0]?.received().at(-1)
+          lastMessageAtEachClose.push(ends[0]?.received().at(-1))
         }
         return watch
       },
@@ -910,7 +910,7 @@ describe('BFD', () => {
     ends = await lab.friendly('10.0.0.254')
     await lab.start({ bfd: profile })
     await lab.close()
-    expect(received).toBe('6/2')
+    expect(lastMessageAtEachClose).toEqual(['6/2'])
   })
 })
 

@@ -93,6 +93,43 @@ it('counts a lease from the request, however late the response is', () => {
   expect(events).toEqual(['acquired', 'lost'])
 })
 
+it('loses a lease that only a minority of the voters renews', () => {
+  const second = new Voter({ clock, random: seededRandom(2), leaseMs })
+  let isSecondReachable = true
+  holder.close()
+  holder = new QuorumLeaseHolder({
+    clock,
+    random: seededRandom(3),
+    leaseMs,
+    send: (to, request) => {
+      if (to === 'v') responses.push(voter.receive('h', request) as QuorumLeaseResponse)
+      else if (isSecondReachable)
+        clock.after(0, () => holder.receive(to, second.receive('h', request) as QuorumLeaseResponse))
+    },
+  })
+  holder.setVoters(new Set(['v', 'second']), 2)
+  pass(leaseMs)
+  holder.acquire('db', 10)
+  pass(2 * leaseMs)
+  const lease = holder.leaseOf('db')
+  expect(lease.remainingMs()).toBeGreaterThan(0)
+
+  isSecondReachable = false
+  pass(leaseMs)
+  expect(lease.remainingMs()).toBe(0)
+})
+
+it('leaves a lease that is still in use to expire when the holder closes', () => {
+  pass(leaseMs)
+  holder.acquire('db', 10)
+  pass(5)
+  holder.close()
+  pass(leaseMs - 5)
+  expect(rivalBid(11)).toBe('b')
+  pass(5)
+  expect(rivalBid(12)).toBe('g')
+})
+
 it('does not take the response to an earlier release for the response to a later one', () => {
   pass(leaseMs)
   holder.acquire('db', 10)

@@ -81,6 +81,12 @@ describe('a released address', () => {
     expect(cluster.put({ d: undefined, e: {} })).toMatchObject({ e: '10.0.0.0' })
   })
 
+  it('is not assigned to a Service that arrives in the same update', () => {
+    const cluster = new Cluster(four)
+    expect(cluster.put({ a: {} })).toEqual({ a: '10.0.0.0' })
+    expect(cluster.put({ a: { ips: '10.0.0.3' }, b: {} })).toEqual({ a: '10.0.0.3', b: '10.0.0.1' })
+  })
+
   it('is reassigned immediately if no other address is free, oldest first', () => {
     const cluster = new Cluster(four)
     cluster.put({ a: {}, b: {}, c: {}, d: {} })
