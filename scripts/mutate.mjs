@@ -28,6 +28,11 @@ await main(async () => {
 
   let surprises = 0
   for (const set of selected) {
+    // Without root a lab is skipped, so its mutants would seem to survive.
+    if (set.needsRoot && process.getuid?.() !== 0) {
+      console.log(`== ${set.name}: skipped, because its tests need root`)
+      continue
+    }
     const failure = values['no-control'] ? undefined : await sandbox.firstFailure(set.tests)
     if (failure) throw new Stop(`A test fails without a mutant: ${failure}`)
     surprises += await runSet(sandbox, set)

@@ -9,8 +9,8 @@ import { summed } from './vitest.mjs'
 
 /** @import { Mutant } from '../../test/mutants/mutant.mjs' */
 
-/** The projects of `.ci/run` that need no root. A test outside them must not count as catching a mutant. */
-const gateProjects = [...deterministic.runs, ...(parts.slow?.runs ?? [])].flat()
+/** The projects of `.ci/run` that need no API server. A test outside them must not count as catching a mutant. */
+const gateProjects = [...deterministic.runs, ...(parts.slow?.runs ?? []), 'lab'].flat()
 const store = join('node_modules', '.pnpm')
 /** Ends a mutant that loops in simulated time, where vitest's own timeout never fires. */
 const timeoutSeconds = 600

@@ -12,6 +12,7 @@
  * @typedef {object} MutantSet
  * @property {string} name
  * @property {readonly string[]} tests parts of the paths of test files in the gate, the cheapest first
+ * @property {boolean} [needsRoot] its tests are labs, so the set is skipped without root
  * @property {readonly Mutant[]} mutants
  */
 
