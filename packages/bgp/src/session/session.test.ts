@@ -436,6 +436,18 @@ describe('shutdown', () => {
   })
 })
 
+describe('route retention', () => {
+  it('lasts another hold time after a silent peer is lost, because that peer may not have noticed', async () => {
+    const lab = new SessionLab()
+    await lab.friendly('10.0.0.254')
+    await lab.start({ holdTimeMs: 9000 })
+    await lab.settle(9000)
+    expect(lab.events).toEqual(['up tor', 'down tor HOLD_TIMER_EXPIRED'])
+    expect(lab.speaker.session('tor')?.routeRetentionMs).toBeCloseTo(9000, -2)
+    await lab.close()
+  })
+})
+
 describe('graceful restart', () => {
   it('sends a Hard Reset for a permanent close if both sides set the N bit', async () => {
     const lab = new SessionLab()
