@@ -34,9 +34,11 @@ function renderers({ renderer: { rules } }) {
   rules.code_inline = (...args) => inlineCode(...args).replace('<code', '<code v-pre')
 }
 
-/** The pages about the tests use the manual's words, and would displace its answers. */
+/** The contributors' pages use the manual's words, and would displace its answers. */
+const contributorPages = /^(test|scripts|bench|docs\/contributing)\/|^CONTRIBUTING/
+
 const renderForSearch = (source, env, markdown) =>
-  env.relativePath.startsWith('test/') ? '' : markdown.render(source, env)
+  contributorPages.test(env.relativePath) ? '' : markdown.render(source, env)
 
 export default defineConfig({
   title: 'Carillon',
