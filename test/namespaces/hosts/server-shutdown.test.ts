@@ -13,13 +13,25 @@ const standby = owner === 'node-a' ? 'node-b' : 'node-a'
 const library = new URL('../../../packages/library/dist/index.js', import.meta.url)
 
 /** Leaves a request incomplete, because `server.close()` itself ends idle connections. */
-const slowRequest = `exec 3<>/dev/tcp/${vip}/8080; printf 'GET / HTTP/1.1\\r\\n' >&3; echo sent; exec sleep infinity`
+const incompleteRequest = `exec 3<>/dev/tcp/${vip}/8080; printf 'GET / HTTP/1.1\\r\\n' >&3; echo sent; exec sleep infinity`
+
+/**
+ * Prints how its request ends, and has no timeout. It avoids the default agent, whose TCP keepalive probe would
+ * get a reset from the next owner, however the server shuts down.
+ */
+const slowClient = `require('node:http')
+  .get('http://${vip}:8080', { agent: false }, () => console.log('ended: response'))
+  .on('error', error => console.log('ended:', error.code))`
+
+/** A handler that outlasts the shutdown. Its timer does not keep the process alive. */
+const slowHandler = "{ console.log('handling'); setTimeout(() => response.end(), 60_000).unref() }"
 
 describeLab("the guide's shutdown of an HTTP server", ['unshare', 'ss'], () => {
-  it('fails no new connection, and exits although a connection is open', async () => {
+  it('fails no new connection, ends a slow request, and exits although a connection is open', async () => {
     await using lab = new Lab('shutdown')
     const [example = ''] = snippets('docs/library/speaker.md', 'Drain and shut down', 'ts')
-    await lab.file('server.mjs', example.replace("'carillon'", `'${library}'`))
+    const slowServer = example.replace("response.end('hello\\n')", slowHandler)
+    await lab.file('server.mjs', slowServer.replace("'carillon'", `'${library}'`))
     await lab.file('gossip.key', randomBytes(32).toString('base64'))
     await lab.addHost('client', ['10.0.0.1/24'])
     const start = async (name: string, address: string) => {
@@ -36,15 +48,26 @@ describeLab("the guide's shutdown of an HTTP server", ['unshare', 'ss'], () => {
     await start(owner, '10.0.0.3/24')
     await eventually('the VIP to move', async () => !(await hasVip(standby)) || undefined)
 
-    lab.launch('client', ['bash', '--norc', '-c', slowRequest])
+    lab.launch('client', ['bash', '--norc', '-c', incompleteRequest])
     await eventually('the request to start', () => lab.log('client').includes('sent') || undefined)
     expect(await lab.run(owner, 'ss', '-Htn', 'state', 'established', 'sport', '8080')).toContain(vip)
+    lab.launch('client', [process.execPath, '-e', slowClient], { name: 'slow' })
+    await eventually('the slow request to arrive', () => lab.log(owner).includes('handling') || undefined)
     using clients = await SteadyClients.start(lab.net, { client: vip }, 8080)
+    expect(lab.log('slow')).not.toContain('ended')
 
     lab.signal(owner, 'SIGTERM')
     // Node.js itself would end the incomplete request after a minute.
     await eventually('the owner to exit', () => !lab.isRunning(owner) || undefined, { withinMs: 15_000 })
     expect(await lab.exited(owner)).toBe(0)
+    const outcome = await eventually(
+      'the slow request to end',
+      () => /ended: (\w+)/.exec(lab.log('slow'))?.[1],
+      {
+        withinMs: 5000,
+      },
+    )
+    expect(['response', 'ECONNRESET']).toContain(outcome)
     await clients.waitForRetransmissions()
     await clients.expectNoLoss('the shutdown')
     expect(await hasVip(standby)).toBe(true)
