@@ -61,7 +61,11 @@ function announcerBelow(heading: string, { fetch }: Provider): DefinedFactory<un
 
 async function clusterWith(heading: string, { reassigns }: { reassigns: boolean }) {
   const site = new Site(1, async environment => {
-    const instance = await embedded(environment, { announcers: [announcer], whenIsolated: 'silent' })
+    const instance = await embedded(environment, {
+      announcers: [announcer],
+      whenIsolated: 'silent',
+      sticky: true,
+    })
     instance.speaker.setAddresses([{ address: vip, preferredNodes: names }])
     return instance
   })
