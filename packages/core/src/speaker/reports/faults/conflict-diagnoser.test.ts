@@ -147,4 +147,22 @@ describe('ConflictDiagnoser', () => {
     const { on, advice } = await diagnose('02:00:00:00:00:99')
     expect([on, advice]).toEqual([undefined, 'remove the address from that device or from the pool'])
   })
+
+  const gossipFirst =
+    'if that device is an unreachable node, restore gossip with that node; otherwise remove the address from that device or from the pool'
+
+  it('advises restoring gossip while an unknown MAC address may belong to an unreachable peer', async () => {
+    const { membership, say: diagnose } = node()
+    membership.mark('b', 'dead')
+    expect((await diagnose('02:00:00:00:00:99')).advice).toBe(gossipFirst)
+
+    membership.mark('b', 'alive')
+    expect((await diagnose('02:00:00:00:00:99')).advice).toMatch(/^remove the address/)
+  })
+
+  it('advises restoring gossip if an isolated node defers to an unknown MAC address', async () => {
+    const { membership, say: diagnose } = node()
+    membership.become('a')
+    expect((await diagnose('02:00:00:00:00:99', true)).advice).toBe(gossipFirst)
+  })
 })

@@ -107,7 +107,7 @@ export class ConflictDiagnoser implements Disposable {
           ? `${describe(device)}: "${owner}" is isolated and cannot tell whether that device is a node`
           : `${address}, which node "${owner}" announces, is also used by ${device}`,
         ...(isLeft && { leftTo: mac }),
-        advice: `remove the address from that device or from ${this.#context.originOf(address)}`,
+        advice: this.#unknownDeviceAdvice(address, isLeft === true),
       }
     }
     const [name, at] = host
@@ -118,6 +118,18 @@ export class ConflictDiagnoser implements Disposable {
       ...(isLeft && { leftTo: name }),
       advice,
     }
+  }
+
+  /**
+   * The advice for a MAC address that matches no host. The device may still be an unreachable peer, because a
+   * lookup finds a peer only on the link of its gossip IP: a firewall's WAN interface has another MAC address.
+   */
+  #unknownDeviceAdvice(address: string, isIsolated: boolean): string {
+    const removal = `remove the address from that device or from ${this.#context.originOf(address)}`
+    const alive = this.#context.membership?.alive()
+    const hasUnreachablePeer = [...this.#hosts.keys()].some(name => !alive?.has(name))
+    if (!isIsolated && !hasUnreachablePeer) return removal
+    return `if that device is an unreachable node, restore gossip with that node; otherwise ${removal}`
   }
 
   #explain(name: string, at: string): { readonly message: string; readonly advice: string } {
