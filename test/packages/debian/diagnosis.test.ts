@@ -29,6 +29,7 @@ describeLab('doctor and status on a host with the Debian package', ['dpkg-deb', 
       (await host.must(`carillon ${command}`)).match(/(?<=hint: ).*(?=: no live host is in the subnet)/g)
     await expect.poll(() => hints('status')).toEqual(['198.51.100.10'])
     expect(await hints('doctor')).toEqual(['198.51.100.10'])
+    expect(await host.must('carillon status')).toContain('name the interface, as in IP%eth0')
   })
 
   it('report a service that cannot start as an error, and point to the journal', async () => {

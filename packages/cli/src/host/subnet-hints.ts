@@ -4,7 +4,7 @@ import { type Notifiers, selects } from '@carillon/host/unstable'
 import type { Plan } from '@carillon/model'
 
 const hint =
-  "no live host is in the subnet of the IP, so ARP and NDP work only if the router has an on-link route to it; use an IP in the hosts' subnet, or announce it by BGP"
+  "no live host is in the subnet of the IP, so ARP and NDP work only if the router has an on-link route to it; use an IP in the hosts' subnet, or announce it by BGP; if the router has that route, name the interface, as in IP%eth0, which ends this hint"
 
 /** Adds a hint to each Service whose layer 2 VIP is in no host's subnet, unless its settings explain how clients reach it. */
 export function withSubnetHints(
