@@ -46,18 +46,24 @@ async function expectStableOwner(lab: GatewayLab, owner: Firewall, isPeerIsolate
 
 describeLab('a gateway pair without WAN IPs of its own', ['curl', 'nft'], () => {
   describe.each([4, 6] as const)('with IPv%i', family => {
-    it("moves the whole group while the owner's WAN port drops frames", async () => {
-      await using lab = await GatewayLab.build({ family })
-      const client = await startClient(lab, 'client')
+    it.each([
+      { port: 'wan', gossip: 'the LAN', hasSyncLink: false },
+      { port: 'lan', gossip: 'a sync link', hasSyncLink: true },
+    ] as const)(
+      "moves the whole group while the owner's $port port drops frames, with gossip on $gossip",
+      async ({ port, hasSyncLink }) => {
+        await using lab = await GatewayLab.build({ family, hasSyncLink })
+        const client = await startClient(lab, 'client')
 
-      await lab.setPort('fw-a', 'wan', 'dead')
-      await lab.waitForOwner('fw-b')
-      const recoveredAt = await waitForTraffic(client)
-      await expectStableOwner(lab, 'fw-b')
-      expect(await client.lost(recoveredAt, Date.now())).toEqual([])
-      await startClient(lab, 'new-client')
-      expect((await rolesOf(lab)).map(roles => roles.at(-1))).toEqual(['backup', 'master'])
-    })
+        await lab.setPort('fw-a', port, 'dead')
+        await lab.waitForOwner('fw-b')
+        const recoveredAt = await waitForTraffic(client)
+        await expectStableOwner(lab, 'fw-b')
+        expect(await client.lost(recoveredAt, Date.now())).toEqual([])
+        await startClient(lab, 'new-client')
+        expect((await rolesOf(lab)).map(roles => roles.at(-1))).toEqual(['backup', 'master'])
+      },
+    )
 
     it.each(['lan', 'wan'] as const)(
       "loses no traffic while the standby's %s port drops frames",

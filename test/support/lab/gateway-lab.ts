@@ -1,4 +1,5 @@
 import { randomBytes } from 'node:crypto'
+import { readFileSync } from 'node:fs'
 import { mkdir, readFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { env, execPath, kill } from 'node:process'
@@ -25,6 +26,8 @@ export interface GatewayLabOptions {
   readonly family: 4 | 6
   /** @default 'Carillon' */
   readonly product?: 'Carillon' | 'keepalived'
+  /** Connects the firewalls by a third link, `eth2`, and gives Carillon the guide's `peers` for it. @default false */
+  readonly hasSyncLink?: boolean
 }
 
 interface AddressPlan {
@@ -61,6 +64,14 @@ const addressPlans: Readonly<Record<4 | 6, AddressPlan>> = {
   },
 }
 
+/** The firewalls' IPs in the guide's snippet for a sync link, which sets only `peers`. */
+function syncLinkPeers(): readonly string[] {
+  const guide = readFileSync('docs/migrating/from-keepalived.md', 'utf8')
+  const peers = /## A firewall pair\n.*?sync link.*?```yaml\npeers: \[([^\]]+)\]\n```/s.exec(guide)?.[1]
+  if (peers === undefined) throw new Error('the guide has no snippet for a sync link')
+  return peers.split(', ')
+}
+
 /**
  * The firewall pair of docs/migrating/from-keepalived.md, run by Carillon or by keepalived with default settings.
  * The firewalls have the LAN on `eth0` and the WAN on `eth1`, where the public VIP is their only IP. They masquerade
@@ -70,13 +81,16 @@ export class GatewayLab extends Lab {
   readonly addresses: AddressPlan
   readonly #family: 4 | 6
   readonly #isCarillon: boolean
+  /** The firewalls' IPs on the sync link, or undefined without that link. */
+  readonly #syncAddresses: readonly string[] | undefined
   #clients = 0
 
-  private constructor({ family, product = 'Carillon' }: GatewayLabOptions) {
+  private constructor({ family, product = 'Carillon', hasSyncLink = false }: GatewayLabOptions) {
     super(`gateway${family}-${product.toLowerCase()}`)
     this.addresses = addressPlans[family]
     this.#family = family
     this.#isCarillon = product === 'Carillon'
+    this.#syncAddresses = hasSyncLink ? syncLinkPeers() : undefined
   }
 
   /** Resolves when `fw-a` holds the VIPs, and `fw-b` is its standby. */
@@ -181,6 +195,8 @@ export class GatewayLab extends Lab {
     await mkdir(join(this.folder, firewall))
     await this.addHost(firewall, [`${this.#lanAddress(firewall)}/${this.addresses.prefixLength}`], 'lan')
     await this.addLink(firewall, 'eth1', [], 'wan')
+    const syncAddress = this.#syncAddresses?.[firewalls.indexOf(firewall)]
+    if (syncAddress) await this.addLink(firewall, 'eth2', [`${syncAddress}/24`], 'sync')
     await this.net.sysctl(firewall, { 'net.ipv4.ip_forward': 1, 'net.ipv6.conf.all.forwarding': 1 })
     const chain = 'chain out { type nat hook postrouting priority 100; oifname eth1 masquerade; }'
     await this.run(firewall, 'nft', `table ${this.#family === 4 ? 'ip' : 'ip6'} nat { ${chain}; }`)
@@ -189,10 +205,11 @@ export class GatewayLab extends Lab {
   async #startCarillon(firewall: Firewall): Promise<void> {
     const { prefixLength, lanVip, gateway, publicVip, router } = this.addresses
     const folder = join(this.folder, firewall)
+    const peers = this.#syncAddresses ?? firewalls.map(peer => this.#lanAddress(peer))
     const linkLocal = this.#family === 6 ? `  - { address: '${gateway}%eth0', syncGroup: gateway }` : ''
     const path = await this.file(
       `${firewall}/carillon.yaml`,
-      `peers: ${JSON.stringify(firewalls.map(peer => this.#lanAddress(peer)))}
+      `peers: ${JSON.stringify(peers)}
 keyFile: ${join(this.folder, 'gossip.key')}
 hooksPerGroup: true
 hookRetries: 0
