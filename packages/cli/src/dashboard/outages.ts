@@ -6,7 +6,7 @@ import type { ProblemGroup } from '../verdict-lines.ts'
 /** A VIP that no node announces, with the speaker's own cause. */
 export type Outage = Pick<AddressFault, 'address' | 'message' | 'advice'>
 
-/** The Services that use an address, without those that are generated for the VIPs of a host. */
+/** The Services that use an address, except the generated Services of a host's VIPs. */
 export function writtenServices(plan: Plan | undefined, address: string): readonly string[] {
   const keys = plan?.addresses.get(address)?.services ?? []
   return keys.filter(key => !isHostVip(plan?.services.get(key)))

@@ -95,10 +95,10 @@ export class RunningSettings implements ChangingObjects {
     // The source reads every 30 s, and building the objects of many VIPs would dominate an idle host's CPU time.
     if (this.#builtFrom?.settings === settings && sameMap(this.#builtFrom.leases, leases))
       return this.#objects
-    this.#builtFrom = { settings, leases }
 
     const objects = objectsOf(settings, leases)
     if (!isDeepStrictEqual(objects, this.#objects)) this.#objects = objects
+    this.#builtFrom = { settings, leases }
     return this.#objects
   }
 

@@ -1,5 +1,5 @@
 import { type EndpointSlice, type Snapshot, serviceKey } from '@carillon/model'
-import { serviceOf } from '@carillon/model/unstable'
+import { isReadyEndpoint, serviceOf } from '@carillon/model/unstable'
 
 /** The keys of the Services with a ready endpoint whose `nodeName` passes a test. */
 function servicesReadyOn(
@@ -12,7 +12,7 @@ function servicesReadyOn(
     if (slice.addressType === 'FQDN') continue
     const key = serviceOf(slice)
     if (key === undefined) continue
-    const ready = slice.endpoints.filter(({ conditions }) => conditions.ready !== false)
+    const ready = slice.endpoints.filter(isReadyEndpoint)
     if (ready.some(({ nodeName }) => matches(nodeName))) keys.add(key)
   }
   return keys
