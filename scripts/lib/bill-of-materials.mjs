@@ -92,8 +92,8 @@ export async function billOfMaterials(image) {
       purl: npmUrl(pkg.name, pkg.version),
       licenses: licences(pkg.license),
     },
-    // Third-party dependencies are pinned to exact versions. Workspace dependencies have a caret.
-    needs: Object.entries(pkg.dependencies ?? {}).map(([key, range]) => npmUrl(key, range.replace('^', ''))),
+    // All dependencies are pinned to exact versions.
+    needs: Object.entries(pkg.dependencies ?? {}).map(([key, pinned]) => npmUrl(key, pinned)),
   }))
   const npm = [...own, ...npmComponents()]
   const node = [await nodeComponent('x64'), await nodeComponent('arm64')]

@@ -12,6 +12,8 @@ const escaped = version => version.replaceAll('.', '\\.')
  */
 const places = [
   ['package.json', /("version": ")/],
+  // Lerna skips peer dependencies.
+  ['packages/kubernetes/package.json', /("@carillon\/test-apiserver": ")/],
   ['deploy/helm/carillon/Chart.yaml', /(ersion: )/],
   ['deploy/Dockerfile', /(carillon:)/],
   ['deploy/kustomize/controller/deployment.yaml', /(image: carillon:)/],
@@ -40,7 +42,7 @@ export function setVersionInPages(pages, from, to) {
 }
 
 /**
- * Replaces the version in all files outside the packages. Returns the changed files.
+ * Replaces the version wherever Lerna does not. Returns the changed files.
  *
  * @param {string} from
  * @param {string} to

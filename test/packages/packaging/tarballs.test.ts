@@ -66,7 +66,7 @@ describe.each(packages)('the tarball of $name', published => {
     expect(missing).toEqual([])
   })
 
-  it('has plain version ranges for all dependencies, no workspace references', () => {
+  it('has exact versions for all dependencies, no workspace references', () => {
     const text = execFileSync('tar', ['-xzOf', published.tarball, 'package/package.json'], {
       encoding: 'utf8',
     })
@@ -76,7 +76,7 @@ describe.each(packages)('the tarball of $name', published => {
       readonly optionalDependencies?: Readonly<Record<string, string>>
     }
     for (const range of Object.values({ ...dependencies, ...devDependencies, ...optionalDependencies }))
-      expect(range).toMatch(/^\^?\d+\.\d+\.\d+$/)
+      expect(range).toMatch(/^\d+\.\d+\.\d+(-[\w.]+)?$/)
   })
 })
 

@@ -22,3 +22,14 @@ it.each([
 ] as const)('%s has the version that Lerna has set', (path, words) => {
   expect([...new Set(after(path, words))]).toEqual([version])
 })
+
+// The packages import each other's `unstable` entry points, which differ between any two versions.
+it.each(readdirSync(`${root}packages`))('%s depends on the exact version of its siblings', name => {
+  const { dependencies, devDependencies, peerDependencies } = JSON.parse(
+    read(`packages/${name}/package.json`),
+  )
+  const loose = [dependencies, devDependencies, peerDependencies]
+    .flatMap(group => Object.entries(group ?? {}))
+    .filter(([dependency, range]) => dependency.startsWith('@carillon/') && range !== version)
+  expect(loose).toEqual([])
+})

@@ -31,7 +31,7 @@ export async function must(command: string, args: readonly string[], cwd: string
 export async function expectWorking(cwd: string, node = process.execPath): Promise<void> {
   expect(await must(node, ['program.js'], cwd)).toBe('function a true\n')
   const carillon = join(cwd, 'node_modules', '.bin', 'carillon')
-  expect(await must(node, [carillon, '--version'], cwd)).toMatch(/^\d+\.\d+\.\d+\+[0-9a-f]{7}\n$/)
+  expect(await must(node, [carillon, '--version'], cwd)).toMatch(/^\d+\.\d+\.\d+(-[\w.]+)?\+[0-9a-f]{7}\n$/)
 }
 
 /** Checks that each entry point has exports, and that the addon of the `sockets` entry point finds the loopback interface. */
