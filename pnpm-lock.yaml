@@ -114,13 +114,13 @@ importers:
   packages/arp:
     dependencies:
       '@carillon/model':
-        specifier: 0.6.0
+        specifier: 1.0.0-rc.1
         version: link:../model
       '@carillon/runtime':
-        specifier: 0.6.0
+        specifier: 1.0.0-rc.1
         version: link:../runtime
       '@carillon/sockets':
-        specifier: 0.6.0
+        specifier: 1.0.0-rc.1
         version: link:../sockets
       eventemitter3:
         specifier: 5.0.4
@@ -129,13 +129,13 @@ importers:
   packages/bgp:
     dependencies:
       '@carillon/model':
-        specifier: 0.6.0
+        specifier: 1.0.0-rc.1
         version: link:../model
       '@carillon/runtime':
-        specifier: 0.6.0
+        specifier: 1.0.0-rc.1
         version: link:../runtime
       '@carillon/sockets':
-        specifier: 0.6.0
+        specifier: 1.0.0-rc.1
         version: link:../sockets
       eventemitter3:
         specifier: 5.0.4
@@ -144,46 +144,46 @@ importers:
   packages/cli:
     dependencies:
       '@carillon/arp':
-        specifier: 0.6.0
+        specifier: 1.0.0-rc.1
         version: link:../arp
       '@carillon/bgp':
-        specifier: 0.6.0
+        specifier: 1.0.0-rc.1
         version: link:../bgp
       '@carillon/core':
-        specifier: 0.6.0
+        specifier: 1.0.0-rc.1
         version: link:../core
       '@carillon/gossip':
-        specifier: 0.6.0
+        specifier: 1.0.0-rc.1
         version: link:../gossip
       '@carillon/group':
-        specifier: 0.6.0
+        specifier: 1.0.0-rc.1
         version: link:../group
       '@carillon/host':
-        specifier: 0.6.0
+        specifier: 1.0.0-rc.1
         version: link:../host
       '@carillon/kubernetes':
-        specifier: 0.6.0
+        specifier: 1.0.0-rc.1
         version: link:../kubernetes
       '@carillon/model':
-        specifier: 0.6.0
+        specifier: 1.0.0-rc.1
         version: link:../model
       '@carillon/openelb':
-        specifier: 0.6.0
+        specifier: 1.0.0-rc.1
         version: link:../openelb
       '@carillon/runtime':
-        specifier: 0.6.0
+        specifier: 1.0.0-rc.1
         version: link:../runtime
       '@carillon/sockets':
-        specifier: 0.6.0
+        specifier: 1.0.0-rc.1
         version: link:../sockets
       '@carillon/speaker':
-        specifier: 0.6.0
+        specifier: 1.0.0-rc.1
         version: link:../speaker
       '@carillon/vrrp':
-        specifier: 0.6.0
+        specifier: 1.0.0-rc.1
         version: link:../vrrp
       '@carillon/web':
-        specifier: 0.6.0
+        specifier: 1.0.0-rc.1
         version: link:../web
       commander:
         specifier: 14.0.3
@@ -217,10 +217,10 @@ importers:
   packages/core:
     dependencies:
       '@carillon/model':
-        specifier: 0.6.0
+        specifier: 1.0.0-rc.1
         version: link:../model
       '@carillon/runtime':
-        specifier: 0.6.0
+        specifier: 1.0.0-rc.1
         version: link:../runtime
       chokidar:
         specifier: 5.0.0
@@ -235,7 +235,7 @@ importers:
   packages/dhcp:
     dependencies:
       '@carillon/runtime':
-        specifier: 0.6.0
+        specifier: 1.0.0-rc.1
         version: link:../runtime
       eventemitter3:
         specifier: 5.0.4
@@ -244,10 +244,10 @@ importers:
   packages/gossip:
     dependencies:
       '@carillon/runtime':
-        specifier: 0.6.0
+        specifier: 1.0.0-rc.1
         version: link:../runtime
       '@carillon/sockets':
-        specifier: 0.6.0
+        specifier: 1.0.0-rc.1
         version: link:../sockets
       eventemitter3:
         specifier: 5.0.4
@@ -256,16 +256,16 @@ importers:
   packages/group:
     dependencies:
       '@carillon/gossip':
-        specifier: 0.6.0
+        specifier: 1.0.0-rc.1
         version: link:../gossip
       '@carillon/kubernetes':
-        specifier: 0.6.0
+        specifier: 1.0.0-rc.1
         version: link:../kubernetes
       '@carillon/runtime':
-        specifier: 0.6.0
+        specifier: 1.0.0-rc.1
         version: link:../runtime
       '@carillon/sockets':
-        specifier: 0.6.0
+        specifier: 1.0.0-rc.1
         version: link:../sockets
       eventemitter3:
         specifier: 5.0.4
@@ -274,19 +274,19 @@ importers:
   packages/host:
     dependencies:
       '@carillon/core':
-        specifier: 0.6.0
+        specifier: 1.0.0-rc.1
         version: link:../core
       '@carillon/dhcp':
-        specifier: 0.6.0
+        specifier: 1.0.0-rc.1
         version: link:../dhcp
       '@carillon/model':
-        specifier: 0.6.0
+        specifier: 1.0.0-rc.1
         version: link:../model
       '@carillon/runtime':
-        specifier: 0.6.0
+        specifier: 1.0.0-rc.1
         version: link:../runtime
       '@carillon/sockets':
-        specifier: 0.6.0
+        specifier: 1.0.0-rc.1
         version: link:../sockets
       eventemitter3:
         specifier: 5.0.4
@@ -295,16 +295,16 @@ importers:
   packages/kubernetes:
     dependencies:
       '@carillon/core':
-        specifier: 0.6.0
+        specifier: 1.0.0-rc.1
         version: link:../core
       '@carillon/dhcp':
-        specifier: 0.6.0
+        specifier: 1.0.0-rc.1
         version: link:../dhcp
       '@carillon/model':
-        specifier: 0.6.0
+        specifier: 1.0.0-rc.1
         version: link:../model
       '@carillon/runtime':
-        specifier: 0.6.0
+        specifier: 1.0.0-rc.1
         version: link:../runtime
       eventemitter3:
         specifier: 5.0.4
@@ -314,31 +314,31 @@ importers:
         version: 5.6.2
     devDependencies:
       '@carillon/test-apiserver':
-        specifier: 0.6.0
+        specifier: 1.0.0-rc.1
         version: link:../test-apiserver
 
   packages/library:
     dependencies:
       '@carillon/gossip':
-        specifier: 0.6.0
+        specifier: 1.0.0-rc.1
         version: link:../gossip
       '@carillon/group':
-        specifier: 0.6.0
+        specifier: 1.0.0-rc.1
         version: link:../group
       '@carillon/runtime':
-        specifier: 0.6.0
+        specifier: 1.0.0-rc.1
         version: link:../runtime
       '@carillon/sockets':
-        specifier: 0.6.0
+        specifier: 1.0.0-rc.1
         version: link:../sockets
       '@carillon/speaker':
-        specifier: 0.6.0
+        specifier: 1.0.0-rc.1
         version: link:../speaker
 
   packages/model:
     dependencies:
       '@carillon/runtime':
-        specifier: 0.6.0
+        specifier: 1.0.0-rc.1
         version: link:../runtime
       eventemitter3:
         specifier: 5.0.4
@@ -351,10 +351,10 @@ importers:
   packages/openelb:
     dependencies:
       '@carillon/model':
-        specifier: 0.6.0
+        specifier: 1.0.0-rc.1
         version: link:../model
       '@carillon/runtime':
-        specifier: 0.6.0
+        specifier: 1.0.0-rc.1
         version: link:../runtime
 
   packages/runtime:
@@ -369,7 +369,7 @@ importers:
   packages/sockets:
     dependencies:
       '@carillon/runtime':
-        specifier: 0.6.0
+        specifier: 1.0.0-rc.1
         version: link:../runtime
     devDependencies:
       node-api-headers:
@@ -379,28 +379,28 @@ importers:
   packages/speaker:
     dependencies:
       '@carillon/arp':
-        specifier: 0.6.0
+        specifier: 1.0.0-rc.1
         version: link:../arp
       '@carillon/bgp':
-        specifier: 0.6.0
+        specifier: 1.0.0-rc.1
         version: link:../bgp
       '@carillon/core':
-        specifier: 0.6.0
+        specifier: 1.0.0-rc.1
         version: link:../core
       '@carillon/gossip':
-        specifier: 0.6.0
+        specifier: 1.0.0-rc.1
         version: link:../gossip
       '@carillon/host':
-        specifier: 0.6.0
+        specifier: 1.0.0-rc.1
         version: link:../host
       '@carillon/model':
-        specifier: 0.6.0
+        specifier: 1.0.0-rc.1
         version: link:../model
       '@carillon/runtime':
-        specifier: 0.6.0
+        specifier: 1.0.0-rc.1
         version: link:../runtime
       '@carillon/sockets':
-        specifier: 0.6.0
+        specifier: 1.0.0-rc.1
         version: link:../sockets
       eventemitter3:
         specifier: 5.0.4
@@ -409,10 +409,10 @@ importers:
   packages/test-apiserver:
     dependencies:
       '@carillon/model':
-        specifier: 0.6.0
+        specifier: 1.0.0-rc.1
         version: link:../model
       '@carillon/runtime':
-        specifier: 0.6.0
+        specifier: 1.0.0-rc.1
         version: link:../runtime
       js-yaml:
         specifier: 5.6.2
@@ -421,10 +421,10 @@ importers:
   packages/vrrp:
     dependencies:
       '@carillon/model':
-        specifier: 0.6.0
+        specifier: 1.0.0-rc.1
         version: link:../model
       '@carillon/runtime':
-        specifier: 0.6.0
+        specifier: 1.0.0-rc.1
         version: link:../runtime
       eventemitter3:
         specifier: 5.0.4
@@ -433,13 +433,13 @@ importers:
   packages/web:
     dependencies:
       '@carillon/core':
-        specifier: 0.6.0
+        specifier: 1.0.0-rc.1
         version: link:../core
       '@carillon/model':
-        specifier: 0.6.0
+        specifier: 1.0.0-rc.1
         version: link:../model
       '@carillon/runtime':
-        specifier: 0.6.0
+        specifier: 1.0.0-rc.1
         version: link:../runtime
     devDependencies:
       esbuild:

@@ -40,7 +40,7 @@ spec:
           effect: NoSchedule
       containers:
         - name: speaker
-          image: carillon:0.6.0
+          image: carillon:1.0.0-rc.1
           args:
             - speaker
             - --health-probe-port=17472

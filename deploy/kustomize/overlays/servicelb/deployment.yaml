@@ -53,7 +53,7 @@ spec:
           type: RuntimeDefault
       containers:
         - name: servicelb
-          image: carillon:0.6.0
+          image: carillon:1.0.0-rc.1
           args:
             - servicelb
             - --health-probe-port=17472
