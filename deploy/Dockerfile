@@ -12,6 +12,7 @@ RUN pnpm install --frozen-lockfile --ignore-scripts
 RUN node node_modules/typescript-native/bin/tsc --build packages/cli && node packages/web/scripts/build-page.mjs
 ARG CARILLON_COMMIT
 RUN node packages/cli/scripts/bundle.mjs && node packages/cli/scripts/code-cache.mjs
+RUN node scripts/notices.mjs /usr/local/LICENSE .
 # Reinstall with production dependencies only, at the versions in the lock file.
 RUN node scripts/production-tree.mjs . pnpm
 

@@ -96,7 +96,7 @@ put(join(system, 'usr/local/bin/node'), 'usr/local/bin/node')
 put(join(system, 'usr/sbin/nft'), 'usr/local/bin/nft')
 put(join(system, 'usr/local/LICENSE'), 'usr/share/doc/node/copyright')
 
-for (const name of ['LICENSE', 'node_modules', 'packages'])
+for (const name of ['LICENSE', 'THIRD-PARTY-NOTICES.txt', 'node_modules', 'packages'])
   cpSync(join(program, name), join(to, 'carillon', name), {
     recursive: true,
     verbatimSymlinks: true,

@@ -2,7 +2,7 @@
 // All entry points share the chunks of one build, so a class is the same object through each of them.
 import { mkdirSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { createRequire } from 'node:module'
-import { dirname, join, posix, relative, sep } from 'node:path'
+import { dirname, join, posix, relative, resolve, sep } from 'node:path'
 import { at } from './project.mjs'
 
 const lib = at('lib')
@@ -85,27 +85,30 @@ const shareMainChunks = {
 }
 
 /**
- * Writes `ip-address` and its licence to one file in lib/, to which the source maps refer, and returns its path.
+ * Writes `ip-address` and its licence to one file in lib/, to which the source maps refer. Returns its path and its inputs.
  * Loading its separate modules would slow down every import of the package.
  *
  * @param {typeof import('../../packages/cli/node_modules/esbuild/lib/main.js')} esbuild
  */
 async function copyIpAddress(esbuild) {
-  const { resolve } = createRequire(at('packages/runtime/package.json'))
+  const require = createRequire(at('packages/runtime/package.json'))
   const outfile = join(lib, 'ip-address.cjs')
-  await esbuild.build({
-    entryPoints: [resolve('ip-address')],
+  const { metafile } = await esbuild.build({
+    absWorkingDir: lib,
+    metafile: true,
+    entryPoints: [require.resolve('ip-address')],
     outfile,
     bundle: true,
     format: 'cjs',
-    banner: { js: `/*! ip-address\n${readFileSync(resolve('ip-address/LICENSE'), 'utf8')}*/` },
+    banner: { js: `/*! ip-address\n${readFileSync(require.resolve('ip-address/LICENSE'), 'utf8')}*/` },
     logLevel: 'warning',
   })
-  return outfile
+  return { path: outfile, inputs: metafile.inputs }
 }
 
 /**
  * Replaces the modules of some packages by lib/bundle/. Each entry point keeps its path, and re-exports its bundle.
+ * Returns the paths of the bundler's inputs.
  *
  * @param {readonly string[]} packages folders in lib/
  * @param {readonly string[]} exported their entry points, relative to lib/
@@ -118,8 +121,10 @@ export async function bundleLibrary(packages, exported) {
   const nameOf = entry => entry.replace(/\/dist|(\/index)?\.js$/g, '').replaceAll('/', '.')
   /** @param {string} entry */
   const sourceOf = entry => (leanEntries.has(entry) ? `./${entry}` : `with-main:${entry}`)
-  await esbuild.build({
+  const ipAddress = await copyIpAddress(esbuild)
+  const { metafile } = await esbuild.build({
     absWorkingDir: lib,
+    metafile: true,
     entryPoints: entries.map(entry => ({ in: sourceOf(entry), out: nameOf(entry) })),
     outdir: 'bundle',
     bundle: true,
@@ -128,7 +133,7 @@ export async function bundleLibrary(packages, exported) {
     platform: 'node',
     target: 'node20.19',
     packages: 'external',
-    alias: { 'ip-address': await copyIpAddress(esbuild) },
+    alias: { 'ip-address': ipAddress.path },
     // V8 keeps the source text in memory, with two bytes per character unless it is Latin-1. Stack traces keep their names.
     minifySyntax: true,
     minifyWhitespace: true,
@@ -145,6 +150,7 @@ export async function bundleLibrary(packages, exported) {
     mkdirSync(dirname(join(lib, entry)), { recursive: true })
     writeFileSync(join(lib, entry), `export * from '${target}'\n`)
   }
+  return Object.keys({ ...ipAddress.inputs, ...metafile.inputs }).map(input => resolve(lib, input))
 }
 
 /**

@@ -14,6 +14,7 @@ import { dirname, join } from 'node:path'
 import { changedAt } from './changed-at.mjs'
 import { debianPage, debianPages } from './debian-manual.mjs'
 import { nodeBinary, shippedRelease } from './node-binaries.mjs'
+import { noticesFile } from './notices.mjs'
 import { at, cache, manifest, readJson } from './project.mjs'
 import { run, Stop } from './run.mjs'
 
@@ -179,10 +180,15 @@ export async function debianPackage({
   mkdirSync(join(root, 'etc/carillon/manifests'), { recursive: true })
   version ??= await debianVersionOfBuild()
   const binaries = [join(program, 'node'), ...addon]
-  mkdirSync(join(root, 'usr/share/doc/carillon'), { recursive: true })
-  cpSync(at('LICENSE'), join(root, 'usr/share/doc/carillon/copyright'))
+  const documents = join(root, 'usr/share/doc/carillon')
+  mkdirSync(documents, { recursive: true })
+  cpSync(at('LICENSE'), join(documents, 'copyright'))
+  // Minimal systems delete all of /usr/share/doc, except for the file `copyright`.
+  const notices = [at('scripts/notices.mjs'), join(dirname(node.path), '../LICENSE'), program]
+  await must(process.execPath, notices, 'The notices file could not be written.')
+  symlinkSync(`../../../lib/carillon/${noticesFile}`, join(documents, noticesFile))
   for (const page of debianPages) {
-    const path = join(root, 'usr/share/doc/carillon', page)
+    const path = join(documents, page)
     mkdirSync(dirname(path), { recursive: true })
     writeFileSync(path, debianPage(page))
   }

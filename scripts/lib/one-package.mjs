@@ -1,6 +1,7 @@
 import { cpSync, existsSync, mkdirSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { basename, dirname, join, posix, relative } from 'node:path'
 import { bundleLibrary } from './bundle-library.mjs'
+import { bundledFiles, noticesFile, noticesOf } from './notices.mjs'
 import { copyHeaders, published } from './pack.mjs'
 import { at, readJson } from './project.mjs'
 
@@ -42,7 +43,7 @@ const specifier = /(\bfrom\s*|\bimport\s*\(?\s*|\bimport\.meta\.resolve\(\s*)(['
 
 /**
  * Writes lib/ from the current build, rewrites `@carillon/*` imports to relative paths, and bundles the libraries. No line
- * moves, so the source maps stay valid.
+ * moves, so the source maps stay valid. Also writes the package's notices file.
  */
 export async function joinPackages() {
   rmSync(lib, { recursive: true, force: true })
@@ -78,10 +79,11 @@ export async function joinPackages() {
   // The program has a bundle of its own.
   const libraries = published().flatMap(({ name, bin }) => (bin ? [] : shortName(name)))
   const entries = Object.values(files).map(file => posix.relative('lib', file.default))
-  await bundleLibrary(
+  const inputs = await bundleLibrary(
     libraries,
     entries.filter(entry => libraries.includes(entry.split('/')[0])),
   )
+  writeFileSync(at(noticesFile), noticesOf([...bundledFiles(), ...inputs]))
 }
 
 /**

@@ -13,6 +13,7 @@ import {
 import { createRequire } from 'node:module'
 import { dirname, join } from 'node:path'
 import { finishTarball } from './finish-tarball.mjs'
+import { bundledInto, bundlingPackages, noticesFile, noticesOf } from './notices.mjs'
 import { isLinux } from './platform.mjs'
 import { at, cache, manifest, readJson } from './project.mjs'
 import { run, Stop } from './run.mjs'
@@ -116,6 +117,8 @@ function digest() {
  */
 export async function packPackages(folder) {
   copyHeaders()
+  for (const name of bundlingPackages)
+    writeFileSync(at('packages', name, noticesFile), noticesOf(bundledInto(name)))
   mkdirSync(folder, { recursive: true })
   const args = ['--yes', manifest.packageManager, '--recursive', '--filter', './packages/*', 'pack']
   const options = { cwd: at(), capture: true, env: { CI: 'true' } }

@@ -78,11 +78,12 @@ const ownModules = {
  * @param {{ before: string, after: string }} wrapper
  */
 async function bundle(name, contents, { before, after }) {
-  const { outputFiles } = await build({
+  const { outputFiles, metafile } = await build({
     absWorkingDir: at(),
     stdin: { contents, resolveDir: at('dist') },
     bundle: true,
     write: false,
+    metafile: true,
     platform: 'node',
     target: 'node20.19',
     // Node 20 has no code cache for ES modules.
@@ -99,11 +100,13 @@ async function bundle(name, contents, { before, after }) {
     minifyWhitespace: true,
     // V8 stores non-Latin-1 source text with two bytes per character.
     charset: 'ascii',
+    // The notices file has the licences.
     legalComments: 'none',
     logLevel: 'warning',
   })
   // The modules were written for strict mode, which a script does not have by default.
-  return { file: join(folder, `${name}.cjs`), text: `${before}"use strict";${outputFiles[0].text}${after}` }
+  const text = `${before}"use strict";${outputFiles[0].text}${after}`
+  return { file: join(folder, `${name}.cjs`), text, inputs: Object.keys(metafile.inputs) }
 }
 
 const bundles = [
@@ -121,6 +124,10 @@ if (bundles.every(({ file, text }) => existsSync(file) && readFileSync(file, 'la
   mkdirSync(folder, { recursive: true })
   for (const { file, text } of bundles) writeFileSync(file, text)
 }
+
+// For the notices file.
+mkdirSync(at('build'), { recursive: true })
+writeFileSync(at('build/bundled.json'), JSON.stringify(bundles.flatMap(({ inputs }) => inputs)))
 
 // For `--version`. The build of the image has no checkout, and passes the commit instead.
 const head = ['--git-dir', at('../../.git'), 'rev-parse', 'HEAD']

@@ -1,6 +1,6 @@
 // Bundles the dashboard into dist/bundle: HTML, script, style sheet and icon. Fails if the bundle exceeds
 // `maxBytes`.
-import { copyFileSync, mkdirSync, readdirSync, statSync } from 'node:fs'
+import { copyFileSync, mkdirSync, readdirSync, statSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { fileURLToPath } from 'node:url'
 import { build } from 'esbuild'
@@ -13,7 +13,7 @@ const at = (...parts) => join(fileURLToPath(new URL('..', import.meta.url)), ...
 const out = at('dist/bundle')
 
 mkdirSync(out, { recursive: true })
-await build({
+const { metafile } = await build({
   absWorkingDir: at(),
   entryPoints: [
     { in: 'src/page/main.tsx', out: 'page' },
@@ -21,6 +21,7 @@ await build({
   ],
   outdir: out,
   bundle: true,
+  metafile: true,
   format: 'esm',
   target: ['chrome123', 'firefox120', 'safari17.5'],
   minify: true,
@@ -30,6 +31,10 @@ await build({
   logLevel: 'warning',
 })
 for (const name of ['index.html', 'icon.svg']) copyFileSync(at('src/page', name), join(out, name))
+
+// For the notices file.
+mkdirSync(at('build'), { recursive: true })
+writeFileSync(at('build/bundled.json'), JSON.stringify(Object.keys(metafile.inputs)))
 
 const bytes = readdirSync(out).reduce((sum, name) => sum + statSync(join(out, name)).size, 0)
 if (bytes > maxBytes) {

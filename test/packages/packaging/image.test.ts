@@ -30,6 +30,7 @@ it.skipIf(arch !== 'x64' || getuid?.() !== 0)(
     mkdirSync(join(folder, 'system/usr/local/bin'))
     symlinkSync(execPath, join(folder, 'system/usr/local/bin/node'))
     write('program/LICENSE', 'text')
+    write('program/THIRD-PARTY-NOTICES.txt', 'text')
     write('program/node_modules/one/package.json', '{}')
     write('program/packages/sockets/prebuilds/linux-arm64/sockets.glibc.node', '')
     write('program/packages/sockets/prebuilds/linux-x64/sockets.glibc.node', '')

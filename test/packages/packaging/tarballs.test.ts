@@ -42,7 +42,7 @@ describe.each(packages)('the tarball of $name', published => {
     expect(files).toEqual(expect.arrayContaining(['LICENSE', 'README.md', 'package.json', 'dist/index.js']))
     const odd = files.filter(
       file =>
-        !/^(LICENSE|README\.md|package\.json)$/.test(file) &&
+        !/^(LICENSE|THIRD-PARTY-NOTICES\.txt|README\.md|package\.json)$/.test(file) &&
         !/^dist\/.*\.(js|d\.ts)(\.map)?$/.test(file) &&
         !/^src\/.*\.ts$/.test(file) &&
         !(
