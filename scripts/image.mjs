@@ -80,7 +80,7 @@ function parseOptions() {
 async function saveWithoutEngine({ folder, names, platform, file }) {
   const architectures = platform?.split(',').map(entry => /^linux\/(\w+)$/.exec(entry)?.[1] ?? entry)
   const images = await followDockerfile({ folder, architectures })
-  await writeArchive({ file, names, images, compressed: images.length > 1 })
+  await writeArchive({ file, names, images, compression: images.length > 1 ? 'gzip' : undefined })
 }
 
 /**

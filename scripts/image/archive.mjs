@@ -5,17 +5,25 @@ import { changedAt } from '../lib/changed-at.mjs'
 import { tar } from '../lib/tar.mjs'
 import { must } from './must.mjs'
 
+/** @typedef {keyof typeof compressors} Compression */
+
+/** Each replaces the file in its last argument by one with the `extension`. */
+const compressors = {
+  gzip: { args: ['--no-name'], extension: '.gz' },
+  zstd: { args: ['-9', '--rm', '--quiet'], extension: '.zst' },
+}
+
 /** @param {string} name */
 const ociMediaType = name => `application/vnd.oci.image.${name}`
 
 /**
  * Writes a reproducible image archive in OCI layout to `file`. A single-platform archive also gets the
  * `docker save` manifest. `images` has one entry per architecture, and the folder `root` becomes its only
- * layer. `compressed` uses zstd layers, which require containerd 1.5 or Docker 23.
+ * layer. Every runtime reads the `compression` gzip. zstd is faster, but requires containerd 1.5 or Docker 23.
  *
- * @param {{ file: string, names: string[], images: { architecture: string, root: string, config: object }[], compressed?: boolean }} options
+ * @param {{ file: string, names: string[], images: { architecture: string, root: string, config: object }[], compression?: Compression | undefined }} options
  */
-export async function writeArchive({ file, names, images, compressed = false }) {
+export async function writeArchive({ file, names, images, compression }) {
   const folder = mkdtempSync(join(dirname(file), `.${basename(file)}-`))
   const blobs = join(folder, 'blobs', 'sha256')
   /**
@@ -33,7 +41,7 @@ export async function writeArchive({ file, names, images, compressed = false }) 
     const entriesByImage = []
     const seconds = await changedAt()
     for (const { architecture, root, config } of images) {
-      const layer = await putLayer({ root, blobs, compressed })
+      const layer = await putLayer({ root, blobs, compression })
       const configDescriptor = putBlob(
         {
           created: new Date(seconds * 1000).toISOString(),
@@ -101,17 +109,18 @@ export async function writeArchive({ file, names, images, compressed = false }) 
 /**
  * Writes the layer blob. Returns its OCI descriptor plus `content`, the digest of the uncompressed layer.
  *
- * @param {{ root: string, blobs: string, compressed: boolean }} options
+ * @param {{ root: string, blobs: string, compression: Compression | undefined }} options
  */
-async function putLayer({ root, blobs, compressed }) {
+async function putLayer({ root, blobs, compression }) {
   const layer = join(blobs, 'layer.tar')
   /** @param {string} path */
   const digest = async path => `sha256:${(await must('sha256sum', [path], { capture: true })).split(' ')[0]}`
   await tar({ file: layer, folder: root })
   const content = await digest(layer)
-  if (compressed) await must('zstd', ['-9', '--rm', '--quiet', layer])
-  const path = compressed ? `${layer}.zst` : layer
-  const [sum, { size }] = [compressed ? await digest(path) : content, statSync(path)]
+  if (compression) await must(compression, [...compressors[compression].args, layer])
+  const path = compression ? `${layer}${compressors[compression].extension}` : layer
+  const [sum, { size }] = [compression ? await digest(path) : content, statSync(path)]
   renameSync(path, join(blobs, sum.replace('sha256:', '')))
-  return { mediaType: ociMediaType(`layer.v1.tar${compressed ? '+zstd' : ''}`), digest: sum, size, content }
+  const mediaType = ociMediaType(compression ? `layer.v1.tar+${compression}` : 'layer.v1.tar')
+  return { mediaType, digest: sum, size, content }
 }

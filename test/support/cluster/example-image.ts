@@ -49,5 +49,5 @@ export async function buildExampleImage(options: {
 
   const [, entrypoint = ''] =
     /^ENTRYPOINT (.*)$/m.exec(readFileSync(join(example, 'Dockerfile'), 'utf8')) ?? []
-  return writeImage(root, [name], { Entrypoint: JSON.parse(entrypoint), Env: ['PATH=/usr/local/bin'] }, false)
+  return writeImage(root, [name], { Entrypoint: JSON.parse(entrypoint), Env: ['PATH=/usr/local/bin'] })
 }

@@ -12,7 +12,7 @@ interface Archives {
     file: string
     names: readonly string[]
     images: readonly { readonly architecture: string; readonly root: string; readonly config: object }[]
-    compressed: boolean
+    compression: 'zstd' | undefined
   }): Promise<void>
 }
 
@@ -35,19 +35,20 @@ export async function buildCarillonImage(folder: string): Promise<string> {
 
 /** Builds archives for `ctr images import`: Carillon's image and a pause image. */
 export async function buildImages(folder: string): Promise<readonly string[]> {
-  const carillon = await buildCarillonImage(folder)
+  return [await buildCarillonImage(folder), await buildPauseImage(folder)]
+}
+
+/** Builds the image of the Pods' sandboxes, and returns the path of its archive in `folder`. */
+export function buildPauseImage(folder: string): Promise<string> {
   const root = join(folder, 'pause')
   mkdirSync(root)
-  return [
-    carillon,
-    await writeImages(root, ['localhost/pause:1'], { Entrypoint: ['/bin/sleep', 'infinity'] }),
-  ]
+  return writeImages(root, ['localhost/pause:1'], { Entrypoint: ['/bin/sleep', 'infinity'] })
 }
 
 /** Unpacks a minimal Debian into `root` and writes the directory as an image archive with these names. */
 export async function writeImages(root: string, names: readonly string[], config = {}): Promise<string> {
   await unpackDebian({ suite: 'bookworm', architecture, root })
-  return writeImage(root, names, config, true)
+  return writeImage(root, names, config, 'zstd')
 }
 
 /** Writes the directory `root` as an image archive with these names, and returns the archive's path. */
@@ -55,9 +56,9 @@ export async function writeImage(
   root: string,
   names: readonly string[],
   config: object,
-  compressed: boolean,
+  compression?: 'zstd',
 ): Promise<string> {
   const file = `${root}.tar`
-  await writeArchive({ file, names, images: [{ architecture, root, config }], compressed })
+  await writeArchive({ file, names, images: [{ architecture, root, config }], compression })
   return file
 }
