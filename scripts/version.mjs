@@ -4,7 +4,7 @@ import { at, manifest, readJson } from './lib/project.mjs'
 import { main, run } from './lib/run.mjs'
 import { setVersion, setVersionInPages } from './lib/versions.mjs'
 
-/** These pages and folders name versions of the past. */
+/** These pages and folders name versions other than the current one. */
 const histories = [
   'CHANGELOG.md',
   'api/',
@@ -12,6 +12,8 @@ const histories = [
   'docs/operations/older-upgrades.md',
   'docs/benchmarks.md',
   'bench/README.md',
+  // It names the versions of other programs, such as nft 1.0.6.
+  'docs/comparison.md',
 ]
 
 /** @param {string} page */

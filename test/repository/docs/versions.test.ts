@@ -5,8 +5,16 @@ const root = new URL('../../../', import.meta.url)
 const read = (path: string): string => readFileSync(new URL(path, root), 'utf8')
 
 const { version: current } = JSON.parse(read('package.json')) as { readonly version: string }
-const released = read('CHANGELOG.md').match(/(?<=^## )\d+\.\d+\.\d+/gm) ?? []
-const older = released.filter(version => version.localeCompare(current, 'en', { numeric: true }) < 0)
+const version = String.raw`\d+\.\d+\.\d+(?:-[a-z]+\.\d+)?`
+const released = read('CHANGELOG.md').match(new RegExp(`(?<=^## )${version}$`, 'gm')) ?? []
+
+/** Numbers compare by value, and a prerelease precedes its release. */
+function isOlder(one: string, other: string): boolean {
+  const keyOf = (text: string): string => (text.includes('-') ? text : `${text}-z`)
+  return keyOf(one).localeCompare(keyOf(other), 'en', { numeric: true }) < 0
+}
+
+const older = released.filter(one => isOlder(one, current))
 
 /** Stands for the reader's own commit in image tags and sample output. */
 const placeholder = '1a2b3c4'
@@ -14,7 +22,7 @@ const placeholder = '1a2b3c4'
 /** Returns the given versions and the commit hashes that a text names. */
 function historyIn(text: string, versions: readonly string[]): readonly string[] {
   // The lookarounds exclude parts of IP addresses.
-  const numbers = text.match(/(?<!\d|\d\.)\d+\.\d+\.\d+(?!\d|\.\d)/g) ?? []
+  const numbers = text.match(new RegExp(String.raw`(?<!\d|\d\.)${version}(?!\d|\.\d)`, 'g')) ?? []
   // A hash has digits and letters. A hyphen follows the first group of a UUID.
   const hashes = text.match(/\b(?=[a-f]*\d)(?=\d*[a-f])(?:[\da-f]{7,10}|[\da-f]{40})\b(?!-)/g) ?? []
   return [
@@ -42,15 +50,24 @@ test('the changelog has a heading for each older version', () => {
   expect(older).toEqual(expect.arrayContaining(['0.1.0', '0.2.0']))
 })
 
+test('prereleases sort between the previous release and their own', () => {
+  const ascending = ['0.9.0', '0.10.0', '1.0.0-rc.2', '1.0.0-rc.10', '1.0.0', '1.0.1-rc.0', '1.0.1']
+  for (const [index, one] of ascending.entries())
+    expect(ascending.filter(other => isOlder(other, one))).toEqual(ascending.slice(0, index))
+})
+
 test.each([
   ['a node runs 0.2.0.', ['0.2.0']],
   ['npm install carillon-0.2.0.tgz', ['0.2.0']],
+  ['carillon-0.3.0-rc.1.tgz', ['0.3.0-rc.1']],
+  ['carillon 0.2.0-rc.2+1a2b3c4, and 0.3.0-rc.10', []],
+  ['image.tag=0.2.0-1a2b3c4', ['0.2.0']],
   ['the chart of 2bc3f564', ['2bc3f564']],
   ['carillon 9.0.0+961a7d8', ['961a7d8']],
   ['carillon 9.0.0+1a2b3c4', []],
   ['192.0.2.0/24, 10.2.0.1 and MetalLB 0.16.2', []],
 ])('finds the older versions and commits in "%s"', (text, found) => {
-  expect(historyIn(text, ['0.2.0'])).toEqual(found)
+  expect(historyIn(text, ['0.2.0', '0.3.0-rc.1'])).toEqual(found)
 })
 
 test.each(pages)('%s leaves older versions and commits to the upgrade guide and the changelog', page => {
