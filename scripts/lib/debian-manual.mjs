@@ -3,6 +3,7 @@ import { readdirSync, readFileSync } from 'node:fs'
 import { posix } from 'node:path'
 import { withoutBrokenLinks } from './markdown-links.mjs'
 import { at } from './project.mjs'
+import { pageFor } from './published-page.mjs'
 
 /** @param {string} folder */
 const pagesIn = folder =>
@@ -21,11 +22,16 @@ export const debianPages = [
 ]
 
 /**
- * Returns a page as the package installs it. A link to a file that is not in the package becomes plain text.
+ * Returns a page as the package installs it.
  *
  * @param {string} page
+ * @param {import('./publication.mjs').Publication} [publication]
  */
-export const debianPage = page =>
-  withoutBrokenLinks(readFileSync(at('docs', page), 'utf8'), target =>
-    debianPages.includes(posix.join(posix.dirname(page), target)),
-  )
+export function debianPage(page, publication) {
+  const folder = posix.dirname(page)
+  return withoutBrokenLinks(pageFor(readFileSync(at('docs', page), 'utf8'), publication), {
+    folder: posix.join('docs', folder),
+    isShipped: target => debianPages.includes(posix.join(folder, target)),
+    publication,
+  })
+}

@@ -15,8 +15,11 @@ import { changedAt } from './changed-at.mjs'
 import { debianPage, debianPages } from './debian-manual.mjs'
 import { nodeBinary, shippedRelease } from './node-binaries.mjs'
 import { noticesFile } from './notices.mjs'
-import { at, cache, manifest, readJson } from './project.mjs'
+import { at, cache, manifest } from './project.mjs'
+import { isTaggedRelease } from './publication.mjs'
 import { run, Stop } from './run.mjs'
+
+/** @import { Publication } from './publication.mjs' */
 
 /**
  * Debian's names of architectures.
@@ -57,14 +60,15 @@ async function must(command, args, failure, env) {
  * and ID (the current time if the tree is dirty), so that apt treats a newer build as an upgrade.
  */
 export async function debianVersionOfBuild() {
-  const { version } = readJson(at('packages/cli/package.json'))
+  // With `~`, a prerelease sorts before its release.
+  const version = manifest.version.replace('-', '~')
+  if (await isTaggedRelease()) return version
   /** @param {...string} args */
   const git = async (...args) => {
     const { code, output } = await run('git', ['-C', at(), ...args], { capture: true, env: { TZ: 'UTC' } })
     return code === 0 ? output.trim() : undefined
   }
   const changes = await git('status', '--porcelain')
-  if (changes === '' && (await git('describe', '--exact-match', '--tags')) === `v${version}`) return version
   const commit = await git('log', '-1', '--date=format-local:%Y%m%d%H%M%S', '--format=%cd.%h')
   const now = new Date().toISOString().replace(/\D/g, '').slice(0, 14)
   return `${version}+${changes === '' ? commit : now}`
@@ -145,13 +149,14 @@ function sizeOf(folder) {
  * Builds the Debian package from the current build into `folder` and returns its file name. `arch` is Node's
  * name for the architecture. Tests turn `compression` off.
  *
- * @param {{ folder?: string, compression?: string, version?: string, arch?: string }} [options]
+ * @param {{ folder?: string, compression?: string, version?: string, arch?: string, publication?: Publication | undefined }} [options]
  */
 export async function debianPackage({
   folder = at(),
   compression = 'xz',
   version,
   arch = process.arch,
+  publication,
 } = {}) {
   const architecture = architectures[arch]
   if (architecture === undefined) throw new Stop(`Unsupported architecture ${arch}. Use x64 or arm64.`)
@@ -190,9 +195,10 @@ export async function debianPackage({
   for (const page of debianPages) {
     const path = join(documents, page)
     mkdirSync(dirname(path), { recursive: true })
-    writeFileSync(path, debianPage(page))
+    writeFileSync(path, debianPage(page, publication))
   }
   await must('chmod', ['--recursive', 'u=rwX,go=rX', root], 'File permissions could not be set.')
+  const homepage = publication === undefined ? '' : `Homepage: ${publication.url}\n`
   writeFileSync(
     join(root, 'DEBIAN/control'),
     `Package: carillon
@@ -204,12 +210,13 @@ Depends: libc6 (>= ${newestSymbol('GLIBC', binaries)}), libstdc++6, passwd, init
 Recommends: nftables
 Section: net
 Priority: optional
-Description: virtual IP failover for Linux hosts
+${homepage}Description: virtual IP failover for Linux hosts
  Hosts elect an owner for each virtual IP, announce it with ARP, NDP or BGP,
  and fail over within about 0.15 s.
 `,
   )
-  const file = `carillon_${version}_${architecture}.deb`
+  // GitHub renames a download whose name has `~`, and the checksums would not find it.
+  const file = `carillon_${version.replace('~', '-')}_${architecture}.deb`
   const args = ['--root-owner-group', `-Z${compression}`, '-z1', '--build', root, join(folder, file)]
   // The compressed output depends on the number of threads.
   const env = { SOURCE_DATE_EPOCH: String(await changedAt()), DPKG_DEB_THREADS_MAX: '1' }

@@ -4,8 +4,13 @@ import { join } from 'node:path'
 import { filesBelow } from './checksums.mjs'
 import { gzip } from './gzip.mjs'
 import { withoutBrokenLinks } from './markdown-links.mjs'
+import { readJson } from './project.mjs'
+import { manifestLinksOf } from './publication.mjs'
+import { pageFor } from './published-page.mjs'
 import { run, Stop } from './run.mjs'
 import { tar } from './tar.mjs'
+
+/** @import { Publication } from './publication.mjs' */
 
 /** npm dates every file 1985-10-26, so that a tarball depends only on its content. */
 const npmTime = 499_162_500
@@ -15,16 +20,16 @@ const npmTime = 499_162_500
  * whose links to the manual would break. Needs GNU tar.
  *
  * @param {string} tarball
+ * @param {string} directory the package's folder in the repository; empty for the root
+ * @param {Publication} [publication]
  */
-export async function finishTarball(tarball) {
+export async function finishTarball(tarball, directory, publication) {
   const work = mkdtempSync(join(tmpdir(), 'carillon-pack-'))
   try {
     const { code, output } = await run('tar', ['-xzf', tarball, '--directory', work], { capture: true })
     if (code !== 0) throw new Stop(`${output}${tarball} could not be unpacked.`)
-    const readme = join(work, 'package/README.md')
-    /** @param {string} target */
-    const isShipped = target => !target.startsWith('../') && existsSync(join(work, 'package', target))
-    writeFileSync(readme, withoutBrokenLinks(readFileSync(readme, 'utf8'), isShipped))
+    finishReadme(join(work, 'package'), directory, publication)
+    if (publication !== undefined) addLinks(join(work, 'package/package.json'), directory, publication)
     const archive = join(work, 'package.tar')
     // As in npm's own tarballs, folders get no entries.
     const names = filesBelow(work)
@@ -33,4 +38,31 @@ export async function finishTarball(tarball) {
   } finally {
     rmSync(work, { recursive: true })
   }
+}
+
+/**
+ * @param {string} unpacked
+ * @param {string} folder
+ * @param {Publication | undefined} publication
+ */
+function finishReadme(unpacked, folder, publication) {
+  /** @param {string} target */
+  const isShipped = target => {
+    // npm's page of a package shows none of its other files.
+    if (publication !== undefined) return false
+    return !target.startsWith('../') && existsSync(join(unpacked, target))
+  }
+  const readme = join(unpacked, 'README.md')
+  const page = pageFor(readFileSync(readme, 'utf8'), publication)
+  writeFileSync(readme, withoutBrokenLinks(page, { folder, isShipped, publication }))
+}
+
+/**
+ * @param {string} file a package.json
+ * @param {string} directory
+ * @param {Publication} publication
+ */
+function addLinks(file, directory, publication) {
+  const manifest = { ...readJson(file), ...manifestLinksOf(directory, publication) }
+  writeFileSync(file, `${JSON.stringify(manifest, undefined, 2)}\n`)
 }

@@ -11,8 +11,9 @@ import { run, Stop } from './run.mjs'
  * Packs the all-in-one package `carillon` from the current build into `folder`. Returns the tarball's path.
  *
  * @param {string} folder
+ * @param {import('./publication.mjs').Publication} [publication]
  */
-export async function packJoined(folder) {
+export async function packJoined(folder, publication) {
   await joinPackages()
   // The V8 code cache is valid only for this Node version.
   const bundles = at('lib/cli/dist/bundle')
@@ -20,7 +21,7 @@ export async function packJoined(folder) {
   mkdirSync(folder, { recursive: true })
   await packWithoutScripts(resolve(folder))
   const tarball = join(folder, `${manifest.name}-${manifest.version}.tgz`)
-  if (isLinux) await finishTarball(tarball)
+  if (isLinux) await finishTarball(tarball, '', publication)
   return tarball
 }
 

@@ -11,7 +11,7 @@ import {
   writeFileSync,
 } from 'node:fs'
 import { createRequire } from 'node:module'
-import { dirname, join } from 'node:path'
+import { basename, dirname, join } from 'node:path'
 import { finishTarball } from './finish-tarball.mjs'
 import { bundledInto, bundlingPackages, noticesFile, noticesOf } from './notices.mjs'
 import { isLinux } from './platform.mjs'
@@ -114,8 +114,9 @@ function digest() {
  * Packs every built package into a reproducible tarball in `folder`. Returns the paths by package name.
  *
  * @param {string} folder
+ * @param {import('./publication.mjs').Publication} [publication]
  */
-export async function packPackages(folder) {
+export async function packPackages(folder, publication) {
   copyHeaders()
   for (const name of bundlingPackages)
     writeFileSync(at('packages', name, noticesFile), noticesOf(bundledInto(name)))
@@ -125,7 +126,9 @@ export async function packPackages(folder) {
   const { code, output } = await run('npx', [...args, '--pack-destination', folder], options)
   if (code !== 0) throw new Stop(`The packages could not be packed.\n${output}`)
   const tarballs = Object.fromEntries(published().map(pkg => [pkg.name, join(folder, tarballOf(pkg))]))
-  if (isLinux) for (const path of Object.values(tarballs)) await finishTarball(path)
+  if (isLinux)
+    for (const pkg of published())
+      await finishTarball(tarballs[pkg.name], `packages/${basename(pkg.folder)}`, publication)
   return tarballs
 }
 

@@ -1,10 +1,9 @@
 // Selects the pages of the documentation site, and adapts their links.
 import { cpSync, existsSync, mkdirSync, readFileSync, statSync, writeFileSync } from 'node:fs'
 import { dirname, join, posix } from 'node:path'
+import { blockOrLink } from './markdown-links.mjs'
 import { at } from './project.mjs'
-
-/** A fenced block, which stays as it is, or a relative link. */
-const blockOrLink = /^ *```.*?^ *```$|(!?)\[([^\]\n]*)\]\((?!https?:|#)([^)#\s]+)(#[^)\s]*)?\)/gms
+import { pageFor } from './published-page.mjs'
 
 /** @param {string} path */
 const isFolder = path => statSync(at(path)).isDirectory()
@@ -24,8 +23,9 @@ function write(file, text) {
  *
  * @param {string} folder receives the pages
  * @param {string} base the path at which the site is served
+ * @param {import('./publication.mjs').Publication} [publication]
  */
-export function copyPages(folder, base) {
+export function copyPages(folder, base, publication) {
   const pages = new Set(['README.md'])
   // A `Set` also visits the pages that are added meanwhile.
   for (const page of pages) {
@@ -46,7 +46,8 @@ export function copyPages(folder, base) {
       cpSync(at(file), join(folder, 'public/files', `${file}.txt`))
       return `<a href="${base}files/${file}.txt" target="_self">${text}</a>`
     }
-    write(join(folder, page), readFileSync(at(page), 'utf8').replaceAll(blockOrLink, adapt))
+    const markdown = pageFor(readFileSync(at(page), 'utf8'), publication)
+    write(join(folder, page), markdown.replaceAll(blockOrLink, adapt))
   }
   cpSync(at('site/index.md'), join(folder, 'index.md'))
 }

@@ -1,4 +1,4 @@
-import { mkdirSync } from 'node:fs'
+import { mkdirSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { aptIndex } from './apt-index.mjs'
 import { chartPackage } from './chart-package.mjs'
@@ -7,7 +7,8 @@ import { debianPackage, debianVersionOfBuild } from './debian-package.mjs'
 import { packPackages } from './pack.mjs'
 import { packJoined } from './pack-joined.mjs'
 import { at, manifest } from './project.mjs'
-import { writeReleaseReadme } from './release-readme.mjs'
+import { releaseNotes, releaseReadme } from './release-readme.mjs'
+import { writeReleaseRecord } from './release-record.mjs'
 import { run, Stop } from './run.mjs'
 import { sign } from './sign.mjs'
 
@@ -15,24 +16,30 @@ import { sign } from './sign.mjs'
  * Writes all release artifacts from the current build into a new folder. Signs them if a GPG `key` is given.
  *
  * @param {string} folder
- * @param {string} [key]
+ * @param {{ key: string | undefined, publication: import('./publication.mjs').Publication | undefined }} options
  */
-export async function writeRelease(folder, key) {
+export async function writeRelease(folder, { key, publication }) {
   const { version } = manifest
   const image = join(folder, 'image', `carillon-${version}.tar`)
   await script('image.mjs', '--platform', 'linux/amd64,linux/arm64', '--save', image)
-  await packPackages(join(folder, 'npm'))
-  await packJoined(folder)
-  await chartPackage(join(folder, 'chart'))
-  await script('docs.mjs', '--to', join(folder, 'manual'), '--base', '/manual/')
+  await packPackages(join(folder, 'npm'), publication)
+  await packJoined(folder, publication)
+  await chartPackage(join(folder, 'chart'), publication)
+  const addresses = publication
+    ? ['--repository', publication.repository, '--registry', publication.registry]
+    : []
+  await script('docs.mjs', '--to', join(folder, 'manual'), '--base', '/manual/', ...addresses)
   const apt = join(folder, 'apt')
   mkdirSync(apt)
   const debianVersion = await debianVersionOfBuild()
-  for (const arch of ['x64', 'arm64']) await debianPackage({ folder: apt, arch, version: debianVersion })
+  for (const arch of ['x64', 'arm64'])
+    await debianPackage({ folder: apt, arch, version: debianVersion, publication })
   await aptIndex(apt)
   await script('bill-of-materials.mjs', join(folder, `carillon-${version}.cdx.json`), image)
   if (key !== undefined) await sign(key, join(apt, 'Release'), { inline: join(apt, 'InRelease') })
-  writeReleaseReadme(folder, version)
+  writeFileSync(join(folder, 'README.md'), releaseReadme(version))
+  if (publication !== undefined) writeFileSync(join(folder, 'NOTES.md'), releaseNotes(publication))
+  await writeReleaseRecord(folder, publication)
   writeChecksums(folder)
   if (key !== undefined) await sign(key, join(folder, 'SHA256SUMS'))
 }

@@ -364,7 +364,7 @@ describe('Helm chart', () => {
       return out.slice(out.indexOf('\nNOTES:'))
     }
     const warning = (image: string): string =>
-      `WARNING: image.repository is not set, and no public registry has ${image}.`
+      `WARNING: image.repository names no registry, and no public registry has ${image}.`
     try {
       expect(await notes()).toContain(warning(currentImage))
       expect(await notes('image.tag=0.3.0-1a2b3c4')).toContain(warning('carillon:0.3.0-1a2b3c4'))

@@ -38,8 +38,9 @@ const anchorsOf = (text: string): readonly string[] =>
 
 test.each(pages)('every relative link in %s resolves', page => {
   const text = readFileSync(join(root, page), 'utf8')
+  // A release fills in the targets in braces.
   const links = [
-    ...text.replaceAll(/^ *```.*?^ *```$/gms, '').matchAll(/\]\((?!https?:)([^)#\s]*)(?:#([^)\s]+))?\)/g),
+    ...text.replaceAll(/^ *```.*?^ *```$/gms, '').matchAll(/\]\((?!https?:|\{)([^)#\s]*)(?:#([^)\s]+))?\)/g),
   ]
   const wrong = links.filter(([, path = '', anchor]) => {
     const target = path === '' ? join(root, page) : join(root, dirname(page), path)

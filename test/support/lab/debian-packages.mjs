@@ -15,6 +15,7 @@ const sources = [
   'pnpm-lock.yaml',
   'scripts/lib/debian-manual.mjs',
   'scripts/lib/debian-package.mjs',
+  'scripts/lib/notices.mjs',
   ...readdirSync(at('packages')).flatMap(name =>
     ['package.json', 'bin', 'dist', 'prebuilds'].map(part => join('packages', name, part)),
   ),
