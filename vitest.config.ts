@@ -143,6 +143,11 @@ export default defineConfig({
         'test/kubernetes/upgrade',
       ),
       project('debian', serialLab, 'test/packages/debian'),
+      project(
+        'rehearsal',
+        { ...serialLab, testTimeout: 600_000, hookTimeout: 1_800_000 },
+        'test/packages/rehearsal',
+      ),
       project('soak', serialLab, 'test/namespaces/soak'),
       project('bench', { ...cluster, include: ['bench/cluster/*.ts'] }),
       {

@@ -32,6 +32,7 @@ jobs:
             upgrade,
             debian,
             packaging,
+            rehearsal,
             random,
           ]
     runs-on: ubuntu-24.04
@@ -41,15 +42,15 @@ jobs:
       options: --privileged
     steps:
       # The upgrade tests build the previous release from the history.
-      - uses: actions/checkout@v4
+      - uses: actions/checkout@v7
         with: { fetch-depth: 0 }
       - run: git config --global --add safe.directory '*'
       # Debian's Go is too old for etcd, Kubernetes and K3s.
-      - uses: actions/setup-go@v5
+      - uses: actions/setup-go@v7
         with:
           go-version-file: test/support/kubernetes/go.mod
           cache-dependency-path: test/support/*/go.sum
       # Installs Kubernetes from conda-forge.
-      - uses: mamba-org/setup-micromamba@v2
+      - uses: mamba-org/setup-micromamba@v3
         with: { init-shell: none }
       - run: npm run test:part -- ${{ matrix.part }} ${{ inputs.options }}

@@ -1,4 +1,5 @@
-# On a version tag: builds the release, publishes the npm packages, and attaches the artifacts to the tag.
+# On a version tag: tests and builds the release, and publishes it. After a failure, rerun the failed jobs: what is
+# already published is skipped. npm's trusted publishers name this file and the environment `npm`.
 name: release
 on:
   push: { tags: ["v*"] }
@@ -8,62 +9,62 @@ jobs:
   full-suite:
     uses: ./.github/workflows/full-suite.yml
     with: { options: --newest-kubernetes }
-  test:
+  build:
     runs-on: ubuntu-24.04
     timeout-minutes: 240
+    # Building the image needs root on Debian, and mounts file systems.
     container:
       image: node:20-bookworm
       options: --privileged
     steps:
-      - uses: actions/checkout@v4
-        with: { fetch-depth: 0 }
-      # The checkout belongs to another user, and the rehearsal clones it.
-      - run: git config --global --add safe.directory '*'
-      # Debian's Go is too old for etcd, Kubernetes and K3s.
-      - uses: actions/setup-go@v5
-        with:
-          go-version-file: test/support/kubernetes/go.mod
-          cache-dependency-path: test/support/*/go.sum
-      - run: npm test
-      - run: npm run test:part -- slow
-      - run: node scripts/rehearse-release.mjs
-  publish:
-    needs: [full-suite, test]
-    runs-on: ubuntu-24.04
-    environment: npm
-    permissions:
-      contents: write # the release, with its files
-      id-token: write # npm provenance
-    # Building the image needs root on Debian, and mounts file systems.
-    container:
-      image: node:22-bookworm
-      options: --privileged
-    steps:
-      - uses: actions/checkout@v4
+      - uses: actions/checkout@v7
         with: { fetch-depth: 0 }
       # The checkout belongs to another user, and the upgrade tests clone it.
       - run: git config --global --add safe.directory '*'
       # Debian's Go is too old for etcd, Kubernetes and K3s.
-      - uses: actions/setup-go@v5
+      - uses: actions/setup-go@v7
         with:
           go-version-file: test/support/kubernetes/go.mod
           cache-dependency-path: test/support/*/go.sum
       # Installs Kubernetes from conda-forge.
-      - uses: mamba-org/setup-micromamba@v2
+      - uses: mamba-org/setup-micromamba@v3
         with: { init-shell: none }
-      # Provenance needs a current npm.
-      - run: npm install --global npm@11
-      - run: npm run release
-      - run: tar --create --file "carillon-$GITHUB_REF_NAME.tar" release
-      # Provenance requires a `repository` field in each package.
+      - run: npm test
+      - run: npm run release -- --repository "$GITHUB_REPOSITORY"
+      # An artifact would lose hidden files.
+      - run: tar --create --file release.tar release
+      - uses: actions/upload-artifact@v7
+        with: { name: release, path: release.tar, compression-level: 0, overwrite: true }
+  # This job has the credentials, so it runs none of the project's dependencies. The runner has skopeo, helm and gh.
+  publish:
+    needs: [full-suite, build]
+    runs-on: ubuntu-24.04
+    timeout-minutes: 30
+    environment: npm
+    permissions:
+      contents: write # the release, with its downloads
+      packages: write # the image and the chart
+      id-token: write # npm's trusted publishing
+    steps:
+      - uses: actions/checkout@v7
+        with: { persist-credentials: false }
+      # Trusted publishing needs npm 11.5.1, which comes with this Node.js.
+      - uses: actions/setup-node@v7
+        with: { node-version: 24, package-manager-cache: false }
+      - uses: actions/download-artifact@v8
+        with: { name: release }
+      - run: tar --extract --file release.tar
       - run: |
-          registry=$(npm config get registry)
-          npm config set "${registry#https:}:_authToken" "$NPM_TOKEN"
-          if grep -q '"repository"' packages/core/package.json; then export NPM_CONFIG_PROVENANCE=true; fi
-          for file in ./release/npm/*.tgz ./release/carillon-*.tgz; do npm publish "$file"; done
+          skopeo login ghcr.io --username "$GITHUB_ACTOR" --password-stdin <<< "$GH_TOKEN"
+          helm registry login ghcr.io --username "$GITHUB_ACTOR" --password-stdin <<< "$GH_TOKEN"
+          node scripts/publish.mjs
         env:
-          NPM_TOKEN: ${{ secrets.NPM_TOKEN }}
-      - uses: softprops/action-gh-release@v2
-        with:
-          files: carillon-*.tar
-          generate_release_notes: true
+          GH_TOKEN: ${{ github.token }}
+  # The site installs this version, so it follows the publication.
+  site:
+    needs: publish
+    uses: ./.github/workflows/site.yml
+    permissions:
+      contents: read
+      pages: write
+      id-token: write

@@ -1,7 +1,7 @@
-# Publishes the documentation site on GitHub Pages, for a version tag or on demand.
+# Publishes the documentation site on GitHub Pages, after a release or on demand.
 name: site
 on:
-  push: { tags: ["v*"] }
+  workflow_call:
   workflow_dispatch:
 permissions:
   contents: read
@@ -14,14 +14,14 @@ jobs:
       pages: write
       id-token: write # proves the origin of the deployment
     steps:
-      - uses: actions/checkout@v4
-      - uses: actions/setup-node@v4
+      - uses: actions/checkout@v7
+      - uses: actions/setup-node@v7
         with: { node-version: 24 }
-      - uses: actions/configure-pages@v5
+      - uses: actions/configure-pages@v6
         id: pages
-      - run: npm run docs -- --base "$BASE/"
+      - run: npm run docs -- --base "$BASE/" --repository "$GITHUB_REPOSITORY"
         env:
           BASE: ${{ steps.pages.outputs.base_path }}
-      - uses: actions/upload-pages-artifact@v3
+      - uses: actions/upload-pages-artifact@v5
         with: { path: site/dist }
-      - uses: actions/deploy-pages@v4
+      - uses: actions/deploy-pages@v5

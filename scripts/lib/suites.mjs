@@ -48,6 +48,7 @@ export const parts = {
     runs: [['packaging']],
     needs: ['lab', 'release', 'packaging'],
   },
+  rehearsal: { runs: [['rehearsal']], ...inCluster, needs: ['lab', 'cluster', 'release', 'rehearsal'] },
   random: {
     scripts: { fuzzer: ['scripts/fuzz.mjs'] },
     runs: [['unit'], ['simulated', 'repository', 'slow', 'simulated-long'], ['soak']],

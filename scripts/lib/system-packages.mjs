@@ -184,6 +184,13 @@ export const programs = [
     for: ['release', 'cluster', 'kernels'],
     why: 'compresses image layers, and unpacks kernel modules',
   },
+  { command: 'skopeo', debian: 'skopeo', for: ['rehearsal'], why: 'pushes the image' },
+  {
+    command: 'docker-registry',
+    debian: 'docker-registry',
+    for: ['rehearsal'],
+    why: 'receives the image and the chart',
+  },
   { command: 'containerd', debian: 'containerd', for: ['cluster'], why: 'runs the pods of a cluster' },
   {
     command: '/usr/lib/cni/bridge',
