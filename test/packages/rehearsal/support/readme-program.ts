@@ -1,13 +1,12 @@
 import { readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
-import { expect } from 'vitest'
 import { eventually } from '../../../support/eventually.ts'
 import { Lab } from '../../../support/lab/lab.ts'
 import { shell } from './clone.ts'
 
 /**
  * Follows the example in a published README, in an empty folder: installs Carillon, runs the program on two hosts,
- * and cuts off the owner. Resolves to the installed version.
+ * and cuts off the first. Resolves to the installed version.
  */
 export async function followReadme(readme: string, npm: NodeJS.ProcessEnv): Promise<string> {
   const [, install, program = ''] =
@@ -24,23 +23,23 @@ export async function followReadme(readme: string, npm: NodeJS.ProcessEnv): Prom
       cwd: lab.folder,
     })
   }
-  const expectAnswer = (): Promise<unknown> =>
-    eventually(
-      'an answer from the VIP',
+  const expectOwner = async (name: string): Promise<void> => {
+    await eventually(
+      `the line of ${name}`,
+      () => lab.log(name),
+      log => log.includes('this node owns 10.0.0.100\n'),
+    )
+    await eventually(
+      `an answer from ${name}`,
       () => lab.net.exec('client', 'curl', ['--silent', '--max-time', '1', 'http://10.0.0.100:8080']),
       ({ stdout }) => stdout === 'hello\n',
     )
+  }
 
   await start('node-a', '10.0.0.2/24')
-  await expectAnswer()
-  expect(lab.log('node-a')).toContain('this node owns 10.0.0.100\n')
+  await expectOwner('node-a')
   await start('node-b', '10.0.0.3/24')
   await lab.disconnect('node-a')
-  await expectAnswer()
-  await eventually(
-    'the line of node-b',
-    () => lab.log('node-b'),
-    log => log.includes('this node owns 10.0.0.100\n'),
-  )
+  await expectOwner('node-b')
   return JSON.parse(readFileSync(join(lab.folder, 'node_modules/carillon/package.json'), 'utf8')).version
 }

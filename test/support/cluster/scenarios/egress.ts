@@ -9,6 +9,8 @@ import { clientAddresses, clusterCidr } from '../segment.ts'
 
 const server = fileURLToPath(new URL('../../programs/source-server.mjs', import.meta.url))
 const port = 9000
+/** The exit code of curl for a refused connection. */
+const curlRefused = 7
 const sources = ['10.89.0.245', 'fd89::245']
 const speakers = ['daemonset/carillon-speaker', '--namespace', 'metallb-system']
 
@@ -70,11 +72,17 @@ export function testEgress(running: () => ScenarioCluster): void {
       '-o',
       'jsonpath={.spec.ports[0].nodePort}',
     )
-    for (const name of cluster.nodes)
-      for (let i = 0; i < 8; i++) {
-        const words = ['--silent', '--max-time', '5', `http://${cluster.addressOf(name)}:${nodePort}/`]
-        expect((await cluster.net.exec('client', 'curl', words)).code, name).toBe(0)
-      }
+    for (const name of cluster.nodes) {
+      const words = ['--silent', '--max-time', '5', `http://${cluster.addressOf(name)}:${nodePort}/`]
+      const request = async (): Promise<number | null> =>
+        (await cluster.net.exec('client', 'curl', words)).code
+      // A node refuses connections until its kube-proxy has the new Service's endpoints. A lost reply is a timeout instead.
+      const first = await eventually(`kube-proxy on ${name}`, request, code => code !== curlRefused, {
+        withinMs: 30_000,
+      })
+      expect(first, name).toBe(0)
+      for (let i = 0; i < 8; i++) expect(await request(), name).toBe(0)
+    }
     await eventually(
       'kubectl describe to show egressAssigned',
       async () =>
