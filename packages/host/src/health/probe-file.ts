@@ -1,5 +1,5 @@
 import { readFileSync } from 'node:fs'
-import { yaml } from '@carillon/core/unstable'
+import { yamlLoader } from '@carillon/core/unstable'
 import { isRecord, type UnknownRecord } from '@carillon/runtime/unstable'
 import { type Check, serviceNamed, type Timing } from './check.ts'
 import { grpcProbe } from './grpc-probe.ts'
@@ -33,9 +33,9 @@ export function readProbes(text: string): readonly Probe[] {
 
 function parseYaml(text: string): unknown {
   try {
-    return yaml().load(text)
+    return yamlLoader().load(text)
   } catch (error) {
-    if (!(error instanceof yaml().YAMLException)) throw error
+    if (!(error instanceof yamlLoader().YAMLException)) throw error
     // The parser's own message quotes the surrounding lines, which may contain credentials.
     const place = error.mark ? ` in line ${error.mark.line + 1}` : ''
     throw new Error(`${error.reason}${place}`)
