@@ -120,6 +120,9 @@ for (const name of packages) {
   write(`var/lib/dpkg/status.d/${name}`, `${stanza.trim()}\n`)
   put(join(system, 'usr/share/doc', name, 'copyright'), `usr/share/doc/${name}/copyright`)
 }
+// The `copyright` files refer to these texts, such as the GPL.
+for (const name of readdirSync(join(system, 'usr/share/common-licenses')))
+  put(join(system, 'usr/share/common-licenses', name), `usr/share/common-licenses/${name}`)
 put(join(system, 'etc/os-release'), 'etc/os-release')
 write('etc/passwd', 'root:x:0:0:root:/:/bin/false\nnobody:x:65534:65534:nobody:/:/bin/false\n')
 write('etc/group', 'root:x:0:\nnogroup:x:65534:\n')

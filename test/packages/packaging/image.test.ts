@@ -53,6 +53,7 @@ it.skipIf(arch !== 'x64' || getuid?.() !== 0)(
       'usr/local/bin/nft',
       'usr/local/bin/node',
     ])
+    expect(readdirSync(join(root, 'usr/share/common-licenses'))).toContain('GPL-2')
     expect(readdirSync(join(root, 'carillon/packages/sockets/prebuilds'))).toEqual(['linux-x64'])
     const nobody = ['--userspec=65534:65534', root, '/usr/local/bin/carillon', 'status']
     expect(await run('chroot', nobody, { cwd: folder, env: { PATH: env.PATH } })).toMatchObject({
