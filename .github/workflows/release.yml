@@ -60,9 +60,10 @@ jobs:
           node scripts/publish.mjs
         env:
           GH_TOKEN: ${{ github.token }}
-  # The site installs this version, so it follows the publication.
+  # The site installs this version, so it follows the publication. A prerelease must not replace the site of a release.
   site:
     needs: publish
+    if: ${{ !contains(github.ref_name, '-') }}
     uses: ./.github/workflows/site.yml
     permissions:
       contents: read

@@ -13,9 +13,9 @@ import { lookUp, upload } from './commands.mjs'
  */
 export async function publishPackages(folder, { version, isPrerelease }) {
   const single = readdirSync(join(folder, 'npm')).map(name => join(folder, 'npm', name))
-  const tarballs = await Promise.all(
-    [...single.sort(), join(folder, `carillon-${version}.tgz`)].map(readTarball),
-  )
+  const tarballs = []
+  for (const file of [...single.sort(), join(folder, `carillon-${version}.tgz`)])
+    tarballs.push(await readTarball(file))
 
   for (const { file, name } of dependenciesFirst(tarballs)) {
     const spec = `${name}@${version}`

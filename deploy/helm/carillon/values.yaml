@@ -1,6 +1,6 @@
 # README.md explains the values. Unknown values are rejected.
 image:
-  # Image repository, without tag. The image `carillon` is in no registry, and must be imported on every node.
+  # Image repository, without tag. If it names no registry, the image must be imported on every node.
   repository: carillon
   # Image tag; empty: the chart's `appVersion`.
   tag: ""

@@ -50,6 +50,11 @@ test.each([
     stable,
     '{ name: carillon, newName: ghcr.io/example/carillon, newTag: 2.0.0 }',
   ],
+  [
+    'docs/kubernetes/control-plane.md',
+    stable,
+    'control-plane --image ghcr.io/example/carillon:2.0.0 \\\n  --address',
+  ],
   ['docs/hosts/install.md', stable, '    image: ghcr.io/example/carillon:'],
   [
     'examples/custom-controller/README.md',
