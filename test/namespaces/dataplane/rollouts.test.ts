@@ -113,6 +113,9 @@ describeLab('a cluster with a real kube-proxy', ['kubernetes', 'nft', 'iptables'
       return [...new Set(await owners()), direct.size, await allServe()].join()
     }
     await eventually('the cluster to settle', state, now => now === 'node-a,2,true', { withinMs: 120_000 })
+    // An unanswered SYN leaves a conntrack entry for two minutes, whose stale NAT captures a new connection from the same port.
+    // conntrack fails if it has deleted nothing.
+    for (const node of nodes) await sh(node, 'conntrack --delete --proto tcp --state SYN_SENT || true')
   }
 
   /** Opens 20 connections a second to each Service, and counts those that fail. A retransmitted SYN is no failure. */
