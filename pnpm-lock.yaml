@@ -41,60 +41,6 @@ importers:
         specifier: 15.1.3
         version: 15.1.3
     devDependencies:
-      '@carillon/arp':
-        specifier: '*'
-        version: link:packages/arp
-      '@carillon/bgp':
-        specifier: '*'
-        version: link:packages/bgp
-      '@carillon/cli':
-        specifier: '*'
-        version: link:packages/cli
-      '@carillon/core':
-        specifier: '*'
-        version: link:packages/core
-      '@carillon/dhcp':
-        specifier: '*'
-        version: link:packages/dhcp
-      '@carillon/gossip':
-        specifier: '*'
-        version: link:packages/gossip
-      '@carillon/group':
-        specifier: '*'
-        version: link:packages/group
-      '@carillon/host':
-        specifier: '*'
-        version: link:packages/host
-      '@carillon/kubernetes':
-        specifier: '*'
-        version: link:packages/kubernetes
-      '@carillon/library':
-        specifier: '*'
-        version: link:packages/library
-      '@carillon/model':
-        specifier: '*'
-        version: link:packages/model
-      '@carillon/openelb':
-        specifier: '*'
-        version: link:packages/openelb
-      '@carillon/runtime':
-        specifier: '*'
-        version: link:packages/runtime
-      '@carillon/sockets':
-        specifier: '*'
-        version: link:packages/sockets
-      '@carillon/speaker':
-        specifier: '*'
-        version: link:packages/speaker
-      '@carillon/test-apiserver':
-        specifier: '*'
-        version: link:packages/test-apiserver
-      '@carillon/vrrp':
-        specifier: '*'
-        version: link:packages/vrrp
-      '@carillon/web':
-        specifier: '*'
-        version: link:packages/web
       '@kubernetes/client-node':
         specifier: 1.4.0
         version: 1.4.0(bare-buffer@3.7.3)
@@ -460,6 +406,60 @@ importers:
       '@biomejs/biome':
         specifier: 2.6.8
         version: 2.6.8
+      '@carillon/arp':
+        specifier: '*'
+        version: link:../packages/arp
+      '@carillon/bgp':
+        specifier: '*'
+        version: link:../packages/bgp
+      '@carillon/cli':
+        specifier: '*'
+        version: link:../packages/cli
+      '@carillon/core':
+        specifier: '*'
+        version: link:../packages/core
+      '@carillon/dhcp':
+        specifier: '*'
+        version: link:../packages/dhcp
+      '@carillon/gossip':
+        specifier: '*'
+        version: link:../packages/gossip
+      '@carillon/group':
+        specifier: '*'
+        version: link:../packages/group
+      '@carillon/host':
+        specifier: '*'
+        version: link:../packages/host
+      '@carillon/kubernetes':
+        specifier: '*'
+        version: link:../packages/kubernetes
+      '@carillon/library':
+        specifier: '*'
+        version: link:../packages/library
+      '@carillon/model':
+        specifier: '*'
+        version: link:../packages/model
+      '@carillon/openelb':
+        specifier: '*'
+        version: link:../packages/openelb
+      '@carillon/runtime':
+        specifier: '*'
+        version: link:../packages/runtime
+      '@carillon/sockets':
+        specifier: '*'
+        version: link:../packages/sockets
+      '@carillon/speaker':
+        specifier: '*'
+        version: link:../packages/speaker
+      '@carillon/test-apiserver':
+        specifier: '*'
+        version: link:../packages/test-apiserver
+      '@carillon/vrrp':
+        specifier: '*'
+        version: link:../packages/vrrp
+      '@carillon/web':
+        specifier: '*'
+        version: link:../packages/web
       '@kubernetes-models/prometheus-operator':
         specifier: 4.4.4
         version: 4.4.4

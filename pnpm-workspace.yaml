@@ -3,9 +3,10 @@ packages:
   - test
 # Packages name each other by version, so that npm understands them as well.
 linkWorkspacePackages: true
-# Tools of test/package.json that other folders use as well.
+# Dependencies of test/package.json that other folders use as well.
 publicHoistPattern:
   - "@biomejs/biome"
+  - "@carillon/*"
   - "@microsoft/api-extractor"
   - fast-check
   - playwright-core

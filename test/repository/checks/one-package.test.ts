@@ -13,3 +13,9 @@ it('the root package, installed from git, has the exports and dependencies of al
   expect(exports).toEqual(joinedExports())
   expect(dependencies).toEqual(joinedDependencies())
 })
+
+// Lerna does not update this manifest, and for Yarn, no range matches a prerelease. It would search the registry instead.
+it('the root package does not depend on the workspace packages', () => {
+  const { devDependencies } = JSON.parse(readFileSync(at('package.json'), 'utf8'))
+  expect(Object.keys(devDependencies).filter(name => name.startsWith('@carillon/'))).toEqual([])
+})
