@@ -264,6 +264,24 @@ describeLab('a release', programs, () => {
     await expectOwner(owner)
     await cluster.cut(owner, true)
     await expectOwner('n1')
+    await cluster.cut(owner, false)
+  })
+
+  it("replaces a clone's chart with the options of the upgrade guide, and keeps the other values", async () => {
+    const upgrade = (...args: readonly string[]) => cluster.helm('upgrade', 'carillon', ...args, ...system)
+    await upgrade(at('clone/deploy/helm/carillon'), '--set', 'image.tag=imported,logLevel=warn')
+    await upgrade(chart(), '--version', version, '--reset-then-reuse-values', '--set', 'image.tag=')
+    const speaker = await cluster.kubectl(
+      'get',
+      'daemonset/carillon-speaker',
+      ...system,
+      '-o',
+      'jsonpath={..containers[0]}',
+    )
+    expect(JSON.parse(speaker)).toMatchObject({
+      image: image(),
+      args: expect.arrayContaining(['--log-level=warn']),
+    })
   })
 
   it('is followed by a prerelease, its release, and a patch that changes one package', async () => {
