@@ -2,7 +2,7 @@
 // has written (default: `release`). What is already published is skipped, so a rerun completes a partial release.
 // Log in to each target first; see scripts/README.md. By default, all targets run, in this order:
 //   image     needs skopeo
-//   chart     needs skopeo and helm
+//   chart     needs skopeo and helm, both logged in: a chart that skopeo may not read counts as unpublished
 //   npm       publishes to the registry of npm's configuration
 //   github    needs gh, and the tag in the repository
 import './lib/node-version.mjs'

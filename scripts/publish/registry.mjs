@@ -5,7 +5,7 @@ import { lookUp, upload } from './commands.mjs'
 
 /**
  * GitHub's registry can also deny access to a package that does not exist yet. If the package does exist, the same
- * credentials cannot overwrite it either.
+ * credentials cannot overwrite it either. So skopeo must be logged in as the same user as Helm.
  */
 const absent = /manifest unknown|name unknown|denied|\b403 \(?Forbidden/i
 

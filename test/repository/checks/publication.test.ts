@@ -21,8 +21,8 @@ it.each([
   [{ repository: '' }, 'is not OWNER/NAME'],
   [{ repository: 'https://github.com/example/carillon' }, 'is not OWNER/NAME'],
   [{ repository: 'example/carillon.git' }, 'is not OWNER/NAME'],
-  [{ repository: 'example/carillon', registry: 'https://registry.example' }, 'is not a host name'],
-  [{ registry: 'registry.example' }, '--registry needs --repository'],
+  [{ repository: 'example/carillon', registry: 'https://localhost:5000' }, 'is not a host name'],
+  [{ registry: 'localhost:5000' }, '--registry needs --repository'],
 ])('refuses the options %j', (options, message) => {
   expect(() => publicationOf(options)).toThrow(message)
 })

@@ -17,7 +17,7 @@ const u16 = fc.nat(0xffff)
 const u32 = fc.oneof(fc.nat(200), fc.integer({ min: 0, max: 0xffffffff }))
 export const bytes = (length: number): fc.Arbitrary<Uint8Array> =>
   fc.uint8Array({ minLength: length, maxLength: length })
-/** An AS number, often one that two octets cannot hold. */
+/** An AS number, which often needs four octets. */
 const as = fc.oneof(fc.integer({ min: 1, max: 0xffff }), fc.integer({ min: 1, max: 0xffffffff }))
 const address = (size: 4 | 16) => bytes(size)
 
