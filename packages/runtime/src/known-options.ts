@@ -1,3 +1,4 @@
+import { inspect } from 'node:util'
 import type { Logger } from './logger.ts'
 import { nearest } from './util/nearest.ts'
 
@@ -18,6 +19,19 @@ export function checkKnownOptions(
   const meant = intendedName(name, known, aliases)
   if (meant !== undefined) throw new TypeError(misspelled(subject, name, meant))
   throw new TypeError(`${subject}: unknown option "${name}"; the options are ${known.join(', ')}`)
+}
+
+/**
+ * Throws a `TypeError` unless `value` is a boolean, or undefined, which counts as absent. A switch is never
+ * coerced, because the text `'false'` of an environment variable would turn it on.
+ */
+export function checkSwitch(
+  subject: string,
+  name: string,
+  value: unknown,
+): asserts value is boolean | undefined {
+  if (value === undefined || typeof value === 'boolean') return
+  throw new TypeError(`${subject}: ${name} must be true or false, not ${inspect(value)}`)
 }
 
 /**
