@@ -44,8 +44,14 @@ export interface GossipOptions {
   readonly profile?: ProfileName
   /** Overrides for individual settings of the profile. */
   readonly settings?: Partial<Settings>
-  /** Encryption keys; absent or empty: no encryption. Keys may be added and removed while the member runs. */
+  /** Encryption keys. Keys may be added and removed while the member runs. */
   readonly keyring?: Keyring
+  /**
+   * Allows gossip without a key, or with a key file that has no secret. Any host that reaches the port can then join. A key that
+   * is given is used all the same.
+   * @default false, unless the environment has `CARILLON_GOSSIP_INSECURE=1`
+   */
+  readonly insecure?: boolean | undefined
   /** memberlist's label: clusters with different labels ignore each other. */
   readonly label?: string
   /**
@@ -116,6 +122,7 @@ const optionNames = Object.keys({
   keyring: true,
   key: true,
   keyFile: true,
+  insecure: true,
   label: true,
   verifyIncoming: true,
   verifyOutgoing: true,

@@ -11,6 +11,7 @@ import { adaptOptions, type GossipOptions, toNumber } from './gossip-options.ts'
 import { GuardedEmitter } from './guarded-emitter.ts'
 import type { KeyFile } from './keys/key-file.ts'
 import { type KeyOptions, openKeys } from './keys/key-options.ts'
+import { requireKey } from './keys/key-requirement.ts'
 import { memberKeysOf } from './keys/keyring.ts'
 import { LocalMember } from './local-member.ts'
 import { toPayload } from './payload.ts'
@@ -28,7 +29,7 @@ const maxMetaBytes = 512
  * ```ts
  * import { Gossip } from 'carillon/gossip'
  *
- * const gossip = await Gossip.create({ name: 'node-a', join: ['10.0.0.3'] })
+ * const gossip = await Gossip.create({ name: 'node-a', join: ['10.0.0.3'], keyFile: 'gossip.key' })
  * gossip.on('membership:changed', () => console.log('alive:', [...gossip.alive()]))
  * ```
  */
@@ -79,6 +80,13 @@ export class Gossip extends GuardedEmitter<GossipEvents> implements Membership, 
       key === undefined && keyFile === undefined ? undefined : await openKeys({ ...given, key, keyFile }, log)
     const options = { ...adapted, ...(secret && { keyring: secret.keyring }) }
     try {
+      requireKey({
+        hasKey: options.keyring?.primary !== undefined,
+        keyOption: 'the option keyFile, key or keyring',
+        bindAddress: options.bind?.address,
+        network,
+        insecure: options.insecure,
+      })
       const keys = options.keyring && { keyring: memberKeysOf(options.keyring) }
       const open = (await RemoteMember.open(options)) ?? (await LocalMember.open({ ...options, ...keys }))
       return new Gossip(settingsOf(options), log.child({ component: 'gossip' }), open, secret?.file)

@@ -66,6 +66,7 @@ export const optionNames: readonly string[] = [
     profile: true,
     settings: true,
     keyring: true,
+    insecure: true,
     label: true,
     verifyIncoming: true,
     verifyOutgoing: true,

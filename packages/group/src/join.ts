@@ -1,7 +1,8 @@
 import { hostname } from 'node:os'
 import { Gossip, KeyFile, Keyring } from '@carillon/gossip'
+import { requireKey } from '@carillon/gossip/unstable'
 import { CarillonError, consoleLogger, type Endpoint, systemClock } from '@carillon/runtime'
-import { checkMisspelledOptions, preloadVipModules, toLogger } from '@carillon/runtime/unstable'
+import { checkKnownOptions, definedFields, preloadVipModules, toLogger } from '@carillon/runtime/unstable'
 import { hasNative } from '@carillon/sockets/unstable'
 import { omitElectionOptions } from './elections/election-options.ts'
 import { openElections } from './elections/open-elections.ts'
@@ -23,8 +24,8 @@ const defaultPort = 7947
  * member runs alone, becomes the leader of all its tasks, and joins as soon as a peer is reachable. If `peers`
  * has a host name, that second starts when DNS has answered, or has failed to answer for about 15 seconds.
  *
- * Rejects with `NAME_TAKEN` if the name is a duplicate, with a `TypeError` for an invalid option, and with any socket error.
- * An unknown option only logs a warning. The type argument declares the types of data, messages and requests: see `GroupSchema`.
+ * Rejects with `NO_KEY` without a key, with `NAME_TAKEN` if the name is a duplicate, with a `TypeError` for an invalid or unknown
+ * option, and with any socket error. The type argument declares the types of data, messages and requests: see `GroupSchema`.
  *
  * @example
  * ```ts
@@ -37,14 +38,11 @@ const defaultPort = 7947
 export async function join<Schema extends GroupSchema = GroupSchema>(
   given: JoinOptions<Schema> = {},
 ): Promise<Group<Schema>> {
-  const warn = checkMisspelledOptions('join', given, optionNames, optionAliases)
-  const log = toLogger(given.log ?? consoleLogger('warn'))
-  warn(log)
-  // Without the unknown options, which `Gossip.create` would report again.
-  const options: JoinOptions = Object.fromEntries(
-    optionNames.flatMap(key => (key in given ? [[key, Reflect.get(given, key)]] : [])),
-  )
+  checkKnownOptions('join', given, optionNames, optionAliases)
+  // An undefined option counts as absent, so it must not override a default below.
+  const options: JoinOptions = definedFields(given)
   checkOptions(options)
+  const log = toLogger(options.log ?? consoleLogger('warn'))
   const {
     peers = [],
     data,
@@ -58,9 +56,11 @@ export async function join<Schema extends GroupSchema = GroupSchema>(
   } = omitElectionOptions(options)
   const { clock = systemClock, random = Math.random, keyring = new Keyring() } = options
   const bind = { address: options.bind?.address ?? '0.0.0.0', port: options.bind?.port ?? defaultPort }
-  const keyFile = path === undefined ? undefined : await KeyFile.open({ path, keyring, clock, log })
-  // An injected network is a test's, which no other host reaches.
-  if (!keyring.primary && !options.network)
+  const { network, insecure } = options
+  const hasKey = path !== undefined || keyring.primary !== undefined
+  requireKey({ hasKey, keyOption: 'the option keyFile', bindAddress: bind.address, network, insecure })
+  const keyFile = path === undefined ? undefined : await KeyFile.open({ path, keyring, clock, log, insecure })
+  if (!keyring.primary && !network?.isSimulated)
     log.warn(
       { advice: 'use the same key on all members, with the option keyFile' },
       'gossip has no key and is not encrypted: any host that reaches its port can join this group',

@@ -247,6 +247,8 @@ export interface Network {
    * the network worker thread, where other work cannot delay them. Otherwise they run in the calling thread.
    */
   readonly threadModule?: string
+  /** True if no real host can reach this network, so that gossip on it needs no key. */
+  readonly isSimulated?: boolean
   /** `reuse`: share the port with other sockets of the same user that set it too (SO_REUSEPORT). */
   datagrams(at: Endpoint, options?: SocketOptions & { readonly reuse?: boolean }): Promise<Datagrams>
   listen(at: Endpoint, options?: SocketOptions & { readonly md5?: readonly Md5Key[] }): Promise<Streams>

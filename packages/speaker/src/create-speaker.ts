@@ -56,6 +56,11 @@ export interface CreateSpeakerOptions<Data = unknown>
       keyFile: string
       /** The content of such a file, instead of `keyFile`. */
       key: string | Uint8Array
+      /**
+       * Allows gossip without a key, or with a key that is not secret. Any host that reaches the port can then take over addresses.
+       * @default false, unless the environment has `CARILLON_GOSSIP_INSECURE=1`
+       */
+      insecure: boolean
       /** Speakers with different labels ignore each other. @default none, as for `carillon run` */
       label: string
       /** The speed of failure detection. @default 'fast' */
@@ -97,7 +102,7 @@ const optionNames = new Set<keyof CreateSpeakerOptions>([
   ...hostOptionNames,
   ...(['peers', 'bind', 'advertise', 'keyFile', 'label', 'profile', 'sticky', 'spread'] as const),
   ...(['holdDownMs', 'whenIsolated', 'ignoreExcludeLb', 'source', 'standalone'] as const),
-  ...(['bgpDrainTimeMs', 'rankRoutes', 'failOverAfterMs', 'key'] as const),
+  ...(['bgpDrainTimeMs', 'rankRoutes', 'failOverAfterMs', 'key', 'insecure'] as const),
   ...settingNames,
 ])
 const aliases = {
@@ -113,7 +118,8 @@ const aliases = {
  * Creates a speaker: a member of a gossip cluster that elects an owner for each virtual IP (VIP), announces the VIPs of this node,
  * and takes over those of a failed node. It joins the cluster after the first `setAddresses`.
  *
- * Throws a `TypeError` for an invalid option. Rejects if the gossip port is in use, or `accept` lacks CAP_NET_ADMIN.
+ * Throws a `TypeError` for an invalid option. Rejects with `NO_KEY` or `BAD_KEY` without a secret key, and if the gossip port is
+ * in use, or `accept` lacks CAP_NET_ADMIN.
  *
  * @example
  * ```ts
@@ -154,8 +160,8 @@ export async function createSpeaker<Data = unknown>(
       discover: async () => discovered,
       nameOption: 'the option name',
       keyOption: 'the option keyFile or key',
-      ...definedFields({ keyFile, label, advertise: advertise && definedFields(advertise) }),
-      ...(key && { keyFile: 'the option key', readKey: async () => key }),
+      insecure: options.insecure,
+      ...definedFields({ keyFile, key, label, advertise: advertise && definedFields(advertise) }),
     },
     source: gate,
     standalone,

@@ -1,31 +1,8 @@
-import { isUtf8 } from 'node:buffer'
-import { minSecretLength } from './file-keys.ts'
 import { textOf } from './key-text.ts'
 import { keyLengths } from './keyring.ts'
-
-/** A line of a key file that is read as a key, but is probably something else. */
-export interface AccidentalKey {
-  /** Counted from 1, including comments and blank lines. */
-  readonly line: number
-  /** Completes the sentence "the line …". Never contains text of the file. */
-  readonly cause: string
-}
+import { type AccidentalKey, encryptionOf, isBinary, minSecretLength } from './public-text.ts'
 
 type Signatures = readonly (readonly [pattern: RegExp, name: string])[]
-
-/** Encrypted files. A signature may be anywhere: SOPS keeps the first lines of a document readable. */
-const encryptedText: Signatures = [
-  [/^[ \t]*\$ANSIBLE_VAULT;/m, 'Ansible Vault'],
-  [/ENC\[AES256_GCM,/, 'SOPS'],
-  [/^age-encryption\.org\/|-----BEGIN AGE ENCRYPTED/m, 'age'],
-  [/-----BEGIN PGP MESSAGE/, 'GPG'],
-  [/^\0GITCRYPT/, 'git-crypt'],
-  [/^(Salted__|U2FsdGVkX1)/, 'OpenSSL'],
-  [/^(Whxqht\+dQJax|k6iUCUh0RJCQ|DHzAexF2RZGc)/, 'systemd-creds'],
-]
-
-/** The headers of the session key packets that start a binary OpenPGP message (RFC 9580 sections 5.1 and 5.3). */
-const openPgpHeader = /^([8c][4c]..|85....|c[13]..|c1[cd]...)0[3-6]/
 
 /** Base64 and base64url, which include hex digits, UUIDs and the secrets of MetalLB. */
 const keyAlphabet = /^[A-Za-z0-9+/_-]+={0,2}$/
@@ -66,16 +43,14 @@ const causes: Signatures = [
 const nameIn = (signatures: Signatures, text: string): string | undefined =>
   signatures.find(([pattern]) => pattern.test(text))?.[1]
 
-const encryptedWith = (tool: string): string => `is encrypted with ${tool}`
-
 /**
  * Finds the first line of a key file that does not look like base64, hex or raw key bytes. Any bytes yield a key in MetalLB's
  * format, so such a line would otherwise go unnoticed, although a header or a placeholder is the same in every cluster.
  */
 export function accidentalKeyOf(content: Uint8Array): AccidentalKey | undefined {
-  const text = isBinary(content) ? undefined : textOf(content)
-  const encrypted = encryptionOf(text ?? Buffer.from(content).toString('latin1'))
+  const encrypted = encryptionOf(content)
   if (encrypted) return encrypted
+  const text = isBinary(content) ? undefined : textOf(content)
   if (text === undefined) {
     const cause = binaryCauseOf(Buffer.from(content))
     return cause === undefined ? undefined : { line: 1, cause }
@@ -95,25 +70,10 @@ export function accidentalKeyOf(content: Uint8Array): AccidentalKey | undefined 
 
 const isBlank = (line: string): boolean => /^[ \t]*$/.test(line)
 
-/** Detects random bytes that happen to have no control character, which `textOf` takes for text. */
-function isBinary(content: Uint8Array): boolean {
-  const nonAscii = content.filter(byte => byte >= 0x80).length
-  return !isUtf8(content) && (keyLengths.includes(content.length) || nonAscii * 6 >= content.length)
-}
-
-function encryptionOf(text: string): AccidentalKey | undefined {
-  for (const [pattern, tool] of encryptedText) {
-    const at = text.search(pattern)
-    if (at >= 0) return { line: text.slice(0, at).split('\n').length, cause: encryptedWith(tool) }
-  }
-  return undefined
-}
-
 /** Raw key bytes have no header, and come in multiples of 8, perhaps with a final newline. */
 function binaryCauseOf(bytes: Buffer): string | undefined {
   const length = bytes.at(-1) === 0x0a && bytes.length % 8 === 1 ? bytes.length - 1 : bytes.length
   if (keyLengths.includes(length)) return undefined
-  if (length > 64 && openPgpHeader.test(bytes.toString('hex', 0, 4))) return encryptedWith('GPG')
   const start = bytes.subarray(0, 24)
   // Headers of binary formats are text, or have many small numbers.
   const hasHeader = start.every(byte => byte < 0x80) || start.filter(byte => byte < 0x08).length >= 8

@@ -1,8 +1,14 @@
 import { sameBytes } from '../swim/node-address.ts'
-import { attempt, keyLinesOf, parseKeys, parseKeysVerbatim, parseSecrets } from './key-text.ts'
-
-/** A shorter secret can be guessed from one captured packet. MetalLB generates 22 characters. */
-export const minSecretLength = 16
+import {
+  attempt,
+  derivedLength,
+  hasComment,
+  keyLinesOf,
+  parseKeys,
+  parseKeysVerbatim,
+  parseSecrets,
+} from './key-text.ts'
+import { minSecretLength, secretLengthOf } from './public-text.ts'
 
 /** The keys of a key file. */
 export interface FileKeys {
@@ -30,3 +36,7 @@ export function fileKeysOf(content: Uint8Array, format: 'keys' | 'metallb'): Fil
       isSecret && lines.length > 0 && Buffer.from(lines).toString('latin1').trim().length < minSecretLength,
   }
 }
+
+/** Whether `FileKeys.verbatimKey` is as secret as the keys of the file: neither a comment nor blank lines displace the secret. */
+export const isVerbatimKeySecret = (content: Uint8Array): boolean =>
+  !hasComment(content) && secretLengthOf(content.subarray(0, derivedLength)) >= minSecretLength

@@ -70,29 +70,67 @@ describe('a key file', () => {
     })
   })
 
-  it("in MetalLB's format yields the derived key, or a warning and no key if empty", async () => {
+  it("in MetalLB's format yields the derived key, or with insecure a warning and no key if empty", async () => {
     const secret = Buffer.from('A'.repeat(22))
     const { keyring } = await lab(secret, { format: 'metallb' })
     expect(keyring.keys).toEqual([deriveMetalLBKey(secret)])
-    const empty = await lab(Buffer.alloc(0), { format: 'metallb' })
+    const empty = await lab(Buffer.alloc(0), { format: 'metallb', insecure: true })
     expect(empty.keyring.keys).toEqual([])
     expect(empty.log.lines.filter(({ level }) => level === 'warn')).toHaveLength(1)
   })
 })
 
-describe('weak keys', () => {
+describe.each(['keys', 'metallb'] as const)('public text, in the format %s,', format => {
+  const texts = ['', '1111\n', '# put the key here, in base64!!\n', '{{ topsecret_key_of_cluster_1 }}']
+
+  it.each(texts)('is refused at the start: %j', async text => {
+    await expect(lab(Buffer.from(text), { format })).rejects.toMatchObject({
+      code: 'BAD_KEY',
+      message: expect.stringMatching(/\/etc\/gossip.key.*openssl rand -base64 32/),
+    })
+  })
+
+  it.each(texts)(
+    'changes no key of a running node, which warns until the file is corrected: %j',
+    async text => {
+      const { disk, file, keyring, log, pass } = await lab(lines(one), { format })
+      const { keys } = keyring
+      disk.content = Buffer.from(text)
+      await pass(800_000)
+      expect(keyring.keys).toEqual(keys)
+      expect(file.warning).toMatch(/keeps its gossip keys.*\/etc\/gossip.key/)
+      expect(file.warning).not.toContain('topsecret')
+      expect(log.lines.filter(({ level }) => level === 'warn')).toHaveLength(1)
+      disk.content = lines(one)
+      await pass(2000)
+      expect(file.warning).toBeUndefined()
+    },
+  )
+
+  it.each(['# This file is managed by the deployment tool\n', `${'#'.repeat(32)}\n`, '\n'.repeat(30)])(
+    'gives no key above a key: %j',
+    async text => {
+      const clean = await lab(lines(one), { format })
+      const { keyring, file } = await lab(Buffer.from(`${text}${lines(one)}`), { format })
+      expect(keyring.keys).toEqual(clean.keyring.keys)
+      expect(file.warning).toBeUndefined()
+    },
+  )
+})
+
+describe('weak keys, with insecure', () => {
   it.each([
     ['1111\n', 'shorter than 16 characters'],
     ['# put the key here\n', 'has only comments'],
   ])('%j causes one warning, and gossip stays encrypted', async (text, warning) => {
-    const { log, keyring, pass } = await lab(Buffer.from(text), { format: 'metallb' })
+    const { log, keyring, pass } = await lab(Buffer.from(text), { format: 'metallb', insecure: true })
     await pass(700_000)
     expect(keyring.keys).toEqual([deriveMetalLBKey(Buffer.from(text))])
     expect(log.lines).toMatchObject([{ level: 'warn', message: expect.stringContaining(warning) }])
   })
 
   it('warns about an accidental key for as long as the file has it, and derives the same key', async () => {
-    const { disk, file, keyring, log, pass } = await lab(lines(one), { format: 'metallb' })
+    const { disk, file, keyring, log, pass } = await lab(lines(one), { format: 'metallb', insecure: true })
     disk.content = Buffer.from('# key\n{{ topsecret_gossip_key_of_this_cluster }}\n')
     await pass(10_000)
     expect(file.warning).toMatch(/^line 2 of \/etc\/gossip.key looks like a template placeholder/)
@@ -115,7 +153,7 @@ describe('weak keys', () => {
   })
 
   it('keeps the keys if only a comment remains in the file', async () => {
-    const { disk, keyring, pass } = await lab(lines(one), { format: 'metallb' })
+    const { disk, keyring, pass } = await lab(lines(one), { format: 'metallb', insecure: true })
     disk.content = Buffer.from('# put the key here\n')
     await pass(700_000)
     expect(keyring.keys).toEqual([deriveMetalLBKey(lines(one))])

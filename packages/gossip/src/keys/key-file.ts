@@ -1,18 +1,13 @@
 import { readFileSync } from 'node:fs'
-import {
-  CarillonError,
-  type Clock,
-  consoleLogger,
-  type Logger,
-  silentLogger,
-  systemClock,
-} from '@carillon/runtime'
-import { checkMisspelledOptions, msUntilAligned, toLogger, whyUnreadable } from '@carillon/runtime/unstable'
+import { CarillonError, type Clock, type Logger, silentLogger, systemClock } from '@carillon/runtime'
+import { checkKnownOptions, msUntilAligned, toLogger, whyUnreadable } from '@carillon/runtime/unstable'
 import { sameBytes } from '../swim/node-address.ts'
-import { type AccidentalKey, accidentalKeyOf } from './accidental-key.ts'
-import { type FileKeys, fileKeysOf, minSecretLength } from './file-keys.ts'
+import { accidentalKeyOf } from './accidental-key.ts'
+import { type FileKeys, fileKeysOf, isVerbatimKeySecret } from './file-keys.ts'
+import { createKeyAdvice, isInsecure } from './key-requirement.ts'
 import { hashedKeyOf } from './key-text.ts'
 import { checkBytes, checkKeyring, type Fallback, type Keyring, setFallbacks } from './keyring.ts'
+import { type AccidentalKey, minSecretLength, whyNoKey } from './public-text.ts'
 
 /** Options of `KeyFile.open`. */
 export interface KeyFileOptions {
@@ -45,6 +40,11 @@ export interface KeyFileOptions {
    * @default 600000
    */
   readonly keepMs?: number
+  /**
+   * Also takes keys from a file that has no secret, such as a placeholder or a short word. An empty file then gives no key.
+   * @default false, unless the environment has `CARILLON_GOSSIP_INSECURE=1`
+   */
+  readonly insecure?: boolean | undefined
   readonly clock?: Clock
   readonly log?: Logger
   /** Reads the file. */
@@ -58,6 +58,7 @@ const optionNames: readonly (keyof KeyFileOptions)[] = [
   'pollMs',
   'settleMs',
   'keepMs',
+  'insecure',
   'clock',
   'log',
   'read',
@@ -84,10 +85,10 @@ const fromFile = async (path: string): Promise<Uint8Array> => readFileSync(path)
 /**
  * Keeps a keyring in sync with a file, so that the keys of a running cluster can be rotated.
  *
- * Older MetalLB and Carillon speakers derive their key from the file's first bytes, even from a comment. To let such a
+ * Older MetalLB and Carillon speakers derive their key from the file's first bytes, even from a BOM or a blank line. To let such a
  * cluster upgrade, that key is treated like a key that was just removed: it decrypts for `keepMs`. If a peer uses it in that
  * time, it stays until the file is corrected, and members encrypt with it while a peer has no other key. `warning` is set for as
- * long as it is in the keyring.
+ * long as it is in the keyring. A file with comments gives that key only with `insecure`.
  *
  * Since 0.16.2, MetalLB hashes the whole file. That key is as secret as the file, so it is a fallback key that does not expire.
  */
@@ -95,6 +96,7 @@ export class KeyFile implements AsyncDisposable {
   readonly #options: KeyFileOptions
   readonly #clock: Clock
   readonly #log: Logger
+  readonly #isInsecure: boolean
   #entries: Entry[] = []
   #content: Uint8Array = new Uint8Array(0)
   #file: FileKeys = { keys: [], verbatimKey: undefined, isShort: false }
@@ -103,24 +105,28 @@ export class KeyFile implements AsyncDisposable {
   #hashed: readonly HashedKey[] = []
   #lastWarning: string | undefined
   #lastError = ''
+  /** Why the present content of the file has not been loaded. */
+  #refusal: string | undefined
   #cancel: (() => void) | undefined
   #closed = false
 
   private constructor(options: KeyFileOptions) {
     this.#options = options
+    this.#isInsecure = isInsecure(options.insecure)
     this.#clock = options.clock ?? systemClock
     this.#log = toLogger(options.log ?? silentLogger).child({ component: 'key-file' })
   }
 
-  /** Reads the file into the keyring and starts polling it. Rejects with `KEY_FILE_UNREADABLE` or `BAD_KEY`. */
+  /**
+   * Reads the file into the keyring and starts polling it. Rejects with `KEY_FILE_UNREADABLE`, with `BAD_KEY` if the file has no secret
+   * key, and with a `TypeError` for an invalid option.
+   */
   static async open(options: KeyFileOptions): Promise<KeyFile> {
+    checkKnownOptions('KeyFile.open', options, optionNames, { keyFile: 'path', file: 'path' })
     checkKeyring(options.keyring)
-    const file = new KeyFile(options)
-    const log = options.log ? file.#log : consoleLogger('warn')
-    checkMisspelledOptions('KeyFile.open', options, optionNames, { keyFile: 'path', file: 'path' })(log)
     const { format = 'keys' } = options
-    if (format !== 'keys' && format !== 'metallb')
-      log.warn({ format }, 'KeyFile.open: format is keys or metallb; using keys')
+    if (format !== 'keys' && format !== 'metallb') throw new TypeError("format must be 'keys' or 'metallb'")
+    const file = new KeyFile(options)
     file.#load(await file.#read())
     if (file.#content.length === 0)
       file.#log.warn({ path: options.path }, 'the secret is empty: gossip is not encrypted')
@@ -129,8 +135,13 @@ export class KeyFile implements AsyncDisposable {
     return file
   }
 
-  /** Why a key of this file is weak, and how to correct that. Undefined if no key is. */
+  /** Why the file has been refused since it changed, or why one of its keys is weak, and how to correct that. */
   get warning(): string | undefined {
+    if (this.#refusal === undefined) return this.#weakness()
+    return `this node keeps its gossip keys until it stops, because its key file is refused: ${this.#refusal}`
+  }
+
+  #weakness(): string | undefined {
     const { path } = this.#options
     const { keys, verbatimKey, isShort } = this.#file
     const replace = 'replace it with the output of "openssl rand -base64 32"'
@@ -161,7 +172,9 @@ export class KeyFile implements AsyncDisposable {
         this.#log.info({ path: this.#options.path, keys: this.#file.keys.length }, 'the key file has changed')
       }
       this.#lastError = ''
+      this.#refusal = undefined
     } catch (error) {
+      if (error instanceof CarillonError && error.code === 'BAD_KEY') this.#refusal = error.message
       this.#logError(error as Error)
     }
     if (!this.#closed) this.#apply()
@@ -213,7 +226,7 @@ export class KeyFile implements AsyncDisposable {
 
   #load(content: Uint8Array): void {
     const { path } = this.#options
-    const file = this.#parse(content)
+    const file = this.#isInsecure ? this.#parse(content) : this.#parseSecret(content)
     if (file.keys.length === 0 && this.#entries.length > 0)
       throw new CarillonError('BAD_KEY', `${path} is now empty; refusing to disable encryption`)
     this.#content = content
@@ -250,6 +263,15 @@ export class KeyFile implements AsyncDisposable {
   #setFallbacks(hashed: readonly HashedKey[]): void {
     this.#hashed = hashed
     setFallbacks(this.#options.keyring, this.#verbatim ? [this.#verbatim, ...hashed] : hashed)
+  }
+
+  /** Like `#parse`, but takes no key from public text. */
+  #parseSecret(content: Uint8Array): FileKeys {
+    const { path } = this.#options
+    const cause = whyNoKey(content, path)
+    if (cause !== undefined) throw new CarillonError('BAD_KEY', `${cause}: ${createKeyAdvice}`, { path })
+    const file = this.#parse(content)
+    return isVerbatimKeySecret(content) ? file : { ...file, verbatimKey: undefined }
   }
 
   #parse(content: Uint8Array): FileKeys {
@@ -291,7 +313,7 @@ export class KeyFile implements AsyncDisposable {
     // A rotation revokes a secret in both derivations at the same time.
     const hashed = this.#hashed.filter(({ primary }) => keyring.has(primary))
     if (hashed.length < this.#hashed.length) this.#setFallbacks(hashed)
-    const { warning } = this
+    const warning = this.#weakness()
     if (warning !== undefined && warning !== this.#lastWarning)
       this.#log.warn({ path: this.#options.path }, warning)
     this.#lastWarning = warning

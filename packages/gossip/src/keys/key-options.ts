@@ -1,5 +1,5 @@
 import type { Clock, Logger } from '@carillon/runtime'
-import { definedFields, nearest } from '@carillon/runtime/unstable'
+import { definedFields } from '@carillon/runtime/unstable'
 import { KeyFile } from './key-file.ts'
 import { checkKeyring, Keyring } from './keyring.ts'
 
@@ -13,10 +13,6 @@ export interface KeyOptions {
 
 type KeySources = KeyOptions & { readonly keyring?: Keyring }
 
-const looksLikeKeyOption = (name: string): boolean =>
-  /^(secret|(secret|encrypt|encryption|gossip)?_?key_?(s|file|path|ring)?)$/i.test(name) ||
-  nearest(name, ['keyFile', 'keyring']) !== undefined
-
 /** Throws a `TypeError` for a key option that would have no effect. The messages must not show the key. */
 export function checkKeyOptions(options: KeySources): void {
   const { key, keyFile, keyring } = options
@@ -24,17 +20,17 @@ export function checkKeyOptions(options: KeySources): void {
   if (key !== undefined && keyFile !== undefined) throw new TypeError('key and keyFile cannot be combined')
   if (key !== undefined && (!(typeof key === 'string' || key instanceof Uint8Array) || key.length === 0))
     throw new TypeError('key must be a string or a Uint8Array that is not empty')
-  if (keyring || key !== undefined || keyFile !== undefined) return
-  const [name] = Object.entries(options).find(([name, value]) => value && looksLikeKeyOption(name)) ?? []
-  if (name !== undefined)
-    throw new TypeError(
-      `unknown option "${name}" would leave gossip unencrypted; use key, keyFile or keyring`,
-    )
 }
 
 /** Loads `key` or `keyFile` into the keyring, or into a new keyring. Rejects as `KeyFile.open` does. */
 export async function openKeys(
-  { key, keyFile: path = 'the option key', keyring: given, clock }: KeySources & { readonly clock?: Clock },
+  {
+    key,
+    keyFile: path = 'the option key',
+    keyring: given,
+    clock,
+    insecure,
+  }: KeySources & { readonly clock?: Clock; readonly insecure?: boolean | undefined },
   log: Logger,
 ): Promise<{ readonly keyring: Keyring; readonly file: KeyFile }> {
   const keyring = given || new Keyring()
@@ -45,6 +41,7 @@ export async function openKeys(
     keyring,
     format: 'metallb',
     log,
+    insecure,
     ...definedFields({ clock }),
     ...(content && { read: async () => content }),
     // Peers of 0.4.0 with the same options have only the keyring's keys.

@@ -3,7 +3,7 @@ import { CarillonError } from '@carillon/runtime'
 import { checkBytes, checkLength, keyLengths } from './keyring.ts'
 
 /** Length of a key derived from a secret, in bytes. */
-const derivedLength = 32
+export const derivedLength = 32
 
 /**
  * Derives the key from a secret as Carillon and MetalLB up to 0.16.1 do: appends the SHA-256 of the empty string and takes
@@ -52,8 +52,8 @@ function decodeBase64(content: Uint8Array): Uint8Array | undefined {
 
 const commentLine = /^[ \t]*#.*/gm
 
-/** Removes the BOM of a text file, turns CRLF into LF, and empties its comment lines. Undefined for binary content. */
-export function textOf(content: Uint8Array): string | undefined {
+/** Removes the BOM of a text file, and turns CRLF into LF. Undefined for binary content. */
+function decode(content: Uint8Array): string | undefined {
   const bytes = Buffer.from(content)
   const utf16 = { fffe: 'utf-16le', feff: 'utf-16be' }[bytes.toString('hex', 0, 2)]
   // A binary key can start like a BOM, but UTF-16 has a zero byte in each ASCII character.
@@ -66,8 +66,13 @@ export function textOf(content: Uint8Array): string | undefined {
     .toString('latin1')
     .replace(/^\xef\xbb\xbf/, '')
     .replaceAll('\r\n', '\n')
-    .replace(commentLine, '')
 }
+
+/** The decoded text of a file, whose comment lines are empty. Undefined for binary content. */
+export const textOf = (content: Uint8Array): string | undefined => decode(content)?.replace(commentLine, '')
+
+/** Whether the content is text with a line that starts with `#`. */
+export const hasComment = (content: Uint8Array): boolean => decode(content) !== textOf(content)
 
 /** The lines of a file that hold keys, each with its LF: no BOM, comments or blank lines. Binary content is unchanged. */
 export function keyLinesOf(content: Uint8Array): Uint8Array {

@@ -3,12 +3,14 @@ import type { ClusterChannel } from '@carillon/core'
 import {
   Gossip,
   KeyFile,
+  type KeyFileOptions,
   Keyring,
   type MemberlistConfig,
   type ProfileName,
   parseMemberlistConfig,
   profiles,
 } from '@carillon/gossip'
+import { requireKey } from '@carillon/gossip/unstable'
 import {
   CarillonError,
   type Clock,
@@ -49,8 +51,12 @@ export interface GossipMembershipOptions {
   readonly discover?: () => Promise<readonly string[]>
   /** A secret in MetalLB's format. It is watched, so that the key can be rotated at runtime. */
   readonly keyFile?: string
-  /** Custom reader for `keyFile`. It may wait for the key, in which case `start` waits too. */
+  /** The content of such a file, instead of `keyFile`. */
+  readonly key?: Uint8Array
+  /** Custom reader for `keyFile`. It may wait for the key, so only `start` calls it, and waits too. */
   readonly readKey?: (path: string) => Promise<Uint8Array>
+  /** See `GossipOptions.insecure`. */
+  readonly insecure?: boolean | undefined
   /** MetalLB's gossip configuration file, in place of a profile. */
   readonly config?: string
   readonly label?: string
@@ -63,7 +69,7 @@ export interface GossipMembershipOptions {
   readonly nameOption?: string
   /** The flag that sets `config`. @default '--gossip-config' */
   readonly configOption?: string
-  /** The flag that sets `keyFile`. If present, a start without a key file logs a warning that names this flag. */
+  /** The flag that sets `keyFile`. If present, a start without a key logs a warning that names this flag. */
   readonly keyOption?: string
   /**
    * Returns by how much a shortage of CPU time has delayed the start. `start` waits that much longer for the first peer,
@@ -116,7 +122,7 @@ export class GossipMembership implements Membership, ClusterChannel, AsyncDispos
   readonly events: EventEmitter<MembershipEvents> = new EventEmitter()
   readonly #options: GossipMembershipOptions
   readonly #clock: Clock
-  readonly #keyring: Keyring
+  readonly #keyring = new Keyring()
   #keyFile: KeyFile | undefined
   readonly #config: MemberlistConfig | undefined
   readonly #handlers: ((message: Uint8Array) => void)[] = []
@@ -138,58 +144,55 @@ export class GossipMembership implements Membership, ClusterChannel, AsyncDispos
   /** For each dead member, how long it was unresponsive before being declared dead; 0 if it left. */
   readonly #silentMs = new Map<string, number>()
 
-  private constructor(
-    options: GossipMembershipOptions,
-    keyring: Keyring,
-    keyFile?: KeyFile,
-    config?: MemberlistConfig,
-  ) {
+  private constructor(options: GossipMembershipOptions, config: MemberlistConfig | undefined) {
     this.#options = options
     this.#clock = options.clock ?? systemClock
     this.#startedAt = this.#clock.now()
     // Avoids an unhandled rejection if `failed` is not used.
     this.failed.catch(() => {})
-    this.#keyring = keyring
-    this.#keyFile = keyFile
     this.#config = config
   }
 
   /**
-   * Reads the configuration and key files before any socket is opened. With `readKey`, the key is only read
-   * in `start`. Throws `USAGE`, and the errors of the key file.
+   * Reads the configuration and the key before any socket is opened. With `readKey`, the key is only read
+   * in `start`. Throws `USAGE`, `NO_KEY`, and the errors of the key file.
    */
   static async prepare(options: GossipMembershipOptions): Promise<GossipMembership> {
-    const { keyFile: path, readKey, config: file, log } = options
-    const keyring = new Keyring()
+    const { keyFile: path, key, readKey, keyOption, config: file, bind, network, insecure, log } = options
+    const hasKey = path !== undefined || key !== undefined
+    requireKey({ hasKey, keyOption: keyOption ?? 'keyFile', bindAddress: bind.address, network, insecure })
     const config = file === undefined ? undefined : await configurationFrom(file, options.configOption)
     for (const warning of config?.warnings ?? []) log.warn({ file }, warning)
-    if (path === undefined && options.keyOption !== undefined)
+    if (!hasKey && keyOption !== undefined)
       log.warn(
-        { advice: `use the same key on all nodes, with ${options.keyOption}` },
+        { advice: `use the same key on all nodes, with ${keyOption}` },
         'gossip has no key and is not encrypted: any host that reaches its port can take over addresses',
       )
-    const keyFile =
-      path === undefined || readKey
-        ? undefined
-        : await KeyFile.open({ path, keyring, format: 'metallb', pollMs: keyPollMs, log })
-    return new GossipMembership(options, keyring, keyFile, config)
+
+    const membership = new GossipMembership(options, config)
+    const clock = membership.#clock
+    if (key) await membership.#openKey({ path: 'the option key', read: async () => key, clock })
+    else if (path !== undefined && !readKey) await membership.#openKey({ path })
+    return membership
+  }
+
+  async #openKey(source: Pick<KeyFileOptions, 'path' | 'read' | 'clock'>): Promise<void> {
+    const { log, insecure } = this.#options
+    const keyring = this.#keyring
+    this.#keyFile = await KeyFile.open({
+      ...source,
+      keyring,
+      format: 'metallb',
+      pollMs: keyPollMs,
+      log,
+      insecure,
+    })
   }
 
   /** Opens the sockets, joins, and waits briefly for the first peer. Throws socket errors and `NAME_TAKEN`. */
   async start(): Promise<void> {
-    const { keyFile: path, readKey: read } = this.#options
-    if (path !== undefined && read) {
-      const { log } = this.#options
-      const settings = {
-        path,
-        keyring: this.#keyring,
-        format: 'metallb',
-        pollMs: keyPollMs,
-        log,
-        clock: this.#clock,
-      } as const
-      this.#keyFile = await KeyFile.open({ ...settings, read })
-    }
+    const { keyFile: path, readKey: read, insecure } = this.#options
+    if (path !== undefined && read) await this.#openKey({ path, read, clock: this.#clock })
     const { node, network, log, metrics, bind, advertise, join, label, profile, stallTimeoutMs } =
       this.#options
     const onMessage = (message: Uint8Array): void => {
@@ -222,6 +225,7 @@ export class GossipMembership implements Membership, ClusterChannel, AsyncDispos
       },
       ...(advertise ? { advertise } : {}),
       keyring: this.#keyring,
+      insecure,
       ...configured,
       settings: {
         deadNodeReclaimMs: reclaimMs,

@@ -41,7 +41,7 @@ export interface SpeakerNode extends NodeParts, Lifecycle {
 
 /**
  * The composition root: assembles a node for `createSpeaker`, `holdAddress`, `carillon run` and the DaemonSet, without starting it.
- * Rejects if the gossip port is in use, or this process lacks the privileges for `accept`.
+ * Rejects if gossip lacks a key or its port is in use, or this process lacks the privileges for `accept`.
  */
 export async function openNode(options: NodeOptions): Promise<SpeakerNode> {
   const { node, log, metrics, network = systemNetwork(), clock = systemClock, random = Math.random } = options
@@ -60,6 +60,7 @@ export async function openNode(options: NodeOptions): Promise<SpeakerNode> {
   let delivery: LocalDelivery | undefined
   let parts: NodeParts
   try {
+    if (options.gossip) await checkGossipPortFree(context.network, options.gossip.bind)
     delivery = await openDelivery(options, context, reconciler, faults)
     parts = await openParts(options, context, cluster, delivery, reconciler, faults)
   } catch (error) {
@@ -84,7 +85,6 @@ async function prepareGossip(
   stallTimeoutMs: number | undefined,
 ): Promise<GossipMembership> {
   const { network, clock } = context
-  await checkGossipPortFree(network, settings.bind)
   // The waits of the real process say nothing about injected time.
   const schedstat = clock === systemClock ? undefined : (platformOf(network)?.schedstat ?? (() => ''))
   const startDelayMs = (): number => new RunQueueDelay(clock, schedstat).totalMs

@@ -60,6 +60,7 @@ export function threadNetwork(
   }
 
   return {
+    isSimulated: true,
     datagrams: async (at, options) =>
       withHeartbeats(own(await host.datagrams(at, options)), { loop, native }),
     async listen(at) {

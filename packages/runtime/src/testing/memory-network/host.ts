@@ -58,6 +58,8 @@ interface HostNetwork {
 
 /** One host of a `MemoryNetwork`, and the `Network` for code on this host. */
 export class MemoryHost implements Network {
+  /** Gossip on this network needs no key. */
+  readonly isSimulated: boolean = true
   readonly name: string
   #addresses: readonly string[]
   readonly #network: HostNetwork
