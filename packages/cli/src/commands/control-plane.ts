@@ -1,6 +1,8 @@
+import { insecureVariable, isInsecure, requireKey } from '@carillon/gossip/unstable'
 import { CarillonError, canonicalAddress, formatEndpoint } from '@carillon/runtime'
 import { dump } from 'js-yaml'
 import type { ControlPlaneOptions } from '../command-line/flags/control-plane.ts'
+import { isPipe, keyFileError } from '../gossip-key-file.ts'
 import type { Printer } from '../terminal.ts'
 import { packageVersion } from '../version.ts'
 
@@ -32,14 +34,32 @@ export async function controlPlane(options: ControlPlaneOptions, terminal: Print
     ...runArgs(options),
     ...files.map(({ flag, path, mountPath }) => `${flag}=${systemd ? path : mountPath}`),
   ]
-  const text = systemd
-    ? `[Service]\nEnvironment="CARILLON_OPTIONS=${args.join(' ')}"\nAmbientCapabilities=CAP_NET_ADMIN\n`
-    : dump(podOf(image, files, args), { lineWidth: -1, noRefs: true })
+  await checkGossipKey(options.gossipKeyFile)
+  const text = systemd ? dropInOf(args) : dump(podOf(image, files, args), { lineWidth: -1, noRefs: true })
   terminal.print(text.trimEnd().split('\n'))
   return 0
 }
 
 const usageError = (what: string): CarillonError => new CarillonError('USAGE', what)
+
+/** The key file belongs to the nodes, so this host need not have it. */
+async function checkGossipKey(path: string | undefined): Promise<void> {
+  if (path === '') throw usageError('--gossip-key-file is empty: specify the path of the key on the nodes')
+  requireKey({ hasKey: path !== undefined, keyOption: '--gossip-key-file' })
+  if (path === undefined || isPipe(path)) return
+  const error = await keyFileError(path)
+  if (error?.code === 'BAD_KEY') throw error
+}
+
+/** A drop-in for the unit of the Debian package. */
+function dropInOf(args: readonly string[]): string {
+  return [
+    '[Service]',
+    `Environment="CARILLON_OPTIONS=${args.join(' ')}"`,
+    ...(isInsecure() ? [`Environment=${insecureVariable}=1`] : []),
+    'AmbientCapabilities=CAP_NET_ADMIN',
+  ].join('\n')
+}
 
 function runArgs({ address, hosts = [], ...options }: ControlPlaneOptions): readonly string[] {
   const { interface: interfaces = [], apiPort, gossipPort } = options
@@ -81,7 +101,10 @@ function podOf(image: string, files: readonly HostFile[], args: readonly string[
           name: 'carillon',
           image,
           args: ['run', '--node=$(NODE)', ...args],
-          env: [{ name: 'NODE', valueFrom: { fieldRef: { fieldPath: 'spec.nodeName' } } }],
+          env: [
+            { name: 'NODE', valueFrom: { fieldRef: { fieldPath: 'spec.nodeName' } } },
+            ...(isInsecure() ? [{ name: insecureVariable, value: '1' }] : []),
+          ],
           resources: { requests: { cpu: '50m', memory: '80Mi' } },
           securityContext: {
             runAsUser: 0,

@@ -43,6 +43,7 @@ import { checkServiceLB } from '../doctor/service-lb.ts'
 import { type DoctorSettings, doctorSettings } from '../doctor/settings.ts'
 import { checkSpeaker } from '../doctor/speaker.ts'
 import { checkStrictArp } from '../doctor/strict-arp.ts'
+import { keyProblems } from '../host/key-problems.ts'
 import { readAsSpeaker } from '../local-speaker/file.ts'
 import { serviceFailure } from '../local-speaker/service-unit.ts'
 import { type Printer, paint } from '../terminal.ts'
@@ -69,6 +70,9 @@ export async function doctor(
   const { bind, name } = settings
   const context = await collectContext(options, settings, file, terminal)
   const { keyring, warning: keyWarning, isUnreadable } = await keysOf(settings.key)
+  // A running speaker may have its key from a flag, or the opt-out from its own environment.
+  const isKeyless = file !== undefined && !settings.key && !settings.status && !settings.hasProcess
+  const keyRefusals = isKeyless ? await keyProblems(config, false) : []
   // Members reject a probe without their key, and log it.
   const lacksKey =
     keyring.primary === undefined && (context.status ? !context.status.unencrypted : isUnreadable)
@@ -122,6 +126,7 @@ export async function doctor(
       // In Kubernetes, no VIP is an address of the host.
       ...(env.KUBERNETES_SERVICE_HOST ? [] : checkBareInterfaces(status, all)),
       ...(keyWarning === undefined ? [] : [findingsOf('gossip')('key', 'warning', keyWarning)]),
+      ...keyRefusals.map(({ message }) => findingsOf('gossip')('key', 'error', message)),
       ...gossip,
       ...(lacksKey && members.length > 0
         ? [
@@ -176,9 +181,18 @@ async function keysOf(
   if (!key) return { keyring }
   const { path, namedBy } = key
   const reader = namedBy && { read: async (): Promise<Uint8Array> => readAsSpeaker(namedBy, path) }
+  const warningOf = async (insecure: boolean): Promise<string | undefined> => {
+    await using file = await KeyFile.open({ path, keyring, format: 'metallb', insecure, ...reader })
+    return file.warning
+  }
   try {
-    await using file = await KeyFile.open({ path, keyring, format: 'metallb', ...reader })
-    return { keyring, warning: file.warning }
+    const warning = await warningOf(false).catch(async (error: unknown) => {
+      if (!(error instanceof CarillonError) || error.code !== 'BAD_KEY') throw error
+      // A speaker that has opted out uses the refused file, so the probes need its keys.
+      await warningOf(true)
+      return error.message
+    })
+    return { keyring, warning }
   } catch (error) {
     if (!namedBy || !(error instanceof CarillonError)) throw error
     return { keyring, warning: error.message, isUnreadable: true }

@@ -1,5 +1,6 @@
 import { hostname } from 'node:os'
 import { Gossip, KeyFile, Keyring, type MemberInfo } from '@carillon/gossip'
+import { requireKey } from '@carillon/gossip/unstable'
 import { CarillonError, type Logger } from '@carillon/runtime'
 import { definedFields } from '@carillon/runtime/unstable'
 import { systemNetwork } from '@carillon/sockets'
@@ -14,6 +15,13 @@ import type { Printer } from '../terminal.ts'
 /** `carillon gossip`: runs until SIGTERM or SIGINT, then leaves. */
 export async function gossip(options: GossipOptions, terminal: Printer): Promise<number> {
   const { name = hostname(), bind, advertise, join = [], label, profile, delegateVersions } = options
+  const endpoint = parseEndpoint('--bind', bind, 7946)
+  const targets = checkJoinTargets('--join', join)
+  requireKey({
+    hasKey: options.keyFile !== undefined || options.gossipKeyFile !== undefined,
+    keyOption: '--key-file or --gossip-key-file',
+    bindAddress: endpoint.address,
+  })
   const stopped = stopSignal()
   const keyring = new Keyring()
   const log = await makeLogger('warn', 'json')
@@ -22,8 +30,8 @@ export async function gossip(options: GossipOptions, terminal: Printer): Promise
   const member = await Gossip.create({
     name,
     network: systemNetwork(),
-    bind: parseEndpoint('--bind', bind, 7946),
-    join: checkJoinTargets('--join', join),
+    bind: endpoint,
+    join: targets,
     profile,
     log,
     ...(advertise === undefined ? {} : { advertise: parseAdvertised('--advertise', advertise) }),

@@ -8,9 +8,10 @@ import { dump } from 'js-yaml'
 import type { FlagOrigins } from '../command-line/command.ts'
 import type { RunOptions } from '../command-line/flags/run.ts'
 import { configText } from '../config/print-config.ts'
-import { type Config, configFilesAmong, hasErrors, readConfig } from '../config/read-config.ts'
-import { fromFlags } from '../host/from-flags.ts'
-import { withPrimaryNames, withPrimaryZones } from '../host/interface-names.ts'
+import { type Config, hasErrors } from '../config/read-config.ts'
+import { withPrimaryNames } from '../host/interface-names.ts'
+import { keyProblems } from '../host/key-problems.ts'
+import { readHostConfig } from '../host/read-host-config.ts'
 import { ReloadedNode } from '../host/reload.ts'
 import { type RunSettings, runSettings } from '../host/run-settings.ts'
 import { objectsOf, withObjects } from '../host/source.ts'
@@ -26,16 +27,14 @@ import { problemLines } from './problems.ts'
 
 /** Runs one node until SIGTERM, SIGINT or SIGQUIT. Returns the exit code. */
 export async function run(given: RunOptions, origins: FlagOrigins, terminal: Printer): Promise<number> {
-  const flags = await withConfigFile(await withPrimaryZones(given), origins)
-  const flagged = fromFlags(flags, origins)
-  const read = (): ReturnType<typeof readConfig> => readConfig(flags.config, flagged)
-  const config = await read()
-  // Scripts use these two flags to check a file.
-  const isCheck = flags.printConfig || flags.printManifests
-  if (!config.settings || (isCheck && hasErrors(config.problems))) {
-    for (const line of problemLines(config.problems, terminal, config.files)) terminal.warn(line)
+  const { flags, config, read } = await readHostConfig(given, origins)
+  const refuse = (problems: readonly Problem[]): number => {
+    for (const line of problemLines(problems, terminal, config.files)) terminal.warn(line)
     return 1
   }
+  // Scripts use these two flags to check a file.
+  const isCheck = flags.printConfig || flags.printManifests
+  if (!config.settings || (isCheck && hasErrors(config.problems))) return refuse(config.problems)
   const settings = runSettings(await withPrimaryNames(config.settings))
   if (settings.isWitness && settings.gossip.join.length === 0 && !flags.cleanUp)
     throw new CarillonError('USAGE', `${flags.config} has neither addresses nor peers`)
@@ -43,21 +42,12 @@ export async function run(given: RunOptions, origins: FlagOrigins, terminal: Pri
   if (flags.printConfig) terminal.print(configText(config.settings, config.document).trimEnd().split('\n'))
   else if (flags.printManifests) terminal.print(manifestsText(settings).trimEnd().split('\n'))
   else if (flags.cleanUp) await cleanUp(settings)
-  else await serve(settings, config.problems, flags.config === undefined ? undefined : read)
+  else {
+    const refusals = await keyProblems(config, true)
+    if (refusals.length > 0) return refuse([...config.problems, ...refusals])
+    await serve(settings, config.problems, flags.config === undefined ? undefined : read)
+  }
   return 0
-}
-
-/** A path that is a configuration file stands for `--config`, as it does for `carillon validate`. */
-async function withConfigFile(flags: RunOptions, origins: FlagOrigins): Promise<RunOptions> {
-  const [config, second] = await configFilesAmong(flags.manifests)
-  if (config === undefined) return flags
-  const other = origins.get('config') === 'cli' ? flags.config : second
-  if (other !== undefined && other !== config)
-    throw new CarillonError(
-      'USAGE',
-      `${config} and ${other} are both configuration files: give one, with --config`,
-    )
-  return { ...flags, config, manifests: flags.manifests.filter(path => path !== config) }
 }
 
 function manifestsText(settings: RunSettings): string {

@@ -1,9 +1,12 @@
 import { type ManifestFile, manifestsOnDisk } from '@carillon/core'
 import { locate } from '@carillon/core/internal'
-import type { PlanDocument, ServiceDocument } from '@carillon/model'
+import type { PlanDocument, Problem, ServiceDocument } from '@carillon/model'
 import { examine, unannouncedPools, unroutedPools } from '@carillon/model/unstable'
+import { definedFields } from '@carillon/runtime/unstable'
 import type { ValidateOptions } from '../command-line/flags/plan.ts'
-import { isConfigFile, parseConfig } from '../config/read-config.ts'
+import { isConfigFile, parseConfig, readConfig } from '../config/read-config.ts'
+import { hostProblems } from '../host/host-problems.ts'
+import type { PartialSettings } from '../host/settings.ts'
 import { type Printer, paint } from '../terminal.ts'
 import { readManifests } from './manifests.ts'
 import { planOf } from './plan.ts'
@@ -27,6 +30,7 @@ export async function validate(options: ValidateOptions, terminal: Printer): Pro
       ...planned.problems,
       ...unannouncedPools(examined.config, examined.problems),
       ...unroutedPools(examined.config),
+      ...(await flagProblems(options)),
     ],
     files,
   )
@@ -43,13 +47,26 @@ export async function validate(options: ValidateOptions, terminal: Printer): Pro
   return valid ? 0 : 1
 }
 
+const hostFlagsOf = ({ gossipKeyFile, gossipJoin }: ValidateOptions): PartialSettings => ({
+  values: definedFields({ gossipKeyFile, gossipJoin }),
+})
+
+/** The problems of a host that has flags in place of a configuration file. None without such flags: manifests may be a cluster's. */
+async function flagProblems(options: ValidateOptions): Promise<readonly Problem[]> {
+  const flags = hostFlagsOf(options)
+  if (Object.keys(flags.values).length === 0) return []
+  return hostProblems(await readConfig(undefined, flags))
+}
+
 /** Configuration files are checked on their own, because they describe hosts and no cluster. */
-function validateConfigs(
+async function validateConfigs(
   files: readonly ManifestFile[],
-  { json }: ValidateOptions,
+  options: ValidateOptions,
   terminal: Printer,
-): number {
-  const problems = files.flatMap(file => parseConfig(file).problems)
+): Promise<number> {
+  const { json } = options
+  const problems: Problem[] = []
+  for (const file of files) problems.push(...(await hostProblems(parseConfig(file, hostFlagsOf(options)))))
   const valid = !problems.some(({ severity }) => severity === 'error')
   const lines = [
     ...problemLines(problems, terminal, files),

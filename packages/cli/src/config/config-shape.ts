@@ -47,6 +47,7 @@ const texts = (description: string, form?: TextForm): Shape => ({
   description,
 })
 const flag = (description: string): Shape => ({ type: 'boolean', description })
+const safeguard = (shape: Shape): Shape => ({ ...shape, isSafeguard: true })
 const count = (description: string, min = 0, max = 2 ** 32 - 1): Shape => ({
   type: 'integer',
   min,
@@ -120,8 +121,10 @@ const entry: Shape = {
     onInterface: flag(
       'the owner also has the VIP [on its interface](../hosts/configuration.md#a-vip-on-its-interface), for `masquerade` and for programs that bind to an interface',
     ),
-    lease: flag(
-      'the owner needs a [lease](../hosts/leased-vip.md) from the `quorum`, so two hosts never serve the VIP; its checks are strict',
+    lease: safeguard(
+      flag(
+        'the owner needs a [lease](../hosts/leased-vip.md) from the `quorum`, so two hosts never serve the VIP; its checks are strict',
+      ),
     ),
     healthCheck: texts('URLs, commands or probe files; the VIP fails over while one fails', 'target'),
     strictHealthCheck: flag(
@@ -228,7 +231,7 @@ const ownFields: ObjectShape = {
 }
 
 /** The configuration file of `carillon run`. */
-export const configShape: ObjectShape = flagFields.reduce(
-  (shape, [key, path]) => withField(shape, path.split('.'), shapeOfFlag(key)),
-  ownFields,
-)
+export const configShape: ObjectShape = flagFields.reduce((object, [key, path]) => {
+  const shape = shapeOfFlag(key)
+  return withField(object, path.split('.'), key === 'gossipKeyFile' ? safeguard(shape) : shape)
+}, ownFields)

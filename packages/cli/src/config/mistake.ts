@@ -5,8 +5,10 @@ import { isFlag } from '../setting-error.ts'
 export interface Mistake {
   readonly field: string
   readonly message: string
+  /** The mistake is located at the field's name, and not at its value. */
   readonly isKey?: boolean
-  /** Version 0.3.0 ran with this mistake, so it does not prevent a start. */
+  readonly isUnknown?: boolean
+  /** The mistake refuses a reload, but does not prevent a start. */
   readonly isTolerated?: boolean
 }
 

@@ -16,10 +16,12 @@ import { readShape } from './shape.ts'
 
 /** The result of reading a configuration file together with the flags. */
 export interface Config {
-  /** Absent if an error prevents a start. A file that version 0.3.0 ran has settings, whatever its errors. */
+  /** Absent if an error of the file prevents a start. A tolerated mistake does not. */
   readonly settings?: HostSettings
   readonly document: ConfigDocument
   readonly problems: readonly Problem[]
+  /** Locates a field in the file. Absent without a file. */
+  readonly placeOf?: (field: string) => ManifestPlace
 }
 
 const maxLength = 4 * 2 ** 20
@@ -85,10 +87,10 @@ export function parseConfig(file: ManifestFile, flags: PartialSettings = noFlags
 
   const located = (
     severity: Problem['severity'],
-    { field, message, isKey, isTolerated }: Mistake,
+    { field, message, isKey, isUnknown }: Mistake,
   ): Problem => ({
     ...configProblem(severity, field, message),
-    ...(isKey && !isTolerated && { code: 'unknownField' }),
+    ...(isUnknown && { code: 'unknownField' }),
     place: placeOf(field, isKey),
   })
   const repeated = first.repeated.map(
@@ -103,6 +105,7 @@ export function parseConfig(file: ManifestFile, flags: PartialSettings = noFlags
   return {
     settings,
     document,
+    placeOf,
     problems: [...errors, ...warnings.map(warning => located('warning', warning))],
   }
 }

@@ -3,7 +3,12 @@ import { tryParseDuration } from '@carillon/runtime'
 import { isRecord, nearest } from '@carillon/runtime/unstable'
 import { type Mistake, suggestion } from './mistake.ts'
 
-export type Shape = { readonly description?: string; readonly default?: unknown } & (
+export type Shape = {
+  readonly description?: string
+  readonly default?: unknown
+  /** The field protects the cluster, so a host does not start if the field has no value. */
+  readonly isSafeguard?: true
+} & (
   | { readonly type: 'string'; readonly choices?: readonly string[]; readonly form?: TextForm | undefined }
   | {
       readonly type: 'integer'
@@ -142,13 +147,13 @@ function readObject(
       const similar = nearest(name.replace(/[-_]/g, ''), [...Object.keys(fields), ...Object.keys(aliases)])
       const meant = similar && (aliases[similar] ?? similar)
       suggested.add(meant)
-      mistakes.push({ field, message: `unknown field${suggestion(meant)}`, isKey: true })
+      mistakes.push({ field, message: `unknown field${suggestion(meant)}`, isKey: true, isUnknown: true })
     } else if (value !== null) read[name] = readShape(shape, value, field, reading)
     else if (shape.type === 'list' && shape.mayBeBlank) read[name] = []
     else if (!required.includes(name)) {
       // The usual cause is an empty template variable, which must not remove a key or a check unnoticed.
       const message = 'has no value: give it one, or remove the field'
-      mistakes.push({ field, message, isKey: true, isTolerated: true })
+      mistakes.push({ field, message, isKey: true, isTolerated: !shape.isSafeguard })
     }
   }
   for (const name of required)

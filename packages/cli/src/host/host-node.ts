@@ -43,6 +43,8 @@ export interface HostNode {
   readonly releaseTimeoutMs: number
   /** Whether the settings or the manifests have a VIP. */
   hasVips(): boolean
+  /** Whether gossip has a key. */
+  isEncrypted(): boolean
   /** Applies the settings that need no restart. */
   apply(settings: RunSettings): Promise<void>
   /** The first step of `close`. */
@@ -221,6 +223,7 @@ async function announce(
       return local.hooks.releaseTimeoutMs
     },
     hasVips: () => (running.settings.vips?.length ?? 0) + source.current().services.length > 0,
+    isEncrypted: () => cluster?.isEncrypted === true,
     apply: next => running.apply(next),
     drainRoutes: options => local.drainRoutes(options),
     async close(options) {

@@ -3,10 +3,11 @@ import { join } from 'node:path'
 import { isDeepStrictEqual } from 'node:util'
 import type { Problem } from '@carillon/model'
 import type { Logger } from '@carillon/runtime'
-import { flagFields, reloadedFlags } from '../config/flag-fields.ts'
+import { fieldOfFlag, flagFields, reloadedFlags } from '../config/flag-fields.ts'
 import { type Config, configProblem, hasErrors } from '../config/read-config.ts'
 import { ConfigProblems } from './config-problems.ts'
 import { type HostNode, openHostNode } from './host-node.ts'
+import { hostProblems } from './host-problems.ts'
 import { withPrimaryNames } from './interface-names.ts'
 import { type RunSettings, runSettings } from './run-settings.ts'
 
@@ -25,6 +26,14 @@ function changedPrerequisite(before: RunSettings, after: RunSettings): string | 
   const wanted = prerequisitesOf(after)
   return Object.keys(running).find(what => !isDeepStrictEqual(running[what], wanted[what]))
 }
+
+/** A node that restarted with a key, while its peers still run without one, would lose them and announce every VIP. */
+function addsKey(node: HostNode, { gossip: { keyFile } }: RunSettings): boolean {
+  return !node.isEncrypted() && keyFile !== undefined && keyFile !== node.started.gossip.keyFile
+}
+
+const addedKeyMessage =
+  'this process gossips without a key, and a reload cannot add one: all hosts need a restart, at the same time'
 
 /** The changed fields that a running node does not apply. */
 const fieldsForRestart = (before: RunSettings, after: RunSettings): readonly string[] =>
@@ -109,11 +118,14 @@ export class ReloadedNode {
   async #reload(read: () => Promise<Config>, log: Logger): Promise<readonly Problem[]> {
     const node = this.#node
     if (!node) return [configProblem('error', '', 'the speaker is not running')]
-    const { settings, problems } = await read()
+    const config = await read()
+    const { settings } = config
+    const problems = await hostProblems(config, { isStart: true })
     if (!settings || hasErrors(problems)) return problems
     logProblems(problems, log)
 
     const next = runSettings(await withPrimaryNames(settings))
+    if (addsKey(node, next)) return [configProblem('error', fieldOfFlag.gossipKeyFile, addedKeyMessage)]
     const obstacle = changedPrerequisite(node.started, next)
     const fields = fieldsForRestart(node.started, next)
     const needsRestart = obstacle !== undefined || fields.length > 0
@@ -128,7 +140,7 @@ export class ReloadedNode {
     return fields.map(needsRestartWarning)
   }
 
-  /** A node without VIPs has no clients to lose, so it starts again with all settings, such as the first gossip key. */
+  /** A node without VIPs has no clients to lose, so it starts again with all settings. */
   async #reopen(node: HostNode, settings: RunSettings, log: Logger): Promise<void> {
     this.#node = undefined
     try {

@@ -13,7 +13,20 @@ const spreadFlag = {
   spread: { description: 'plan as if the speakers ran with --spread', default: false },
 } as const
 
-type ValidateFlags = typeof pathFlags &
+/** The flags of `carillon run` that decide whether it accepts a configuration file. */
+const hostFlags = {
+  gossipKeyFile: {
+    value: '<file>',
+    description: 'file with the gossip encryption key, as for "carillon run"',
+  },
+  gossipJoin: {
+    value: '<address[:port]>',
+    description: 'another host, as for "carillon run" (repeatable)',
+    type: 'many',
+  },
+} as const
+
+type ManifestFlags = typeof pathFlags &
   typeof manifestsFlag &
   typeof planningFlags &
   typeof lbClassFlag &
@@ -21,8 +34,7 @@ type ValidateFlags = typeof pathFlags &
   typeof passwordFlag &
   typeof jsonFlag
 
-/** Flags of `carillon validate`. */
-export const validateFlags: ValidateFlags = {
+const manifestFlags: ManifestFlags = {
   ...pathFlags,
   ...manifestsFlag,
   ...planningFlags,
@@ -32,7 +44,10 @@ export const validateFlags: ValidateFlags = {
   ...jsonFlag,
 }
 
-export const planFlags: ValidateFlags & typeof spreadFlag = { ...validateFlags, ...spreadFlag }
+/** Flags of `carillon validate`. */
+export const validateFlags: ManifestFlags & typeof hostFlags = { ...manifestFlags, ...hostFlags }
 
-export type ValidateOptions = Options<ValidateFlags>
-export type PlanOptions = Options<ValidateFlags & typeof spreadFlag>
+export const planFlags: ManifestFlags & typeof spreadFlag = { ...manifestFlags, ...spreadFlag }
+
+export type ValidateOptions = Options<typeof validateFlags>
+export type PlanOptions = Options<typeof planFlags>
