@@ -1,5 +1,5 @@
 import type { AnnouncerContext, BuiltInFactory, ClosableAnnouncer } from '@carillon/model'
-import { checkMisspelledOptions } from '@carillon/runtime/unstable'
+import { checkKnownOptions } from '@carillon/runtime/unstable'
 import { type BgpAnnouncer, BgpPeersAnnouncer } from './announcer.ts'
 import { type BgpOptions, checkOptions } from './options.ts'
 
@@ -12,7 +12,7 @@ const optionNames = Object.keys({
 
 /**
  * Announces prefixes to the BGPPeers of the configuration: `options.peers` of each advertisement has a
- * `PeerRoute` for each peer. Throws `BAD_OPTIONS`.
+ * `PeerRoute` for each peer. Throws a `TypeError` for an unknown option, and `BAD_OPTIONS` for an invalid value.
  *
  * @example
  * ```ts
@@ -27,10 +27,18 @@ const optionNames = Object.keys({
  * ```
  */
 export function bgp(options: BgpOptions = {}): BuiltInFactory<BgpAnnouncer & ClosableAnnouncer> {
-  const warn = checkMisspelledOptions('bgp', options, optionNames, { port: 'listen' })
+  checkIntendedImport(options)
+  checkKnownOptions('bgp', options, optionNames, { port: 'listen' })
   checkOptions(options)
-  return (context: AnnouncerContext) => {
-    warn(context.log)
-    return new BgpPeersAnnouncer(options, context)
-  }
+  return (context: AnnouncerContext) => new BgpPeersAnnouncer(options, context)
+}
+
+/** `carillon` exports another function named `bgp`, which takes the peers as options. */
+function checkIntendedImport(
+  options: BgpOptions & { readonly asn?: unknown; readonly peers?: unknown },
+): void {
+  if (options?.asn === undefined && options?.peers === undefined) return
+  throw new TypeError(
+    "bgp: asn and peers are options of another function: import { bgp } from 'carillon', not from 'carillon/bgp'",
+  )
 }

@@ -3,6 +3,7 @@ import type { NetworkModule } from '../bfd/index.ts'
 import type { ImportOptions } from '../import/imported-routes.ts'
 import { prefixFilter } from '../import/prefix-filter.ts'
 import type { ListenOptions } from '../speaker/listeners.ts'
+import { checkNestedOptions } from '../speaker/options.ts'
 
 /** Options of `bgp`. */
 export interface BgpOptions {
@@ -32,8 +33,9 @@ export interface BgpOptions {
 const bad = (field: string, value: unknown, wanted: string): CarillonError =>
   new CarillonError('BAD_OPTIONS', `${field} is ${JSON.stringify(value)}: expected ${wanted}`, { field })
 
-/** Validates the options. Throws `BAD_OPTIONS`, which names the field. */
+/** Validates the options. Throws `BAD_OPTIONS`, which names the field, or a `TypeError` for an unknown field. */
 export function checkOptions({ listen, routerId, importRoutes }: BgpOptions): void {
+  checkNestedOptions({ listen, importRoutes })
   if (importRoutes) prefixFilter(importRoutes.prefixes)
   const { port, address } = listen ?? {}
   if (port !== undefined && !(Number.isInteger(port) && port >= 1 && port <= 65535))

@@ -1,17 +1,11 @@
 import type { CarillonError, Clock, Logger, Metrics, Network } from '@carillon/runtime'
-import { consoleLogger, noMetrics, silentLogger, systemClock } from '@carillon/runtime'
-import { checkMisspelledOptions } from '@carillon/runtime/unstable'
+import { noMetrics, silentLogger, systemClock } from '@carillon/runtime'
+import { checkKnownOptions, checkSwitch } from '@carillon/runtime/unstable'
 import { systemNetwork } from '@carillon/sockets'
 import { EventEmitter } from 'eventemitter3'
 import { Engine } from './engine.ts'
 import { BfdMetrics } from './metrics.ts'
-import {
-  type BfdSessionInput,
-  bfdSettings,
-  keyText,
-  sessionKey,
-  warnOfUnknownProfileFields,
-} from './options.ts'
+import { type BfdSessionInput, bfdSettings, keyText, sessionKey } from './options.ts'
 import { secureRandom } from './random.ts'
 import type { Report, Runner } from './report.ts'
 import type { BfdSession } from './session.ts'
@@ -87,11 +81,10 @@ export class Bfd extends EventEmitter<BfdEvents> implements AsyncDisposable {
   /** By default, BFD uses the system's network in a worker thread. */
   constructor(options: Partial<BfdOptions> = {}) {
     super()
+    // An announcer's context is a valid argument, and has `node` too.
+    checkKnownOptions('Bfd', options, [...optionNames, 'node'], { logger: 'log' })
     const { network = systemNetworkModule(), log = silentLogger, metrics = noMetrics } = options
     this.#log = log
-    const usageLog: Logger = options.log ?? consoleLogger('warn')
-    // An announcer's context is a valid argument, and has `node` too.
-    checkMisspelledOptions('Bfd', options, [...optionNames, 'node'], { logger: 'log' })(usageLog)
     this.#metrics = new BfdMetrics(metrics)
     const clock = options.clock ?? systemClock
     const report = (received: Report): void => this.#receive(received)
@@ -107,7 +100,6 @@ export class Bfd extends EventEmitter<BfdEvents> implements AsyncDisposable {
     this.#context = {
       clock,
       log,
-      usageLog,
       metrics: this.#metrics,
       changed: ({ id, settings }) => this.#runner.execute({ do: 'change', id, settings }),
       unused: session => this.#close(session),
@@ -121,10 +113,9 @@ export class Bfd extends EventEmitter<BfdEvents> implements AsyncDisposable {
    */
   session(options: BfdSessionInput): BfdSession {
     if (this.#disposed) throw new TypeError('this Bfd is closed')
+    checkKnownOptions('BFD session', options, sessionOptionNames, { interface: 'device' })
+    checkSwitch('BFD session', 'multihop', options.multihop)
     const key = sessionKey(options)
-    const { usageLog } = this.#context
-    checkMisspelledOptions('BFD session', options, sessionOptionNames, { interface: 'device' })(usageLog)
-    warnOfUnknownProfileFields(options.profile, usageLog)
     const text = keyText(key)
     const settings = bfdSettings(options.profile)
     let session = this.#byKey.get(text)

@@ -1,6 +1,6 @@
 import type { BfdProfile } from '@carillon/model'
-import { CarillonError, canonicalAddress, familyOf, type Logger } from '@carillon/runtime'
-import { type AddressLike, addressText, checkMisspelledOptions } from '@carillon/runtime/unstable'
+import { CarillonError, canonicalAddress, familyOf } from '@carillon/runtime'
+import { type AddressLike, addressText, checkKnownOptions, checkSwitch } from '@carillon/runtime/unstable'
 
 /** Settings of a session: core's `BfdProfile` without its name. */
 export type BfdSettings = Omit<BfdProfile, 'name'>
@@ -118,8 +118,9 @@ const ranges = {
   minimumTtl: [1, 255],
 } as const
 
-/** Checks the values and fills in the defaults. Throws `BAD_BFD_OPTIONS`. */
+/** Checks the values and fills in the defaults. Throws `BAD_BFD_OPTIONS`, or as `checkProfileFields` does. */
 export function bfdSettings(profile: Partial<BfdSettings> = {}): BfdSettings {
+  checkProfileFields(profile)
   const number = (field: keyof typeof ranges): number => {
     const value = profile[field] ?? defaultBfdSettings[field]
     const [min, max] = ranges[field]
@@ -144,7 +145,9 @@ export function bfdSettings(profile: Partial<BfdSettings> = {}): BfdSettings {
 
 const profileFields: readonly string[] = [...Object.keys(defaultBfdSettings), 'name', 'stallTimeoutMs']
 
-/** Logs a warning for the fields that `bfdSettings` ignores. */
-export function warnOfUnknownProfileFields(profile: object | undefined, log: Logger): void {
-  if (profile) checkMisspelledOptions('BFD profile', profile, profileFields)(log)
+/** Throws a `TypeError` for an unknown field, and for a switch that is no boolean. */
+export function checkProfileFields(profile: Partial<BfdSettings>): void {
+  checkKnownOptions('BFD profile', profile, profileFields)
+  checkSwitch('BFD profile', 'echoMode', profile.echoMode)
+  checkSwitch('BFD profile', 'passiveMode', profile.passiveMode)
 }

@@ -1,6 +1,6 @@
 import type { Clock, Logger } from '@carillon/runtime'
 import type { BfdMetrics } from './metrics.ts'
-import { type BfdSettings, bfdSettings, type SessionKey, warnOfUnknownProfileFields } from './options.ts'
+import { type BfdSettings, bfdSettings, type SessionKey } from './options.ts'
 import type { Report, Snapshot } from './report.ts'
 import { BfdSession, type SessionOwner } from './session.ts'
 import { type BfdStatus, describeDown, describeNotUp, initialSnapshot, statusOf } from './status.ts'
@@ -12,8 +12,6 @@ const WARN_AFTER_MS = 8000
 export interface SharedSessionContext {
   readonly clock: Clock
   readonly log: Logger
-  /** For mistakes in a call, which are printed even without a logger. */
-  readonly usageLog: Logger
   readonly metrics: BfdMetrics
   changed(session: SharedSession): void
   /** The last handle was closed. Resolves once the session is closed. */
@@ -65,7 +63,6 @@ export class SharedSession implements SessionOwner {
   }
 
   change(profile: Partial<BfdSettings> | undefined): void {
-    warnOfUnknownProfileFields(profile, this.#context.usageLog)
     this.#settings = bfdSettings(profile)
     this.#context.changed(this)
   }

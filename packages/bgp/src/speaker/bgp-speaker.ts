@@ -1,11 +1,12 @@
 import { isDeepStrictEqual } from 'node:util'
 import type { Shutdown } from '@carillon/model'
-import { CarillonError, type Link, type Links, type Logger, silentLogger } from '@carillon/runtime'
+import { CarillonError, type Link, type Links, type Logger } from '@carillon/runtime'
 import {
   type AddressLike,
   addressText,
   checkArgument,
-  checkMisspelledOptions,
+  checkKnownOptions,
+  checkSwitch,
   compareText,
   type EnvironmentOptions,
   isList,
@@ -25,10 +26,10 @@ import type { SessionStatus } from '../session/status.ts'
 import { Discovery } from '../unnumbered/discovery.ts'
 import { Listeners } from './listeners.ts'
 import { BgpMetrics } from './metrics.ts'
-import { type BgpSpeakerEvents, type BgpSpeakerOptions, warnOfIgnoredOptions } from './options.ts'
+import { type BgpSpeakerEvents, type BgpSpeakerOptions, checkSpeakerOptions } from './options.ts'
 import { type BgpPeer, type PeerSettings, peerSettings } from './peer.ts'
 import { type PeerInput, readPeer } from './peer-input.ts'
-import { type RouteInput, RouteReader } from './route-reader.ts'
+import { checkRouteFields, type RouteInput, readRoutes } from './route-input.ts'
 
 /**
  * An announce-only BGP-4 speaker. Peers and routes are declared, and the speaker sends each peer the
@@ -42,8 +43,6 @@ export class BgpSpeaker implements AsyncDisposable {
   readonly #sessions = new Map<string, Session>()
   readonly #routes = new Map<string, Routes>()
   readonly #pool = new PathAttributesPool()
-  readonly #routeReader: RouteReader
-  readonly #seenPeerFields = new Set<string>()
   readonly #listeners: Listeners
   /** Neighbour discovery of unnumbered sessions. */
   readonly #discoveries = new Map<Session, Discovery>()
@@ -59,11 +58,10 @@ export class BgpSpeaker implements AsyncDisposable {
 
   /** The defaults are the system's network and clock, no metrics, and warnings on the console. */
   constructor(given: Partial<Omit<BgpSpeakerOptions, keyof EnvironmentOptions>> & EnvironmentOptions = {}) {
+    checkSpeakerOptions(given)
     const options = { ...given, ...withDefaults(given), network: given.network ?? systemNetwork() }
     this.#options = options
     this.#log = options.log.child({ component: 'bgp' })
-    warnOfIgnoredOptions(options, this.#log)
-    this.#routeReader = new RouteReader(this.#log)
     const { clock, network, random, bfd } = options
     this.#metrics = new BgpMetrics(options.metrics, clock)
     this.#listeners = new Listeners({
@@ -159,16 +157,13 @@ export class BgpSpeaker implements AsyncDisposable {
   /**
    * Declares the peers. A session continues if its peer is unchanged apart from the BFD profile. For a
    * removed peer, the routes are withdrawn and the session ends. Omitted fields of a BFD profile have their defaults.
-   * Throws `BAD_PEER`, and then changes nothing.
+   * Throws `BAD_PEER`, or a `TypeError` for an unknown field or a switch that is no boolean, and then changes nothing.
    */
   setPeers(peers: readonly PeerInput[]): void {
     checkArgument(isList(peers), 'setPeers: peers', 'an array of peers')
     const wanted = new Map<string, PeerSettings>()
     for (const given of peers) {
-      // Programs declare their peers repeatedly.
-      const fields = String([Object.keys(given), Object.keys(given.bfd ?? {})])
-      const peer: BgpPeer = readPeer(given, this.#seenPeerFields.has(fields) ? silentLogger : this.#log)
-      this.#seenPeerFields.add(fields)
+      const peer: BgpPeer = readPeer(given)
       const { routerId } = this.#options
       const settings = peerSettings(routerId === undefined ? peer : { routerId, ...peer })
       if (wanted.has(peer.name))
@@ -205,17 +200,18 @@ export class BgpSpeaker implements AsyncDisposable {
 
   /**
    * Declares all routes for a peer. Previously announced routes that are not in the list are withdrawn.
-   * Throws `BAD_ROUTE`, and then changes nothing.
+   * Throws `BAD_ROUTE`, or a `TypeError` for an unknown field or a switch that is no boolean, and then changes nothing.
    */
   setRoutes(peer: string, routes: readonly RouteInput[]): void {
     if (this.#closed) return
-    this.#routesOf(peer).declare(this.#routeReader.read(routes, 'setRoutes: routes'))
+    this.#routesOf(peer).declare(readRoutes(routes, 'setRoutes: routes'))
     this.#sessions.get(peer)?.sendPending()
   }
 
   /**
    * Changes some routes for a peer, at a cost that does not depend on the number of its other routes. Throws
-   * `BAD_ROUTE` for the first invalid route; the changes before it are kept.
+   * `BAD_ROUTE` for the first invalid route; the changes before it are kept. Throws a `TypeError` for an unknown
+   * field or a switch that is no boolean, and then changes nothing.
    */
   changeRoutes(
     peer: string,
@@ -223,15 +219,17 @@ export class BgpSpeaker implements AsyncDisposable {
   ): void {
     if (this.#closed) return
     checkArgument(Boolean(changes), 'changeRoutes: changes', 'an object with announce or withdraw')
-    checkMisspelledOptions('changeRoutes', changes, ['announce', 'withdraw'])(this.#log)
+    checkKnownOptions('changeRoutes', changes, ['announce', 'withdraw'])
     const { announce = [], withdraw = [] } = changes
     if (!isList(withdraw)) {
       const message: string = 'changeRoutes: withdraw must be an array of prefixes'
       throw typeof withdraw === 'string' ? new CarillonError('BAD_ROUTE', message) : new TypeError(message)
     }
+    const routes = readRoutes(announce, 'changeRoutes: announce')
+    for (const route of routes) checkRouteFields(route)
     try {
       this.#routesOf(peer).change({
-        announce: this.#routeReader.read(announce, 'changeRoutes: announce'),
+        announce: routes,
         withdraw: [...withdraw].map(prefix => addressText(prefix, 'changeRoutes: each item of withdraw')),
       })
     } finally {
@@ -247,7 +245,7 @@ export class BgpSpeaker implements AsyncDisposable {
   #routesOf(peer: string): Routes {
     const known = this.#routes.get(peer)
     if (known) return known
-    const routes = new Routes(this.#pool, this.#routeReader.checkFields)
+    const routes = new Routes(this.#pool, checkRouteFields)
     this.#routes.set(peer, routes)
     return routes
   }
@@ -275,6 +273,7 @@ export class BgpSpeaker implements AsyncDisposable {
 
   /** Records whether the host itself is shutting down, which disables graceful restart in `close`. */
   prepareShutdown({ hostStops = false }: Shutdown): void {
+    checkSwitch('prepareShutdown', 'hostStops', hostStops)
     this.#hostStops = hostStops
   }
 

@@ -1,5 +1,5 @@
 import type { CarillonError, Clock, Logger, Metrics, Network } from '@carillon/runtime'
-import { checkMisspelledOptions } from '@carillon/runtime/unstable'
+import { checkArgument, checkKnownOptions } from '@carillon/runtime/unstable'
 import type { ImportOptions } from '../import/imported-routes.ts'
 import type { BfdWatcher } from '../session/bfd-watch.ts'
 import type { SessionStatus } from '../session/status.ts'
@@ -65,14 +65,25 @@ const optionNames: readonly string[] = Object.keys({
   bfd: true,
 } satisfies Record<keyof BgpSpeakerOptions, true>)
 
-/** Logs a warning for each option that has no effect. */
-export function warnOfIgnoredOptions(options: BgpSpeakerOptions, log: Logger): void {
-  const { listen, importRoutes, bfd } = options
-  checkMisspelledOptions('BgpSpeaker', options, optionNames, { logger: 'log', port: 'listen' })(log)
-  if (listen && typeof listen === 'object')
-    checkMisspelledOptions('listen', listen, ['address', 'port'], { host: 'address' })(log)
-  else if (listen && listen !== true)
-    log.warn({}, 'listen must be an object, such as { port: 179 }; using its defaults')
-  if (importRoutes) checkMisspelledOptions('importRoutes', importRoutes, ['prefixes', 'table'])(log)
-  if (bfd && typeof bfd !== 'function') log.warn({}, 'bfd must be the result of bfdWatcher(new Bfd())')
+/** Throws a `TypeError` for an option that would have no effect. */
+export function checkSpeakerOptions(options: Partial<Omit<BgpSpeakerOptions, 'log' | 'metrics'>>): void {
+  checkKnownOptions('BgpSpeaker', options, optionNames, { logger: 'log', port: 'listen' })
+  checkNestedOptions(options)
+  const { bfd } = options
+  checkArgument(!bfd || typeof bfd === 'function', 'bfd', 'the result of bfdWatcher(new Bfd())')
+}
+
+/** Throws a `TypeError` for an unknown field of `listen` or `importRoutes`. `listen: true` selects the defaults. */
+export function checkNestedOptions({
+  listen,
+  importRoutes,
+}: {
+  readonly listen?: ListenOptions | boolean | undefined
+  readonly importRoutes?: ImportOptions | undefined
+}): void {
+  if (listen && listen !== true) {
+    checkArgument(typeof listen === 'object', 'listen', 'an object, such as { port: 179 }')
+    checkKnownOptions('listen', listen, ['address', 'port'], { host: 'address' })
+  }
+  if (importRoutes) checkKnownOptions('importRoutes', importRoutes, ['prefixes', 'table'])
 }

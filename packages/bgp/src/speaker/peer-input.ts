@@ -1,7 +1,6 @@
 import type { BfdProfile } from '@carillon/model'
-import type { Logger } from '@carillon/runtime'
-import { type AddressLike, addressText, checkMisspelledOptions } from '@carillon/runtime/unstable'
-import { defaultBfdSettings, warnOfUnknownProfileFields } from '../bfd/options.ts'
+import { type AddressLike, addressText, checkKnownOptions, checkSwitch } from '@carillon/runtime/unstable'
+import { checkProfileFields, defaultBfdSettings } from '../bfd/options.ts'
 import type { BgpPeer } from './peer.ts'
 
 type AddressField = 'peerAddress' | 'sourceAddress' | 'routerId'
@@ -37,12 +36,19 @@ const fields: readonly string[] = Object.keys({
   terms: true,
 } satisfies Record<keyof BgpPeer, true>)
 
-/** Converts the addresses to text, completes the BFD profile, and warns of unknown fields. */
-export function readPeer(input: PeerInput, log: Logger): BgpPeer {
+const switches = ['gracefulRestart', 'ebgpMultiHop', 'dualStackAddressFamily', 'passive'] as const
+
+/**
+ * Converts the addresses to text, and completes the BFD profile. Throws a `TypeError` for an unknown field, and for a
+ * switch that is no boolean.
+ */
+export function readPeer(input: PeerInput): BgpPeer {
   const { bfd, peerAddress, sourceAddress, routerId, ...rest } = input
   const subject: string = `BGP peer "${input.name}"`
-  checkMisspelledOptions(subject, input, fields, { address: 'peerAddress', port: 'peerPort' })(log)
-  warnOfUnknownProfileFields(bfd, log)
+  checkKnownOptions(subject, input, fields, { address: 'peerAddress', port: 'peerPort' })
+  for (const name of switches) checkSwitch(subject, name, input[name])
+  // In JavaScript, `bfd: true` selects the default profile.
+  if (bfd && typeof bfd !== 'boolean') checkProfileFields(bfd)
   const addresses: Partial<Record<AddressField, string>> = Object.fromEntries(
     Object.entries({ peerAddress, sourceAddress, routerId })
       // An explicit `routerId: undefined` overrides the speaker's router ID.
