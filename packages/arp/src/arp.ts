@@ -6,21 +6,17 @@ import { type Layer2StartOptions, startAlone } from './start-alone.ts'
 import { RemoteAnnouncer } from './thread/remote-announcer.ts'
 
 function configure(options: Layer2Options): BuiltInFactory<StandaloneAnnouncer> {
-  const warn = checkOptionNames('arp', options)
+  checkOptionNames('arp', options)
   const settings = parseOptions(options)
-  return (context: AnnouncerContext) => {
-    warn(context.log)
-    return (
-      RemoteAnnouncer.create(arpProtocol, options, context) ??
-      new Layer2Announcer(arpProtocol, settings, context)
-    )
-  }
+  return (context: AnnouncerContext) =>
+    RemoteAnnouncer.create(arpProtocol, options, context) ??
+    new Layer2Announcer(arpProtocol, settings, context)
 }
 
 /**
  * Announces IPv4 addresses on the local segment: answers ARP requests, and sends gratuitous ARP after a
  * failover. Returns a factory for a speaker; `arp.start` runs the announcer alone.
- * Throws `BAD_OPTIONS`.
+ * Throws a `TypeError` for an unknown option, and `BAD_OPTIONS` for an invalid value.
  *
  * @example
  * ```ts

@@ -10,22 +10,18 @@ import { RemoteAnnouncer } from './thread/remote-announcer.ts'
 const MAX_NEIGHBOR_ADVERTISEMENT = 3
 
 function configure(given: Layer2Options): BuiltInFactory<StandaloneAnnouncer> {
+  checkOptionNames('ndp', given)
   const options = { rounds: MAX_NEIGHBOR_ADVERTISEMENT, ...definedFields(given) }
-  const warn = checkOptionNames('ndp', given)
   const settings = parseOptions(options)
-  return (context: AnnouncerContext) => {
-    warn(context.log)
-    return (
-      RemoteAnnouncer.create(ndpProtocol, options, context) ??
-      new Layer2Announcer(ndpProtocol, settings, context)
-    )
-  }
+  return (context: AnnouncerContext) =>
+    RemoteAnnouncer.create(ndpProtocol, options, context) ??
+    new Layer2Announcer(ndpProtocol, settings, context)
 }
 
 /**
  * Announces IPv6 addresses on the local segment: answers neighbour solicitations, and sends unsolicited
  * advertisements after a failover. Returns a factory for a speaker; `ndp.start` runs the announcer alone.
- * Throws `BAD_OPTIONS`.
+ * Throws a `TypeError` for an unknown option, and `BAD_OPTIONS` for an invalid value.
  *
  * @example
  * ```ts

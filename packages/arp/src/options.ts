@@ -1,5 +1,5 @@
 import { CarillonError, canonicalAddress } from '@carillon/runtime'
-import { checkMisspelledOptions, definedFields, hostOnlyInterfaces } from '@carillon/runtime/unstable'
+import { checkKnownOptions, definedFields, hostOnlyInterfaces } from '@carillon/runtime/unstable'
 import { minFrameBudget } from './frame-budget.ts'
 
 /** Options of `arp` and `ndp`. */
@@ -167,12 +167,9 @@ export function readInterfaces(value: unknown): 'all' | ReadonlySet<string> | un
 
 const optionNames = Object.keys(defaultOptions)
 
-/** Returns a function that warns of unknown options. */
-export const checkOptionNames = (
-  subject: string,
-  options: Layer2Options,
-): ReturnType<typeof checkMisspelledOptions> =>
-  checkMisspelledOptions(subject, options, optionNames, {
+/** Throws a `TypeError` for an unknown option. */
+export const checkOptionNames = (subject: string, options: Layer2Options): void =>
+  checkKnownOptions(subject, options, optionNames, {
     iface: 'interfaces',
     device: 'interfaces',
     exclude: 'excludeInterfaces',

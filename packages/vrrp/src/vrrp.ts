@@ -1,5 +1,5 @@
 import type { AnnouncerContext, AnnouncerFactory, BuiltInFactory } from '@carillon/model'
-import { checkMisspelledOptions } from '@carillon/runtime/unstable'
+import { checkKnownOptions } from '@carillon/runtime/unstable'
 import { VrrpAnnouncer } from './announcer.ts'
 import { parseOptions, type VrrpOptions } from './options.ts'
 
@@ -14,13 +14,10 @@ const aliases = { vrid: 'virtualRouterIds', advertInt: 'intervalMs' }
 /**
  * Uses VRRP to decide which node announces each address. `answering` is a layer 2 announcer, such as `arp()`
  * or `ndp()` from `carillon/arp`, and receives the addresses for which this node is the active router. Throws
- * `BAD_OPTIONS`.
+ * a `TypeError` for an unknown option, and `BAD_OPTIONS` for an invalid value.
  */
 export function vrrp(answering: AnnouncerFactory, options: VrrpOptions): BuiltInFactory {
-  const warn = checkMisspelledOptions('vrrp', options, optionNames, aliases)
+  checkKnownOptions('vrrp', options, optionNames, aliases)
   const settings = parseOptions(options)
-  return (context: AnnouncerContext) => {
-    warn(context.log)
-    return new VrrpAnnouncer(answering(context), settings, context)
-  }
+  return (context: AnnouncerContext) => new VrrpAnnouncer(answering(context), settings, context)
 }
