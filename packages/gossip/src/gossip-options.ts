@@ -9,7 +9,7 @@ import {
   type MetricsLike,
   type Network,
 } from '@carillon/runtime'
-import { checkKnownOptions, checkMisspelledOptions, toLogger, toMetrics } from '@carillon/runtime/unstable'
+import { checkKnownOptions, checkSwitch, toLogger, toMetrics } from '@carillon/runtime/unstable'
 import type { Delegate } from './delegate.ts'
 import { guardDelegate } from './guarded-delegate.ts'
 import type { Resolve } from './join/resolve.ts'
@@ -166,23 +166,19 @@ export function toNumber<Value>(argument: string, value: Value): Value | number 
   throw new TypeError(`${argument} must be a number, not ${inspect(value)}`)
 }
 
-/** Adapts an option that has the fields of `example`: converts numeric text, and warns of unknown fields. */
-function adaptFields<Fields extends object>(
-  option: string,
-  given: Fields,
-  example: object,
-  log: Logger,
-): Fields {
+/**
+ * Adapts an option that has the fields of `example`, and converts numeric text. Throws a `TypeError` for an unknown field,
+ * and for a switch that is no boolean.
+ */
+function adaptFields<Fields extends object>(option: string, given: Fields, example: object): Fields {
   const names = Object.keys(example)
-  if (typeof given !== 'object') {
-    log.warn({ fields: names }, `${option} must be an object, and is ignored`)
-    return given
-  }
-  checkMisspelledOptions(option, given, names)(log)
+  if (typeof given !== 'object') throw new TypeError(`${option} must be an object with ${names.join(', ')}`)
+  checkKnownOptions(option, given, names, 'address' in example ? { host: 'address' } : {})
   const entries = Object.entries(given).map(([name, value]): readonly [string, unknown] => {
     const expected: unknown = Reflect.get(example, name)
     const path = `${option}.${name}`
-    if (value && expected instanceof Object) return [name, adaptFields(path, value, expected, log)]
+    if (value && expected instanceof Object) return [name, adaptFields(path, value, expected)]
+    if (typeof expected === 'boolean') checkSwitch(option, name, value)
     return [name, typeof expected === 'number' ? toNumber(path, value) : value]
   })
   return Object.fromEntries(entries) as Fields
@@ -190,20 +186,19 @@ function adaptFields<Fields extends object>(
 
 const defaultBind: Endpoint = { address: '0.0.0.0', port: 7946 }
 
-function adaptBind(given: Endpoint, log: Logger): Endpoint {
-  if (typeof given !== 'object') throw new TypeError('bind must be an object with address and port')
-  const bind = adaptFields('bind', given, defaultBind, log)
+function adaptBind(given: Endpoint): Endpoint {
+  const bind = adaptFields('bind', given, defaultBind)
   if (bind.address !== undefined) return bind
-  // A field such as `host` would otherwise bind to all addresses.
-  checkKnownOptions('bind', bind, Object.keys(defaultBind), { host: 'address' })
   return { ...defaultBind, ...bind, address: defaultBind.address }
 }
 
-/**
- * Adapts the options to the types of a member, and omits `key` and `keyFile`. Throws a `TypeError` for an invalid option, and
- * warns of unknown options.
- */
+const switches = ['verifyIncoming', 'verifyOutgoing', 'takePart', 'thread'] as const
+
+/** Adapts the options to the types of a member, and omits `key` and `keyFile`. Throws a `TypeError` for an invalid or unknown option. */
 export function adaptOptions(options: GossipOptions & KeyOptions): AdaptedOptions & { readonly log: Logger } {
+  // The result of `parseMemberlistConfig` is a valid argument, and has `warnings` too.
+  checkKnownOptions('Gossip.create', { ...options, warnings: undefined }, optionNames, aliases)
+  for (const name of switches) checkSwitch('Gossip.create', name, options[name])
   const { log: givenLog, metrics, key, keyFile, ...rest } = options
   const { bind, advertise, settings, join, delegate } = options
   checkKeyOptions(options)
@@ -211,14 +206,13 @@ export function adaptOptions(options: GossipOptions & KeyOptions): AdaptedOption
   const needsProfile = Object.keys(profiles.lan).some(name => !Object.hasOwn(settings ?? {}, name))
   if (needsProfile) checkProfile('profile', options.profile)
   const log = toLogger(givenLog || consoleLogger('warn'))
-  checkMisspelledOptions('Gossip.create', options, optionNames, aliases)(log)
   return {
     ...rest,
     log,
     ...(metrics && { metrics: toMetrics(metrics) }),
-    ...(bind && { bind: adaptBind(bind, log) }),
-    ...(advertise && { advertise: adaptFields('advertise', advertise, defaultBind, log) }),
-    ...(settings && { settings: adaptFields('settings', settings, profiles.fast, log) }),
+    ...(bind && { bind: adaptBind(bind) }),
+    ...(advertise && { advertise: adaptFields('advertise', advertise, defaultBind) }),
+    ...(settings && { settings: adaptFields('settings', settings, profiles.fast) }),
     ...(typeof join === 'string' && { join: [join] }),
     ...(delegate && { delegate: guardDelegate(delegate, log.child({ component: 'gossip' })) }),
   }

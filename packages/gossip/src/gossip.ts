@@ -1,7 +1,8 @@
 import { hostname } from 'node:os'
+import { inspect } from 'node:util'
 import type { Endpoint, Logger, Membership, MembershipEvents, MembershipState } from '@carillon/runtime'
 import { CarillonError } from '@carillon/runtime'
-import { checkMisspelledOptions, isMarkedUrgent } from '@carillon/runtime/unstable'
+import { checkKnownOptions, checkSwitch, isMarkedUrgent } from '@carillon/runtime/unstable'
 import { systemNetwork } from '@carillon/sockets'
 import type { EventEmitter } from 'eventemitter3'
 import { failoverTimes } from './detector/failover-times.ts'
@@ -59,8 +60,8 @@ export class Gossip extends GuardedEmitter<GossipEvents> implements Membership, 
 
   /**
    * Opens the sockets and starts as a cluster of one. `name` defaults to the host name, and `network` to the system's. Rejects if a
-   * socket cannot be opened or `keyFile` cannot be read, and with a `TypeError` for an invalid option. An unknown option logs a
-   * warning, unless it would leave gossip unencrypted. `key` and `keyFile` work as in `createSpeaker`.
+   * socket cannot be opened or `keyFile` cannot be read, and with a `TypeError` for an invalid or unknown option.
+   * `key` and `keyFile` work as in `createSpeaker`.
    */
   static async create(given: Partial<GossipOptions> & KeyOptions = {}): Promise<Gossip> {
     const { name = hostname(), network = systemNetwork(), meta } = given
@@ -189,6 +190,7 @@ export class Gossip extends GuardedEmitter<GossipEvents> implements Membership, 
    * pings, runs push/pull and tracks the membership. With `true`, it rejoins immediately.
    */
   takePart(yes: boolean): void {
+    if (typeof yes !== 'boolean') throw new TypeError(`takePart takes true or false, not ${inspect(yes)}`)
     if (!this.#disposal) this.#member.takePart(yes)
   }
 
@@ -226,8 +228,10 @@ export class Gossip extends GuardedEmitter<GossipEvents> implements Membership, 
     payload: Uint8Array,
     options: { readonly reliable?: boolean } = {},
   ): Promise<boolean> {
-    checkMisspelledOptions('tell', options, ['reliable'])(this.#log)
-    return this.#deliver(member, toPayload('payload', payload), Boolean(options.reliable))
+    checkKnownOptions('tell', options, ['reliable'])
+    const { reliable = false } = options
+    checkSwitch('tell', 'reliable', reliable)
+    return this.#deliver(member, toPayload('payload', payload), reliable)
   }
 
   #deliver(member: string, payload: Uint8Array, reliable: boolean): Promise<boolean> {

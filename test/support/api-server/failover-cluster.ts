@@ -75,7 +75,12 @@ export class FailoverCluster implements AsyncDisposable {
     const common = { client, clock: this.clock, random: this.#random }
     const source = new KubernetesSource({ ...common, namespace, kinds: ['services'] })
     const network = this.#hosts.get(node) as ReturnType<MemoryNetwork['host']>
-    const hosts = await HostMonitor.open({ ...common, network, isConnected: () => source.answers() })
+    const hosts = await HostMonitor.open({
+      clock: this.clock,
+      random: this.#random,
+      network,
+      isConnected: () => source.answers(),
+    })
     hosts.follow(monitored.map(name => ({ name, at: { address: addressOf(name), port } })))
     const failover = new PodFailover({ ...common, source, hosts, scope: 'all' })
     failover.start()

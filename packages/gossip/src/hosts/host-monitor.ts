@@ -1,5 +1,5 @@
-import { type Clock, consoleLogger, type Endpoint, type Logger, silentLogger } from '@carillon/runtime'
-import { checkMisspelledOptions, signalOfHost, toLogger } from '@carillon/runtime/unstable'
+import { type Clock, type Endpoint, type Logger, silentLogger } from '@carillon/runtime'
+import { checkKnownOptions, signalOfHost, toLogger } from '@carillon/runtime/unstable'
 import { EventEmitter } from 'eventemitter3'
 import { checkKeyring } from '../keys/keyring.ts'
 import { checkProfile, type ProfileName, profiles } from '../profile.ts'
@@ -131,15 +131,14 @@ export class HostMonitor implements AsyncDisposable {
 
   /** Opens the sockets. Rejects when that fails. */
   static async open(options: HostMonitorOptions): Promise<HostMonitor> {
-    checkProfile('fallbackProfile', options.fallbackProfile)
-    if (options.keyring) checkKeyring(options.keyring)
-    const monitor = new HostMonitor(options)
-    const warn = checkMisspelledOptions('HostMonitor.open', options, optionNames, {
+    checkKnownOptions('HostMonitor.open', options, optionNames, {
       key: 'keyring',
       keyFile: 'keyring',
       profile: 'fallbackProfile',
     })
-    warn(options.log ? monitor.#log : consoleLogger('warn'))
+    checkProfile('fallbackProfile', options.fallbackProfile)
+    if (options.keyring) checkKeyring(options.keyring)
+    const monitor = new HostMonitor(options)
     monitor.#pinger = await HostPinger.open(options, {
       onAck: (...answer) => monitor.#onAck(...answer),
       onSilenceReported: name => monitor.#onSilenceReported(name),
