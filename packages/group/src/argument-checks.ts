@@ -1,11 +1,11 @@
 import { inspect } from 'node:util'
 import type { Logger } from '@carillon/runtime'
-import { checkMisspelledOptions } from '@carillon/runtime/unstable'
+import { checkKnownOptions } from '@carillon/runtime/unstable'
 import type { AskOptions } from './messages/requests.ts'
 
 const askOptionNames: readonly string[] = ['signal', 'timeoutMs']
 
-/** Checks the arguments of a group's methods. A mistake that earlier releases accepted logs one warning, and any other throws a `TypeError`. */
+/** Checks the arguments of a group's methods. A key that is no string and a binary payload log one warning. Any other mistake throws a `TypeError`. */
 export class ArgumentChecks {
   readonly #log: Logger
   readonly #warned = new Set<string>()
@@ -40,32 +40,17 @@ export class ArgumentChecks {
   }
 
   askOptions(method: string, options: AskOptions): void {
-    if (options === null) throw new TypeError(`${method}: options must be an object, not null`)
-    if (typeof options !== 'object') {
-      this.#warn(`${method}: options is ignored, because it is not an object such as { timeoutMs: 1000 }`)
-      return
-    }
+    checkKnownOptions(method, options, askOptionNames)
     const { signal, timeoutMs = 0 } = options
     if (signal && typeof signal.throwIfAborted !== 'function')
       throw new TypeError(`${method}: signal must be an AbortSignal, such as controller.signal`)
     if (Number.isNaN(Number(timeoutMs)))
       throw new TypeError(`${method}: timeoutMs must be a number of milliseconds, not ${inspect(timeoutMs)}`)
-    if (Object.keys(options).some(name => !askOptionNames.includes(name)))
-      this.optionNames(method, options, askOptionNames)
-  }
-
-  optionNames(method: string, options: object, known: readonly string[]): void {
-    if (this.#isNew(`${method} ${Object.keys(options ?? {})}`))
-      checkMisspelledOptions(method, options, known)(this.#log)
   }
 
   #warn(message: string): void {
-    if (this.#isNew(message)) this.#log.warn({}, message)
-  }
-
-  #isNew(mistake: string): boolean {
-    const isNew = !this.#warned.has(mistake)
-    this.#warned.add(mistake)
-    return isNew
+    if (this.#warned.has(message)) return
+    this.#warned.add(message)
+    this.#log.warn({}, message)
   }
 }

@@ -1,7 +1,7 @@
 import { inspect } from 'node:util'
 import type { Gossip, KeyFile } from '@carillon/gossip'
 import { CarillonError, type Clock, type Logger, type MembershipState } from '@carillon/runtime'
-import { within } from '@carillon/runtime/unstable'
+import { checkKnownOptions, within } from '@carillon/runtime/unstable'
 import { EventEmitter } from 'eventemitter3'
 import { ArgumentChecks } from './argument-checks.ts'
 import {
@@ -144,9 +144,9 @@ export class Group<Schema extends GroupSchema = GroupSchema>
    * of `signal`, with an `AbortError` after `leave`, and with a `TypeError` without the `quorum` option.
    */
   async waitForQuorum(options: { readonly signal?: AbortSignal | undefined } = {}): Promise<void> {
+    checkKnownOptions('waitForQuorum', options, ['signal'])
     const { quorum } = this.#components.elections
     if (!quorum) throw new TypeError('waitForQuorum requires the option quorum')
-    this.#checks.optionNames('waitForQuorum', options, ['signal'])
     await quorum.untilReady(options.signal)
   }
 

@@ -93,6 +93,8 @@ export const omitElectionOptions = <Options extends ElectionOptions>(
 /** Throws a `TypeError` for invalid election options. */
 export function checkElectionOptions(options: ElectionOptions): void {
   const { leases, quorum, quorumLeaseMs, quorumMarginMs, stopTimeoutMs } = options
+  // In JavaScript, `leases: true` selects the defaults.
+  if (leases && typeof leases !== 'boolean') checkKnownOptions('leases', leases, ['namespace', 'client'])
   checkInteger('stopTimeoutMs', stopTimeoutMs, 0, 2 ** 31 - 1)
   if (quorum === undefined) {
     if (quorumMarginMs !== undefined) throw new TypeError('quorumMarginMs requires the option quorum')
