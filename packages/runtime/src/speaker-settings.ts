@@ -37,8 +37,8 @@ export type SpeakerSetting = SettingRange & {
   readonly description: string
   /** The path in the Helm chart's values. Absent: users add the flag to `speaker.extraArgs`. */
   readonly chartValue?: string
-  /** Absent: `createSpeaker` has no such option. `unchecked` accepts any value, for compatibility. */
-  readonly library?: 'checked' | 'unchecked'
+  /** Absent: `createSpeaker` has no such option. */
+  readonly library?: true
   /** The setting concerns only an elected owner, so it causes a warning if no VIP uses layer 2. */
   readonly needsOwner?: true
   readonly excludes?: Exclusion
@@ -56,7 +56,7 @@ export const speakerSettings = {
     heading: 'failover',
     description: 'balance IPs evenly across the eligible nodes; takes effect once it is set on all speakers',
     chartValue: 'speaker.spread',
-    library: 'unchecked',
+    library: true,
     needsOwner: true,
   },
   sticky: {
@@ -66,7 +66,7 @@ export const speakerSettings = {
     heading: 'failover',
     description:
       'disable preemption: a node keeps its IPs while it is alive, regardless of the election order',
-    library: 'unchecked',
+    library: true,
     needsOwner: true,
     excludes: {
       setting: 'spread',
@@ -82,7 +82,7 @@ export const speakerSettings = {
     flag: 'holdDown',
     heading: 'failover',
     description: 'time before a node that rejoins takes VIPs from a healthy owner',
-    library: 'checked',
+    library: true,
     needsOwner: true,
   },
   whenIsolated: {
@@ -93,7 +93,7 @@ export const speakerSettings = {
     placeholder: '<policy>',
     heading: 'failover',
     description: 'whether to keep announcing while no other node is reachable',
-    library: 'checked',
+    library: true,
     needsOwner: true,
   },
   avoidCordoned: {
@@ -110,7 +110,7 @@ export const speakerSettings = {
     heading: 'failover',
     description: 'also announce from nodes labelled exclude-from-external-load-balancers',
     chartValue: 'speaker.ignoreExcludeLB',
-    library: 'unchecked',
+    library: true,
   },
   checkOwners: {
     type: 'boolean',
@@ -129,7 +129,7 @@ export const speakerSettings = {
     description:
       'fail over BGP routes in a fraction of a second without BFD: the survivors outrank a dead host by their MED; needed on every node',
     chartValue: 'speaker.rankRoutes',
-    library: 'checked',
+    library: true,
   },
   bgpDrainTimeMs: {
     type: 'milliseconds',
@@ -141,7 +141,7 @@ export const speakerSettings = {
     description:
       'on drain, exclusion or shutdown, announce routes with GRACEFUL_SHUTDOWN for this long before withdrawing them',
     chartValue: 'speaker.bgp.drainTimeMs',
-    library: 'checked',
+    library: true,
   },
 } as const satisfies Record<string, SpeakerSetting>
 

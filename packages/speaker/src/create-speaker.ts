@@ -2,7 +2,7 @@ import type { ReadsData, Source } from '@carillon/core'
 import { type ProfileName, profiles } from '@carillon/gossip'
 import type { AnnouncerFactory } from '@carillon/model'
 import { canonicalAddress } from '@carillon/runtime'
-import { checkKnownOptions, definedFields } from '@carillon/runtime/unstable'
+import { checkKnownOptions, checkSwitch, definedFields } from '@carillon/runtime/unstable'
 import { AddressHealth } from './address-health.ts'
 import { AddressList } from './addresses/address-list.ts'
 import { AddressSource } from './addresses/address-source.ts'
@@ -21,13 +21,7 @@ import {
 } from './environment.ts'
 import { GatedSource } from './gated-source.ts'
 import { openGuestNode } from './guest-node.ts'
-import {
-  checkSettings,
-  electionOptionsOf,
-  settingNames,
-  settingsOf,
-  warnOfTextSwitches,
-} from './library-settings.ts'
+import { checkSettings, electionOptionsOf, settingNames, settingsOf } from './library-settings.ts'
 import { libraryMessages } from './messages.ts'
 import type { VipSpeaker } from './vip-speaker.ts'
 import type { Optional } from './virtual-address.ts'
@@ -136,7 +130,6 @@ export async function createSpeaker<Data = unknown>(
   checkOptions(options)
   const environment = environmentOf(options)
   const { clock, log, announcers, healthCheckIntervalMs } = environment
-  warnOfTextSwitches(options, log)
   const { peers = [], advertise, keyFile, label, profile = 'fast', source, standalone = !source } = options
   const { accept = !source && hasLoopback(options) } = options
   const bind = { address: '0.0.0.0', port: 7946, ...definedFields(options.bind ?? {}) }
@@ -202,6 +195,7 @@ function checkOptions<Data>(options: CreateSpeakerOptions<Data>): void {
     profile,
   )
   checkSettings(options)
+  checkSwitch('createSpeaker', 'standalone', standalone)
   expectDuration('failOverAfterMs', options.failOverAfterMs, 0)
   checkKey(options)
   if (!source && standalone !== undefined) throw new TypeError('standalone needs the option source')

@@ -1,14 +1,20 @@
 import type { SpeakerStatus } from '@carillon/core'
 import { handoversBySpeaker } from '@carillon/core/unstable'
 import { canonicalAddress, type Logger } from '@carillon/runtime'
-import { type AddressLike, addressText, isAddressObject } from '@carillon/runtime/unstable'
+import {
+  type AddressLike,
+  addressText,
+  checkKnownOptions,
+  checkSwitch,
+  isAddressObject,
+  isRecord,
+} from '@carillon/runtime/unstable'
 import { ListInput } from './addresses/list-input.ts'
 import type { ListWarnings } from './addresses/list-warnings.ts'
 import { rawEntries } from './addresses/raw-entries.ts'
 import { type AddressExplanation, explainAddress } from './explain-address.ts'
 import type { GatedSource } from './gated-source.ts'
 import { type HttpHandler, httpHandler } from './http-handler.ts'
-import { nearMisses } from './near-misses.ts'
 import type { CloseOptions } from './node/lifecycle.ts'
 import type { AddressEvent } from './ownership.ts'
 import { plainStatus } from './plain-status.ts'
@@ -41,7 +47,6 @@ export class EmbeddedSpeaker extends SpeakerEmitter implements VipSpeaker {
   readonly #started: Promise<void>
   /** Resolves the pending calls of `drain`. */
   readonly #drains: (() => void)[] = []
-  readonly #warned = new Set<string>()
   #closed: Promise<void> | undefined
 
   constructor(parts: VipSpeakerParts) {
@@ -99,18 +104,12 @@ export class EmbeddedSpeaker extends SpeakerEmitter implements VipSpeaker {
 
   setAddresses(addresses: Iterable<AddressInput>, options: ListOptions = {}): readonly InvalidAddress[] {
     const { list } = this.#plain('setAddresses')
+    checkKnownOptions('setAddresses', options, ['revision'], { resourceVersion: 'revision' })
     const entries = rawEntries(addresses)
-    if (typeof options === 'number' || typeof options === 'bigint')
-      this.#warnOnce('setAddresses: options is ignored, because it is not an object such as { revision }')
     if (this.#closed) list.set(entries)
     else this.#input?.set(entries, options)
     this.#warn()
     return list.invalid
-  }
-
-  #warnOnce(message: string): void {
-    if (!this.#warned.has(message)) this.#parts.log.warn({}, message)
-    this.#warned.add(message)
   }
 
   #warn(): void {
@@ -130,8 +129,7 @@ export class EmbeddedSpeaker extends SpeakerEmitter implements VipSpeaker {
 
   setNodes(nodes: Iterable<NodeDescription>): void {
     const { discovered, node } = this.#parts
-    const { objects, hostnames, addresses, mistakes } = readNodes(nodes)
-    for (const mistake of mistakes) this.#warnOnce(mistake)
+    const { objects, hostnames, addresses } = readNodes(nodes)
     this.#plain('setNodes').source.setNodes(objects, hostnames)
     const others = addresses.filter(({ name }) => name !== this.name).map(({ address }) => address)
     const before = new Set(discovered.splice(0, discovered.length, ...others))
@@ -235,11 +233,12 @@ export class EmbeddedSpeaker extends SpeakerEmitter implements VipSpeaker {
     for (const resolve of this.#drains.splice(0)) resolve()
   }
 
-  close(options?: Pick<CloseOptions, 'restart'>): Promise<void> {
-    for (const mistake of nearMisses('close', options, ['restart'])) this.#warnOnce(mistake)
-    if (typeof (options?.restart ?? false) !== 'boolean')
-      this.#warnOnce('close: restart is ignored, because it is not true or false')
-    // Programs pass this method as a signal or event listener, so any other argument is ignored.
+  async close(options?: Pick<CloseOptions, 'restart'>): Promise<void> {
+    // Programs pass this method as a signal or event listener, whose argument is no options object.
+    if (isPlainObject(options)) {
+      checkKnownOptions('close', options, ['restart'])
+      checkSwitch('close', 'restart', options.restart)
+    }
     this.#closed ??= this.#close(options?.restart === true)
     return this.#closed
   }
@@ -259,6 +258,9 @@ export class EmbeddedSpeaker extends SpeakerEmitter implements VipSpeaker {
     return this.close()
   }
 }
+
+const isPlainObject = (value: unknown): value is object =>
+  isRecord(value) && [Object.prototype, null].includes(Object.getPrototypeOf(value))
 
 function queryText(value: unknown): string {
   if (typeof value === 'string' || isAddressObject(value)) return addressText(value, 'keyOrAddress')

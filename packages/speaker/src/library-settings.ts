@@ -1,5 +1,4 @@
 // The options of `createSpeaker` that are rows of `speakerSettings`.
-import type { Logger } from '@carillon/runtime'
 import {
   findSettingConflict,
   type SpeakerSetting,
@@ -12,10 +11,10 @@ import type { Optional } from './virtual-address.ts'
 
 type Options = Optional<SpeakerSettingValues>
 
-const rows = speakerSettingRows.filter(({ library }) => library !== undefined)
+const rows = speakerSettingRows.filter(({ library }) => library)
 
 /** The settings that `createSpeaker` accepts. */
-export const settingNames = rows.map(({ name }) => name) as readonly SpeakerSettingName<{ library: string }>[]
+export const settingNames = rows.map(({ name }) => name) as readonly SpeakerSettingName<{ library: true }>[]
 
 /** Picks the settings that are present, for the engine. */
 export function settingsOf(options: Options): SpeakerSettingValues {
@@ -33,20 +32,13 @@ export function electionOptionsOf(options: Options): readonly string[] {
 export function checkSettings(options: Options): void {
   for (const row of rows) {
     const value = options[row.name]
-    if (row.library === 'checked' && value !== undefined) checkRange(row.name, row, value)
+    if (value !== undefined) checkRange(row.name, row, value)
   }
 
   const conflict = findSettingConflict(options)
   if (!conflict) return
   const { own, other, libraryReason } = conflict
   throw new TypeError(`${own.name} and ${other.name} cannot be combined: ${libraryReason}`)
-}
-
-/** Warns of text such as `'false'` for a switch that `checkSettings` must accept, because earlier releases did. */
-export function warnOfTextSwitches(options: Options, log: Logger): void {
-  for (const { name, type } of rows)
-    if (type === 'boolean' && typeof options[name] === 'string')
-      log.warn({}, `createSpeaker: ${name} must be true or false, not text`)
 }
 
 function checkRange(name: string, setting: SpeakerSetting, value: unknown): void {

@@ -1,14 +1,11 @@
 import { inspect } from 'node:util'
-import { checkArgument, compareText, isList, isRecord } from '@carillon/runtime/unstable'
+import { checkArgument, checkKnownOptions, compareText, isList, isRecord } from '@carillon/runtime/unstable'
 import { expectOption } from './environment.ts'
-import { nearMisses } from './near-misses.ts'
 import type { NodeDescription } from './virtual-address.ts'
 
-/** Converts nodes to Node objects with only the fields that elections use, and lists their IPs. Throws for a node without a name. */
+/** Converts nodes to Node objects with only the fields that elections use, and lists their IPs. Throws for a node without a name, and for an unknown field next to `name`. */
 export function readNodes(nodes: Iterable<NodeDescription>): {
   readonly objects: readonly object[]
-  /** Warnings about misspelled fields. */
-  readonly mistakes: readonly string[]
   /** The hostname labels that differ from the node name. */
   readonly hostnames: ReadonlyMap<string, string>
   readonly addresses: readonly { readonly name: string; readonly address: string }[]
@@ -16,7 +13,6 @@ export function readNodes(nodes: Iterable<NodeDescription>): {
   checkArgument(isList(nodes), 'nodes', "a list such as [{ name: 'node-a' }]")
   const all = [...nodes].map(plainNode).sort((a, b) => compareText(a.name, b.name))
   return {
-    mistakes: all.flatMap(node => nearMisses('setNodes', node, ['name', 'labels', 'address'])),
     objects: all.map(({ name, labels, address }) => ({
       apiVersion: 'v1',
       kind: 'Node',
@@ -34,7 +30,10 @@ export function readNodes(nodes: Iterable<NodeDescription>): {
 
 function plainNode(node: NodeDescription): Extract<NodeDescription, { readonly name: string }> {
   expectOption(isRecord(node), 'each of the nodes', "an object such as { name: 'node-a' }", node)
-  if ('name' in node) return node
+  if ('name' in node) {
+    checkKnownOptions('setNodes', node, ['name', 'labels', 'address'])
+    return node
+  }
   const { name, labels } = node.metadata ?? {}
   if (name === undefined) throw new TypeError(`a node needs a name, or metadata.name: ${inspect(node)}`)
   return { name, labels, address: node.status?.addresses?.find(({ type }) => type === 'InternalIP')?.address }

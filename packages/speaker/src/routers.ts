@@ -1,6 +1,6 @@
 import type { BFDProfileSpec } from '@carillon/model'
 import { CarillonError, canonicalAddress } from '@carillon/runtime'
-import { checkKnownOptions, definedFields } from '@carillon/runtime/unstable'
+import { checkKnownOptions, definedFields, isRecord } from '@carillon/runtime/unstable'
 import { addressNames, hostsSelector } from './addresses/address-resources.ts'
 import { configErrors } from './config-errors.ts'
 import type { Optional } from './virtual-address.ts'
@@ -112,10 +112,28 @@ function checkPeer(peer: AnyPeerOptions, path: string): void {
     throw badOptions(`${path}.nodes`, 'expected a list of at least one node name')
 }
 
+const bfdFields: readonly string[] = Object.keys({
+  receiveInterval: true,
+  transmitInterval: true,
+  detectMultiplier: true,
+  echoInterval: true,
+  echoMode: true,
+  passiveMode: true,
+  minimumTtl: true,
+} satisfies Record<keyof BFDProfileSpec, true>)
+
+/** The reader of a BFDProfile would only warn of an unknown field. */
+function checkBfd(bfd: unknown, path: string): void {
+  if (bfd === undefined || typeof bfd === 'boolean') return
+  if (!isRecord(bfd)) throw badOptions(`${path}.bfd`, 'expected true, false or a BFD profile')
+  checkKnownOptions(`bgp: ${path}.bfd`, bfd, bfdFields)
+}
+
 function peerResources(myASN: number | undefined, peer: AnyPeerOptions, path: string): readonly object[] {
   const aliases = Object.fromEntries(Object.entries(peerFields).map(([option, field]) => [field, option]))
   checkKnownOptions(`bgp: ${path}`, peer, Object.keys(peerFields), aliases)
   checkPeer(peer, path)
+  checkBfd(peer.bfd, path)
   const { name = peerNameOf(peer), bfd, holdTimeSeconds, nodes, ...rest } = peer
   const isDynamic = peer.asn === 'external' || peer.asn === 'internal'
   const spec = definedFields({

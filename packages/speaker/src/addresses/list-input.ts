@@ -1,6 +1,6 @@
 import type { Speaker } from '@carillon/core'
 import { isRevision } from '@carillon/model/unstable'
-import { changedKeys, checkKnownOptions } from '@carillon/runtime/unstable'
+import { changedKeys } from '@carillon/runtime/unstable'
 import type { AddressHealth } from '../address-health.ts'
 import { expectOption } from '../environment.ts'
 import type { HealthCheck, InvalidAddress, ListOptions } from '../virtual-address.ts'
@@ -37,7 +37,6 @@ export class ListInput {
 
   set(entries: Iterable<RawEntry>, options: ListOptions): void {
     const { speaker, list, source } = this.#context
-    checkKnownOptions('setAddresses', options, ['revision'], { resourceVersion: 'revision' })
     const revision = options.revision?.toString()
     expectOption(
       revision === undefined || isRevision(revision),
