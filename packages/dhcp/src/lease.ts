@@ -1,5 +1,6 @@
 import type { Clock, Family, Links, Logger, Network } from '@carillon/runtime'
 import { formatMac, silentLogger, systemClock } from '@carillon/runtime'
+import { checkKnownOptions, checkSwitch } from '@carillon/runtime/unstable'
 import { EventEmitter } from 'eventemitter3'
 import { type ClientIdentifiers, clientIdentifiers } from './client-identifier.ts'
 import { clientMac } from './client-mac.ts'
@@ -61,6 +62,23 @@ export interface LeaseOptions {
    */
   readonly isPeer?: (mac: string, address: string) => boolean | Promise<boolean>
 }
+
+const optionNames: readonly string[] = Object.keys({
+  identifier: true,
+  network: true,
+  family: true,
+  interface: true,
+  hostName: true,
+  wanted: true,
+  last: true,
+  isOverdue: true,
+  accept: true,
+  isAnnounced: true,
+  isPeer: true,
+  clock: true,
+  random: true,
+  log: true,
+} satisfies Record<keyof LeaseOptions, true>)
 
 /** Events of `Lease`. */
 export interface LeaseEvents {
@@ -125,6 +143,8 @@ export class Lease implements AsyncDisposable {
 
   /** Acquires and renews the lease until it is closed. Resolves before a server has replied. */
   static async open(options: LeaseOptions): Promise<Lease> {
+    checkKnownOptions('Lease.open', options, optionNames)
+    checkSwitch('Lease.open', 'isOverdue', options.isOverdue)
     const lease = new Lease(options, await options.network.links())
     const [client, segment] = [lease.#client, lease.#segment]
     await segment.start({

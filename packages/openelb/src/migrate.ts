@@ -1,5 +1,6 @@
 import type { Problem } from '@carillon/model'
 import type { UnknownRecord } from '@carillon/runtime/unstable'
+import { checkKnownOptions } from '@carillon/runtime/unstable'
 import { keyOf, type Manifest, nameOf } from './manifest.ts'
 import { Notes } from './notes.ts'
 import { sortObjects } from './objects.ts'
@@ -34,10 +35,9 @@ export interface Migration {
  * @param objects Eips, BgpConfs, BgpPeers and Services as the API server returns them, plus the Nodes and
  * Namespaces that some notes depend on; other kinds are ignored
  */
-export function migrate(
-  objects: readonly unknown[],
-  { namespace = 'metallb-system' }: MigrationOptions = {},
-): Migration {
+export function migrate(objects: readonly unknown[], options: MigrationOptions = {}): Migration {
+  checkKnownOptions('migrate', options, ['namespace'])
+  const { namespace = 'metallb-system' } = options
   const notes = new Notes()
   const { eips, bgpConfs, bgpPeers, services, nodes, namespaces } = sortObjects(objects, notes)
   const pools = readPools(eips, notes)

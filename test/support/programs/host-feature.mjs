@@ -86,7 +86,8 @@ const features = {
       checksEndpoints: false,
       gossipPort: 7946,
     })
-    const announcers = delivery.announcers.map(create => create(announcerContext(common)))
+    const context = announcerContext({ node: common.node, network: common.network })
+    const announcers = delivery.announcers.map(create => create(context))
     await delivery.prepare(planned)
     return () => Promise.all(announcers.map(announcer => announcer[Symbol.asyncDispose]()))
   },

@@ -2,7 +2,7 @@ import { constants, existsSync } from 'node:fs'
 import { access, lstat, statfs } from 'node:fs/promises'
 import { dirname, join, relative, resolve, sep } from 'node:path'
 import { CarillonError } from '@carillon/runtime'
-import { checkArgument, whyUnreadable } from '@carillon/runtime/unstable'
+import { checkArgument, checkKnownOptions, checkSwitch, whyUnreadable } from '@carillon/runtime/unstable'
 import { fileProblem } from './file-problem.ts'
 import type { ManifestFile, ManifestFiles } from './files.ts'
 import { Inputs, identityOfPath, isStandardInput, nameOfInput, TooLarge } from './input.ts'
@@ -62,11 +62,11 @@ export interface DiskOptions {
 }
 
 /** Reads and watches manifest files and folders. "-" is standard input, which is read once. */
-export function manifestsOnDisk(
-  paths: readonly string[],
-  { recursive = false }: DiskOptions = {},
-): ManifestFiles {
+export function manifestsOnDisk(paths: readonly string[], options: DiskOptions = {}): ManifestFiles {
   checkArgument(Array.isArray(paths), 'manifestsOnDisk: paths', 'an array of paths')
+  checkKnownOptions('manifestsOnDisk', options, ['recursive'])
+  const { recursive = false } = options
+  checkSwitch('manifestsOnDisk', 'recursive', recursive)
   const inputs = new Inputs()
   const watched = paths.filter(path => !isStandardInput(path))
 

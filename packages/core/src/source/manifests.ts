@@ -1,7 +1,7 @@
 import { emptySnapshot, type Problem, type Snapshot } from '@carillon/model'
 import { collectFromFiles } from '@carillon/model/unstable'
-import { CarillonError, type Clock, consoleLogger } from '@carillon/runtime'
-import { checkArgument, checkMisspelledOptions, type UnknownRecord } from '@carillon/runtime/unstable'
+import { CarillonError, type Clock } from '@carillon/runtime'
+import { checkArgument, checkKnownOptions, type UnknownRecord } from '@carillon/runtime/unstable'
 import { EventEmitter } from 'eventemitter3'
 import { AppliedTimes, writtenAt } from './applied-times.ts'
 import type { ManifestFile, ManifestFiles } from './files.ts'
@@ -110,7 +110,7 @@ export class ManifestSource implements Source {
   #closed = false
 
   constructor(options: ManifestsOptions) {
-    checkMisspelledOptions('ManifestSource', options, optionNames)(consoleLogger('warn'))
+    checkKnownOptions('ManifestSource', options, optionNames)
     checkArgument(
       typeof options.files?.read === 'function',
       'ManifestSource: files',

@@ -10,7 +10,7 @@ import type {
 } from '@carillon/model'
 import type { Prefixes, PrefixStates } from '@carillon/model/unstable'
 import type { CarillonError, Link } from '@carillon/runtime'
-import { cooldownFactor, Debounce } from '@carillon/runtime/unstable'
+import { checkSwitch, cooldownFactor, Debounce } from '@carillon/runtime/unstable'
 import { EventEmitter } from 'eventemitter3'
 import { type Announcement, announcementFinder, announcementsOf } from './announcers/announcement.ts'
 import { AnnouncerSet } from './announcers/announcer-set.ts'
@@ -92,6 +92,7 @@ export class Speaker implements AsyncDisposable {
   #closed = false
 
   constructor(options: SpeakerOptions) {
+    checkSwitches(options)
     const { node, clock, membership, loadBalancerClass, alsoUnclassed = false } = options
     const { messages = operatorMessages(options.standalone ?? false) } = options
     const { events } = this
@@ -554,4 +555,20 @@ export class Speaker implements AsyncDisposable {
     await Promise.allSettled([source[Symbol.asyncDispose](), this.#inputs[Symbol.asyncDispose]()])
     this.events.removeAllListeners()
   }
+}
+
+const switches = [
+  'alsoUnclassed',
+  'avoidCordoned',
+  'checkOwners',
+  'directReturn',
+  'ignoreExcludeLb',
+  'rankRoutes',
+  'standalone',
+] as const
+
+function checkSwitches(options: SpeakerOptions): void {
+  for (const name of switches) checkSwitch('Speaker', name, options[name])
+  // `spread` may also be a channel.
+  if (typeof options.spread !== 'object') checkSwitch('Speaker', 'spread', options.spread)
 }

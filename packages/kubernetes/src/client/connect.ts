@@ -2,7 +2,7 @@ import { existsSync } from 'node:fs'
 import { homedir } from 'node:os'
 import { delimiter, join } from 'node:path'
 import { type Clock, type Metrics, systemClock } from '@carillon/runtime'
-import { definedFields } from '@carillon/runtime/unstable'
+import { checkKnownOptions, definedFields } from '@carillon/runtime/unstable'
 import { Client } from './client.ts'
 import type { Credentials } from './credentials.ts'
 import { fromKubeConfig, type KubeConfigLike } from './from-kube-config.ts'
@@ -29,6 +29,16 @@ export interface ConnectOptions {
   readonly userAgent?: string
   readonly metrics?: Metrics
 }
+
+const optionNames: readonly string[] = Object.keys({
+  kubeconfig: true,
+  context: true,
+  env: true,
+  timeoutMs: true,
+  userAgent: true,
+  clock: true,
+  metrics: true,
+} satisfies Record<keyof ConnectOptions, true>)
 
 /** A client, and the namespace that its credentials name. */
 export interface Connection {
@@ -70,6 +80,7 @@ function find(options: ConnectOptions, clock: Clock): Promise<Credentials> {
  * ```
  */
 export async function connect(options: ConnectOptions = {}): Promise<Connection> {
+  checkKnownOptions('connect', options, optionNames)
   const clock = options.clock ?? systemClock
   const credentials = await find(options, clock)
   const { timeoutMs, userAgent, metrics } = options

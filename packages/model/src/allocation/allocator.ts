@@ -1,4 +1,4 @@
-import { byName } from '@carillon/runtime/unstable'
+import { byName, checkKnownOptions, checkSwitch } from '@carillon/runtime/unstable'
 import type { Service } from '../resources/service.ts'
 import { allocateAdditional } from './additional-addresses.ts'
 import { allocateInCluster } from './allocate-in-cluster.ts'
@@ -52,6 +52,13 @@ export class Allocator {
   #awaited: readonly AwaitedAddress[] = []
 
   constructor(options: AllocatorOptions = {}) {
+    checkKnownOptions('Allocator', options, [
+      'standalone',
+      'loadBalancerClass',
+      'alsoUnclassed',
+      'recentAddresses',
+    ])
+    for (const name of ['standalone', 'alsoUnclassed'] as const) checkSwitch('Allocator', name, options[name])
     this.#isStandalone = options.standalone ?? false
     this.#states = new ServiceStates(options, this.#isStandalone)
     if (!this.#isStandalone) this.#recent = options.recentAddresses

@@ -1,5 +1,6 @@
 import { randomUUID } from 'node:crypto'
 import { CarillonError, formatEndpoint, systemClock } from '@carillon/runtime'
+import { checkKnownOptions, checkSwitch } from '@carillon/runtime/unstable'
 import { WebhookAdmission } from '../admission/webhook-admission.ts'
 import { Authenticator, serviceAccountUser } from '../auth/authenticator.ts'
 import { Authorizer } from '../auth/authorizer.ts'
@@ -28,6 +29,21 @@ import { Listener } from './listener.ts'
 import type { KubeApiServerOptions } from './options.ts'
 import { RequestHandler } from './request-handler.ts'
 import { ServerObjects } from './server-objects.ts'
+
+const optionNames: readonly string[] = Object.keys({
+  host: true,
+  port: true,
+  tls: true,
+  authenticate: true,
+  authorize: true,
+  controllers: true,
+  history: true,
+  nodePorts: true,
+  serviceCidrs: true,
+  services: true,
+  clock: true,
+  random: true,
+} satisfies Record<keyof KubeApiServerOptions, true>)
 
 /**
  * A Kubernetes API server for tests: real HTTP, objects in memory, and faults on demand.
@@ -111,6 +127,9 @@ export class KubeApiServer implements AsyncDisposable {
 
   /** Starts a server. @throws CarillonError for invalid options */
   static async start(options: KubeApiServerOptions = {}): Promise<KubeApiServer> {
+    checkKnownOptions('KubeApiServer.start', options, optionNames)
+    for (const name of ['tls', 'authenticate', 'authorize', 'controllers'] as const)
+      checkSwitch('KubeApiServer.start', name, options[name])
     const server = new KubeApiServer(options)
     await server.#listener.open()
     await bootstrap(server.#machinery, server.#listener.port, options.authorize === true)

@@ -1,13 +1,6 @@
 import type { AnnouncerContext } from '@carillon/model'
-import {
-  consoleLogger,
-  type LoggerLike,
-  type MetricsLike,
-  noMetrics,
-  silentLogger,
-  systemClock,
-} from '@carillon/runtime'
-import { checkMisspelledOptions, toLogger, toMetrics } from '@carillon/runtime/unstable'
+import { type LoggerLike, type MetricsLike, noMetrics, silentLogger, systemClock } from '@carillon/runtime'
+import { checkKnownOptions, toLogger, toMetrics } from '@carillon/runtime/unstable'
 
 const optionNames: readonly string[] = Object.keys({
   node: true,
@@ -29,14 +22,14 @@ export function announcerContext(
       readonly metrics?: MetricsLike
     },
 ): AnnouncerContext {
-  const { log = silentLogger, metrics = noMetrics } = given
-  const warn = checkMisspelledOptions('announcerContext', given, optionNames, { name: 'node', logger: 'log' })
-  warn(toLogger(given.log ?? consoleLogger('warn')))
-  return {
-    clock: systemClock,
-    random: Math.random,
-    ...given,
-    log: toLogger(log),
-    metrics: toMetrics(metrics),
-  }
+  checkKnownOptions('announcerContext', given, optionNames, { name: 'node', logger: 'log' })
+  const {
+    node,
+    network,
+    clock = systemClock,
+    random = Math.random,
+    log = silentLogger,
+    metrics = noMetrics,
+  } = given
+  return { node, network, clock, random, log: toLogger(log), metrics: toMetrics(metrics) }
 }
