@@ -136,8 +136,9 @@ export async function codesTable() {
     .sort()
   return `## Error codes
 
-Errors are instances of \`CarillonError\`, with a stable \`code\`. Invalid arguments and unknown options throw a \`TypeError\`, and announcers throw
-\`BAD_OPTIONS\` for them. \`join\` and the announcer packages only warn about an unknown option. \`carillon\` exports this table as \`codes\`. Each other package
+Errors are instances of \`CarillonError\`, with a stable \`code\`. Invalid arguments and unknown options throw a \`TypeError\`, and change nothing. A switch must
+be a boolean, and \`undefined\` counts as absent. Announcers throw \`BAD_OPTIONS\` for an invalid value, and \`defineAnnouncer\` also for an unknown option.
+\`carillon\` exports this table as \`codes\`. Each other package
 exports its own codes under that name, and the API reference lists them.
 
 ${['| Code | Meaning |', '|---|---|', ...rows].join('\n')}`

@@ -72,14 +72,9 @@ it.each(mistakes)('rejects the invalid options %o immediately', async (given, ex
 it.each([
   ['seeds', 'peers'],
   ['keyfile', 'keyFile'],
-])('warns of the misspelled option %s', async (typo, meant) => {
-  const log = new RecordingLogger()
-  await Promise.all([
-    join({ ...options, [meant]: undefined, log, [typo]: 'x' }).then(group => group.leave()),
-    clock.advanceAsync(10_000),
-  ])
-  expect(log.lines.map(({ message }) => message)).toContain(
-    `join: unknown option "${typo}"; did you mean "${meant}"?`,
+])('rejects the misspelled option %s', async (typo, meant) => {
+  await expect(join({ ...options, [typo]: 'x' })).rejects.toThrow(
+    new TypeError(`join: unknown option "${typo}"; did you mean "${meant}"?`),
   )
 })
 
@@ -103,13 +98,10 @@ it('accepts every form of peer address', async () => {
   await left
 })
 
-it('logs one warning for unknown options that resemble no option, or whose intended option is set', async () => {
-  const log = new RecordingLogger()
-  const extra = { database: 'postgres', port: 8080 }
-  await using _group = await join({ ...options, ...extra, log })
-  expect(log.lines.filter(({ level }) => level === 'warn').map(({ fields }) => fields)).toEqual([
-    { function: 'join', options: ['database', 'port'] },
-  ])
+it('rejects an unknown option that resembles no option, and leaves the port free', async () => {
+  const extra = { database: 'postgres' }
+  await expect(join({ ...options, ...extra })).rejects.toThrow('unknown option "database"; the options are')
+  await using _group = await join(options)
 })
 
 it('uses the defaults for an undefined name and for a bind without an address', async () => {

@@ -24,7 +24,7 @@ export {
   replyFilterRenewalMs,
 } from './interface-vips.ts'
 export { dnsLookup, isNegativeAnswer, type JoinTarget, parseJoinTarget } from './join-target.ts'
-export { checkKnownOptions, checkMisspelledOptions, checkSwitch } from './known-options.ts'
+export { checkKnownOptions, checkSwitch } from './known-options.ts'
 export { localAddressFor } from './local-address.ts'
 export { toLogger } from './logger.ts'
 export type {

@@ -6,7 +6,7 @@ import { announcerContext } from '@carillon/core'
 import { Gossip } from '@carillon/gossip'
 import { join } from '@carillon/group'
 import type { LoggerLike, Metrics, MetricsLike } from '@carillon/runtime'
-import { FakeClock, MemoryNetwork, RecordingLogger, seededRandom } from '@carillon/runtime/testing'
+import { FakeClock, MemoryNetwork, seededRandom } from '@carillon/runtime/testing'
 import { toMetrics } from '@carillon/runtime/unstable'
 import { vrrp } from '@carillon/vrrp'
 import { pino } from 'pino'
@@ -60,29 +60,16 @@ it.each([
   ['pino', (output: PassThrough): LoggerLike => pino(output)],
 ])('accepts %s and a registry in join, Gossip.create and announcerContext', async (_, loggerOn) => {
   const output = new PassThrough({ encoding: 'utf8' })
-  const options = {
-    name: 'a',
-    ...host(),
-    log: loggerOn(output),
-    metrics: new Registry(),
-    database: 'postgres',
-  }
-  await using _group = await join(options)
-  await using _gossip = await Gossip.create(options)
+  const options = { ...host(), log: loggerOn(output), metrics: new Registry() }
+  await using _group = await join({ ...options, name: 'a' })
+  await using _gossip = await Gossip.create({ ...options, name: 'a' })
   const { log } = announcerContext({ ...options, node: 'a' })
   log.child({ component: 'mine' }).info({}, 'visible')
   log.debug({}, 'hidden')
   const text: string = output.read()
-  expect(text.match(/unknown options are ignored/g)).toHaveLength(3)
   expect(text).toContain('mine')
   expect(text).not.toContain('hidden')
   expect(await options.metrics.metrics()).toContain('# TYPE carillon_gossip_')
-})
-
-it('warns of a confusable option of Gossip.create', async () => {
-  const options = { name: 'a', ...host(), seeds: ['10.0.0.2'], log: new RecordingLogger() }
-  await using _ = await Gossip.create(options)
-  expect(options.log.lines[0]?.message).toContain('unknown option "seeds"; did you mean "join"?')
 })
 
 it.each([
@@ -95,11 +82,11 @@ it.each([
     'interval',
     'intervalMs',
   ],
-] as const)('%s warns of a misspelled option, and of other unknown options', (name, create, typo, meant) => {
-  const log = new RecordingLogger()
-  create({ [typo]: 1, database: 1 } as object)(announcerContext({ node: 'a', ...host(), log }))
-  expect(log.lines).toMatchObject([
-    { level: 'warn', message: `${name}: unknown option "${typo}"; did you mean "${meant}"?` },
-    { level: 'warn', fields: { function: name, options: ['database'] } },
-  ])
+] as const)('%s refuses a misspelled option, and other unknown options', (name, create, typo, meant) => {
+  expect(() => create({ [typo]: 1 } as object)).toThrow(
+    `${name}: unknown option "${typo}"; did you mean "${meant}"?`,
+  )
+  expect(() => create({ database: 1 } as object)).toThrow(
+    `${name}: unknown option "database"; the options are`,
+  )
 })

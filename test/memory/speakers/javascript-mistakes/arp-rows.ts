@@ -14,7 +14,7 @@ import {
 } from '@carillon/arp'
 import { Address4, Address6 } from 'ip-address'
 import { expect } from 'vitest'
-import { host, js, type Row, throws, warns, works } from './row.ts'
+import { host, js, type Row, throws, works } from './row.ts'
 
 const protocols = [
   ['arp', arp, '10.0.0.100', new Address4('10.0.0.100')],
@@ -34,7 +34,7 @@ const announcerRows: Row[] = protocols.flatMap(([name, protocol, ip, object]) =>
     throws(`${name}.start`, 'text for a list', 'BAD_OPTIONS interfaces', () =>
       protocol.start({ ...host(), interfaces: js('eth0') }),
     ),
-    warns(`${name}.start`, 'a misspelled option', 'did you mean "interfaces"', () =>
+    throws(`${name}.start`, 'a misspelled option', 'TypeError did you mean "interfaces"', () =>
       protocol.start(js({ ...host(), interface: ['eth0'] })),
     ),
     works(`${name} announce`, 'an address object', () => announces([object])),

@@ -1,11 +1,10 @@
 import { BgpSpeaker, bgp } from '@carillon/bgp'
 import { Bfd } from '@carillon/bgp/bfd'
 import { decodeMessage, Framer } from '@carillon/bgp/wire'
-import { announcerContext } from '@carillon/core'
 import { FakeClock, MemoryNetwork, seededRandom } from '@carillon/runtime/testing'
 import { Address4, Address6 } from 'ip-address'
 import { expect } from 'vitest'
-import { host, js, type Row, throws, warns, works } from './row.ts'
+import { host, js, type Row, throws, works } from './row.ts'
 
 const peer = { name: 'tor', myAsn: 65001, peerAsn: 65000, peerAddress: '10.0.0.254' }
 const prefix = '192.168.1.0/24'
@@ -16,17 +15,20 @@ const session = (options: object = {}): ReturnType<Bfd['session']> =>
   new Bfd(host()).session({ peer: peer.peerAddress, ...options })
 const typo = 'a misspelled option'
 const numeric = 'a numeric string'
+const textSwitch = 'text for a switch'
 const list = 'one value for a list'
 
 export const bgpRows: Row[] = [
   throws('bgp', numeric, 'BAD_OPTIONS listen.port', () => bgp({ listen: { port: js('179') } })),
-  warns('bgp', typo, '"routerId"', () =>
-    bgp(js({ routerID: '10.0.0.1' }))(announcerContext({ ...host(), node: 'a', log: console })),
+  throws('bgp', typo, 'TypeError "routerId"', () => bgp(js({ routerID: '10.0.0.1' }))),
+  throws('BgpSpeaker', typo, 'TypeError "routerId"', () => create({ routerID: '10.0.0.1' })),
+  throws('BgpSpeaker listen', typo, 'TypeError "address"', () => create({ listen: { host: '10.0.0.1' } })),
+  throws('BgpSpeaker listen', 'a port for an object', 'TypeError listen must be', () =>
+    create({ listen: 1790 }),
   ),
-  warns('BgpSpeaker', typo, '"routerId"', () => create({ routerID: '10.0.0.1' })),
-  warns('BgpSpeaker listen', typo, '"address"', () => create({ listen: { host: '10.0.0.1' } })),
-  warns('BgpSpeaker listen', 'a port for an object', 'listen must be', () => create({ listen: 1790 })),
-  warns('BgpSpeaker bfd', 'a Bfd for a watcher', 'bfd must be', () => create({ bfd: new Bfd(host()) })),
+  throws('BgpSpeaker bfd', 'a Bfd for a watcher', 'TypeError bfd must be', () =>
+    create({ bfd: new Bfd(host()) }),
+  ),
   throws('BgpSpeaker importRoutes', list, 'TypeError importRoutes.prefixes', () =>
     create({ importRoutes: { prefixes: prefix } }),
   ),
@@ -46,18 +48,61 @@ export const bgpRows: Row[] = [
   }),
   throws('setPeers', numeric, 'BAD_PEER myAsn is "65001"', () => setPeer({ myAsn: '65001' })),
   throws('setPeers', list, 'TypeError peers must be', () => create().setPeers(js(peer))),
-  warns('setPeers', typo, '"password"', () => setPeer({ pasword: 'secret' })),
-  warns('setPeers bfd', typo, '"receiveIntervalMs"', () => setPeer({ bfd: { receiveInterval: 100 } })),
+  throws('setPeers', typo, 'TypeError "password"', () => setPeer({ pasword: 'secret' })),
+  throws('setPeers bfd', typo, 'TypeError "receiveIntervalMs"', () =>
+    setPeer({ bfd: { receiveInterval: 100 } }),
+  ),
   throws('setRoutes', numeric, 'BAD_ROUTE med is "5"', () => setRoute({ med: '5' })),
   throws('setRoutes', list, 'TypeError communities must be', () => setRoute({ communities: '65000:1' })),
   throws('setRoutes', 'text for a route', 'TypeError routes[0].prefix', () =>
     create().setRoutes('tor', js([prefix])),
   ),
-  warns('setRoutes', `${typo}, twice`, '"communities"', () => {
+  works('setRoutes and changeRoutes', `${typo} in the last route of a batch, twice`, () => {
     const speaker = create()
-    for (const name of ['a', 'b']) speaker.setRoutes(name, js([{ prefix, community: ['65000:1'] }]))
+    const [added, mistyped] = [{ prefix: '10.1.0.0/24' }, { prefix: '10.2.0.0/24', community: ['65000:1'] }]
+    speaker.setRoutes('tor', [{ prefix }])
+    for (const call of [
+      () => speaker.setRoutes('tor', [added, mistyped]),
+      () => speaker.setRoutes('tor', [added, mistyped]),
+      () => speaker.changeRoutes('tor', { announce: [added, mistyped], withdraw: [prefix] }),
+    ]) {
+      expect(call).toThrow('did you mean "communities"')
+      expect(speaker.route('tor', prefix)).toEqual({ state: 'pending' })
+      expect(speaker.route('tor', added.prefix)).toBeUndefined()
+    }
   }),
-  warns('changeRoutes', typo, '"withdraw"', () => create().changeRoutes('tor', js({ withdrawn: [prefix] }))),
+  works('setPeers', `${typo} in the last peer of a batch, twice`, () => {
+    const speaker = create()
+    speaker.setPeers([peer])
+    const mistyped = { ...peer, name: 'c', pasword: 'secret' }
+    const call = (): void => speaker.setPeers([{ ...peer, name: 'b' }, mistyped])
+    expect(call).toThrow('did you mean "password"')
+    expect(call).toThrow('did you mean "password"')
+    expect(speaker.sessions().map(status => status.peer)).toEqual(['tor'])
+  }),
+  ...['gracefulRestart', 'ebgpMultiHop', 'dualStackAddressFamily', 'passive'].map(name =>
+    throws(`setPeers ${name}`, textSwitch, `TypeError ${name} must be true or false`, () =>
+      setPeer({ [name]: 'false' }),
+    ),
+  ),
+  throws('setPeers bfd', textSwitch, 'TypeError echoMode must be', () =>
+    setPeer({ bfd: { echoMode: 'no' } }),
+  ),
+  throws('setRoutes', textSwitch, 'TypeError gracefulShutdown must be', () =>
+    setRoute({ gracefulShutdown: 'no' }),
+  ),
+  throws('Bfd session', textSwitch, 'TypeError multihop must be', () => session({ multihop: 'no' })),
+  works('setPeers and setRoutes', 'switches, and an unknown field that is undefined', () => {
+    setPeer({ passive: false, gracefulRestart: true, bfd: { echoMode: false }, site: undefined })
+    setRoute({ gracefulShutdown: false, site: undefined })
+  }),
+  throws('bgp', 'the options of bgp from carillon', "TypeError import { bgp } from 'carillon'", () =>
+    bgp(js({ asn: 65001, peers: [] })),
+  ),
+  throws('bgp listen', typo, 'TypeError "address"', () => bgp({ listen: js({ host: '10.0.0.1' }) })),
+  throws('changeRoutes', typo, 'TypeError "withdraw"', () =>
+    create().changeRoutes('tor', js({ withdrawn: [prefix] })),
+  ),
   throws('changeRoutes', list, 'BAD_ROUTE withdraw must be', () =>
     create().changeRoutes('tor', { withdraw: js(prefix) }),
   ),
@@ -79,8 +124,8 @@ export const bgpRows: Row[] = [
     speaker.setRoutes('tor', [{ prefix }])
     expect([speaker.sessions(), speaker.route('tor', prefix)]).toEqual([[], undefined])
   }),
-  warns('Bfd', typo, '"log"', () => new Bfd(js({ ...host(), logger: console }))),
-  warns('Bfd session', typo, '"multihop"', () => session({ multiHop: true })),
+  throws('Bfd', typo, 'TypeError "log"', () => new Bfd(js({ ...host(), logger: console }))),
+  throws('Bfd session', typo, 'TypeError "multihop"', () => session({ multiHop: true })),
   throws('Bfd session', numeric, 'BAD_BFD_OPTIONS detectMultiplier: the string "3"', () =>
     session({ profile: { detectMultiplier: '3' } }),
   ),
@@ -91,7 +136,7 @@ export const bgpRows: Row[] = [
       device: 'eth0',
     }),
   ),
-  warns('BfdSession change', typo, '"receiveIntervalMs"', () =>
+  throws('BfdSession change', typo, 'TypeError "receiveIntervalMs"', () =>
     session().change(js({ receiveInterval: 100 })),
   ),
   throws('Bfd close', 'a second close, and calls after it', 'TypeError this Bfd is closed', async () => {

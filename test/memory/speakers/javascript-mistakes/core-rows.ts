@@ -8,10 +8,15 @@ import {
   ManifestSource,
   MemorySource,
   manifestsOnDisk,
+  Speaker,
 } from '@carillon/core'
+import { Lease } from '@carillon/dhcp'
+import { connect } from '@carillon/kubernetes'
+import { Allocator } from '@carillon/model'
+import { migrate } from '@carillon/openelb'
 import { Address4, Address6 } from 'ip-address'
 import { expect } from 'vitest'
-import { host, js, type Row, throws, warns, works } from './row.ts'
+import { host, js, type Row, throws, works } from './row.ts'
 
 const ip = '10.0.0.100'
 const nodes = ['node-c', 'node-b', 'node-a']
@@ -42,7 +47,7 @@ export const coreRows: Row[] = [
   throws('elect', 'an undefined address', 'TypeError address must be', () => elect(js(undefined), nodes)),
   throws('elect', 'text for a list', 'TypeError candidates must be', () => elect(ip, 'node-a')),
   throws('elect', 'members for candidates', 'TypeError candidates[0]', () => elect(ip, js([{ name: 'a' }]))),
-  warns('announcerContext', typo, '"node"', () => announcerContext(js({ ...host(), name: 'a' }))),
+  throws('announcerContext', typo, 'TypeError "node"', () => announcerContext(js({ ...host(), name: 'a' }))),
   throws('defineAnnouncer', typo, 'BAD_OPTIONS did you mean timeoutMs', () =>
     defineAnnouncer(js({ ...definition, timeoutMS: 1 })),
   ),
@@ -66,10 +71,26 @@ export const coreRows: Row[] = [
   throws('informerSource', typo, 'TypeError did you mean "log"', () =>
     informerSource([], js({ logger: console })),
   ),
-  warns('ManifestSource', typo, '"rereadMs"', () => manifests({ rereadMS: 0 })),
+  throws('ManifestSource', typo, 'TypeError "rereadMs"', () => manifests({ rereadMS: 0 })),
   throws('ManifestSource', 'paths for files', 'TypeError files must be', () =>
     manifests({ files: ['manifests'] }),
   ),
+  throws('manifestsOnDisk', typo, 'TypeError "recursive"', () => manifestsOnDisk([], js({ recursiv: true }))),
+  throws('manifestsOnDisk', 'text for a switch', 'TypeError recursive must be', () =>
+    manifestsOnDisk([], { recursive: js('no') }),
+  ),
+  throws(
+    'Speaker',
+    'text for a switch',
+    'TypeError standalone must be',
+    () => new Speaker(js({ standalone: 'false' })),
+  ),
+  throws('Allocator', typo, 'TypeError "standalone"', () => new Allocator(js({ standAlone: true }))),
+  throws('connect', typo, 'TypeError "context"', () => connect(js({ kubeconfig: 'missing', contxt: 'a' }))),
+  throws('Lease.open', typo, 'TypeError "hostName"', () =>
+    Lease.open(js({ ...host(), identifier: 'a', hostname: 'a' })),
+  ),
+  throws('migrate', typo, 'TypeError "namespace"', () => migrate([], js({ namespce: 'a' }))),
   throws('manifestsOnDisk', 'text for a list', 'TypeError paths must be', () =>
     manifestsOnDisk(js('manifests')),
   ),

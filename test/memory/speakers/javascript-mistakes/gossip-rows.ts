@@ -10,6 +10,7 @@ import {
   Keyring,
   parseKeyFile,
   parseKeys,
+  parseMemberlistConfig,
 } from '@carillon/gossip'
 import { FakeClock, MemoryNetwork, RecordingLogger, seededRandom } from '@carillon/runtime/testing'
 import { expect, vi } from 'vitest'
@@ -19,6 +20,15 @@ const textOf = (bytes: Uint8Array = new Uint8Array()): string => Buffer.from(byt
 const base64Key = 'abcdefghijklmnopqrstuw=='
 const keyBytes = Uint8Array.from(Buffer.from(base64Key, 'base64'))
 const derivedKeyring = (): Keyring => new Keyring([deriveMetalLBKey(Buffer.from(base64Key)) as Uint8Array])
+const memberlistFile = JSON.stringify({
+  TCPTimeout: '5s',
+  PushPullInterval: '30s',
+  ProbeTimeout: '250ms',
+  ProbeInterval: '1s',
+  GossipInterval: '200ms',
+  GossipToTheDeadTime: '30s',
+  QueueCheckInterval: '30s',
+})
 const tooLarge = (): Uint8Array => new Uint8Array(21 * 1024 * 1024)
 const fail = (): never => {
   throw new Error('a bug in the program')
@@ -97,8 +107,8 @@ const row = (call: string, mistake: string, check: (cluster: Cluster) => unknown
 
 const refusedOptions: readonly (readonly [object, string])[] = [
   [{ profile: 'LAN' }, 'profile is one of'],
-  [{ keyfile: 'gossip.key' }, '"keyfile" would leave gossip unencrypted'],
-  [{ secretKey: base64Key }, '"secretKey" would leave gossip unencrypted'],
+  [{ keyfile: 'gossip.key' }, 'unknown option "keyfile"; did you mean "keyFile"'],
+  [{ secretKey: base64Key }, 'unknown option "secretKey"'],
   [{ keyring: [base64Key] }, 'keyring must be a Keyring'],
   [{ key: '' }, 'key must be'],
   [{ key: base64Key, keyFile: 'gossip.key' }, 'key and keyFile cannot be combined'],
@@ -106,6 +116,13 @@ const refusedOptions: readonly (readonly [object, string])[] = [
   [{ bind: '10.0.0.1:7946' }, 'bind must be an object'],
   [{ bind: { host: '10.0.0.1', port: 7946 } }, 'did you mean "address"'],
   [{ settings: { probeIntervalMs: '1s' } }, 'settings.probeIntervalMs must be a number'],
+  [{ seeds: [] }, 'did you mean "join"'],
+  [{ settings: { probeIntervalMS: 500 } }, 'did you mean "probeIntervalMs"'],
+  [{ settings: 'lan' }, 'settings must be an object'],
+  [{ settings: { enableCompression: 'false' } }, 'enableCompression must be true or false'],
+  [{ advertise: { host: '10.0.0.1' } }, 'did you mean "address"'],
+  [{ verifyIncoming: 'false' }, 'verifyIncoming must be true or false'],
+  [{ takePart: 0 }, 'takePart must be true or false'],
   [{ stallTimeoutMs: '5000' }, 'stallTimeoutMs must be'],
   [{ meta: { role: 'web' } }, 'meta must be a Uint8Array'],
 ]
@@ -161,10 +178,9 @@ export const gossipRows: Row[] = [
     const { a } = await cluster.pair({ bind: { port: '7000' } }, { join: '10.0.0.1:7000' })
     expect(a.local).toEqual({ address: '10.0.0.1', port: 7000 })
   }),
-  row('Gossip.create', 'misspelled options', async cluster => {
-    await cluster.create({ seeds: [], settings: { probeIntervalMS: 500 } })
-    expect(cluster.warnings).toMatch(/did you mean "join".*did you mean "probeIntervalMs"/s)
-  }),
+  row('Gossip.create', 'the result of parseMemberlistConfig', cluster =>
+    cluster.create(parseMemberlistConfig(memberlistFile)),
+  ),
   row('Gossip.create', 'a listener that throws, and no log', async cluster => {
     const printed = vi.spyOn(console, 'error').mockImplementation(() => {})
     try {
@@ -222,10 +238,18 @@ export const gossipRows: Row[] = [
       code: 'MESSAGE_TOO_LARGE',
     })
   }),
-  row('gossip.tell', 'a misspelled option', async cluster => {
+  row('gossip.tell', 'a misspelled option, and text for a switch', async cluster => {
+    const { a, received } = await cluster.pair()
+    await expect(a.tell('m2', keyBytes, js({ relaible: true }))).rejects.toThrow('did you mean "reliable"')
+    await expect(a.tell('m2', keyBytes, { reliable: js('no') })).rejects.toThrow(
+      'reliable must be true or false',
+    )
+    await cluster.run(a.tell('m2', Buffer.from('valid'), { reliable: false }))
+    expect(received).toEqual(['valid'])
+  }),
+  row('gossip.takePart', 'text for a switch', async cluster => {
     const { a } = await cluster.pair()
-    expect(await a.tell('m2', keyBytes, js({ relaible: true }))).toBe(true)
-    expect(cluster.warnings).toContain('did you mean "reliable"')
+    expect(() => a.takePart(js('false'))).toThrow('takePart takes true or false')
   }),
   row('gossip.join', 'an array of targets', async cluster => {
     const { a } = await cluster.pair()
@@ -252,9 +276,12 @@ export const gossipRows: Row[] = [
   row('KeyFile.open', 'no keyring', cluster =>
     expect(cluster.keyFile({ keyring: undefined })).rejects.toThrow('keyring must be'),
   ),
-  row('KeyFile.open', 'misspelled options', async cluster => {
-    await cluster.keyFile({ pollMS: 100, format: 'MetalLB' })
-    expect(cluster.warnings).toMatch(/did you mean "pollMs".*format is keys or metallb/s)
+  row('KeyFile.open', 'a misspelled option', cluster =>
+    expect(cluster.keyFile({ pollMS: 100 })).rejects.toThrow('did you mean "pollMs"'),
+  ),
+  row('KeyFile.open', 'an unknown format', async cluster => {
+    await cluster.keyFile({ format: 'MetalLB' })
+    expect(cluster.warnings).toContain('format is keys or metallb')
   }),
   row('KeyFile.open', 'a numeric string, and a second close', async cluster => {
     const read = vi.fn(async () => Buffer.from(base64Key))
@@ -266,10 +293,9 @@ export const gossipRows: Row[] = [
   row('HostMonitor.open', 'an unknown profile', cluster =>
     expect(cluster.monitor({ fallbackProfile: 'LAN' })).rejects.toThrow('fallbackProfile is one of'),
   ),
-  row('HostMonitor.open', 'a misspelled option', async cluster => {
-    await cluster.monitor({ keyFile: 'gossip.key' })
-    expect(cluster.warnings).toContain('did you mean "keyring"')
-  }),
+  row('HostMonitor.open', 'a misspelled option', cluster =>
+    expect(cluster.monitor({ keyFile: 'gossip.key' })).rejects.toThrow('did you mean "keyring"'),
+  ),
   row('monitor.close', 'a second close, and a call after it', async cluster => {
     const monitor = await cluster.monitor()
     await monitor.close()

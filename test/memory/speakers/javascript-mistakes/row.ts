@@ -34,13 +34,6 @@ export const works = (call: string, mistake: string, run: () => unknown): Row =>
   check: async () => expect(await warningsOf(run)).toEqual([]),
 })
 
-/** The call succeeds, and prints one warning with this text. */
-export const warns = (call: string, mistake: string, text: string, run: () => unknown): Row => ({
-  call,
-  mistake,
-  check: async () => expect(await warningsOf(run)).toEqual([expect.stringContaining(text)]),
-})
-
 /** The call throws an error that matches `expected`: its code or class, a space, and a part of its message. */
 export function throws(call: string, mistake: string, expected: string, run: () => unknown): Row {
   const [kind, ...words] = expected.split(' ')
