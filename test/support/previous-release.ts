@@ -6,7 +6,7 @@ import { execPath } from 'node:process'
 import { fileURLToPath } from 'node:url'
 import { promisify } from 'node:util'
 
-const commit = 'a4287757'
+const commit = 'fdfc7307'
 const repository = fileURLToPath(new URL('../../', import.meta.url))
 /** Outside the repository, where the checkout could resolve the current packages. Later runs reuse the build. */
 export const folderOf = (release: string): string => join(tmpdir(), `carillon-release-${release}`)
@@ -24,7 +24,7 @@ export const previousRelease = {
   commit,
   folder,
   kustomization: join(folder, 'deploy/kustomize/base'),
-  image: `carillon:0.6.0-${commit.slice(0, 7)}`,
+  image: `carillon:1.0.0-rc.1-${commit.slice(0, 7)}`,
   archive: archiveOf(commit),
 } as const
 
@@ -62,6 +62,6 @@ export async function setup(): Promise<void> {
   if (process.getuid?.() !== 0) return
   await buildReleaseImage(commit)
   // A build can take longer than the test that needs it may.
-  for (const release of ['420cbd9d', '2bc3f564', '65b9505a', 'dbd49fee', '3c8d4dc1', '8763a1d0'])
+  for (const release of ['420cbd9d', '2bc3f564', '65b9505a', 'dbd49fee', '3c8d4dc1', '8763a1d0', 'a4287757'])
     await buildRelease(release)
 }

@@ -17,7 +17,7 @@ const kubeProxy = `table ip kube-proxy {
 }`
 
 describeLab('an upgrade with DSR', ['kubectl', 'nft', 'iptables', 'conntrack'], () => {
-  it.each(['420cbd9d', '65b9505a', 'dbd49fee', '3c8d4dc1', '8763a1d0', previousRelease.commit])(
+  it.each(['420cbd9d', '65b9505a', 'dbd49fee', '3c8d4dc1', '8763a1d0', 'a4287757', previousRelease.commit])(
     'from %s fails no new connection, and keeps established TCP and UDP flows',
     async release => {
       const program = await buildRelease(release)

@@ -6,7 +6,7 @@ import { SteadyClients } from '../../support/lab/steady-clients.ts'
 import { buildRelease, previousRelease } from '../../support/previous-release.ts'
 
 describeLab('an upgrade of hosts from a release', programs, () => {
-  it.each(['420cbd9d', '65b9505a', 'dbd49fee', '3c8d4dc1', '8763a1d0', previousRelease.commit])(
+  it.each(['420cbd9d', '65b9505a', 'dbd49fee', '3c8d4dc1', '8763a1d0', 'a4287757', previousRelease.commit])(
     'loses no new connection on layer 2, FRR or BIRD while each host is upgraded from %s, and rolled back',
     async release => {
       const released = await buildRelease(release)

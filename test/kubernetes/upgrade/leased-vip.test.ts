@@ -5,7 +5,7 @@ import { hosts, PatroniLab } from '../../support/lab/patroni-lab.ts'
 import { buildRelease, previousRelease } from '../../support/previous-release.ts'
 
 describeLab('the Patroni guide, beside the previous release', ['patroni', 'nft', 'curl'], () => {
-  it.each(['dbd49fee', '3c8d4dc1', '8763a1d0', previousRelease.commit])(
+  it.each(['dbd49fee', '3c8d4dc1', '8763a1d0', 'a4287757', previousRelease.commit])(
     'never has two holders beside %s, whichever version runs on the failing primary',
     {
       timeout: 900_000,
@@ -30,7 +30,7 @@ describeLab('the Patroni guide, beside the previous release', ['patroni', 'nft',
     },
   )
 
-  it.each(['3c8d4dc1', '8763a1d0', previousRelease.commit])(
+  it.each(['3c8d4dc1', '8763a1d0', 'a4287757', previousRelease.commit])(
     'breaks no session in a rollback to %s, or in the upgrade from it',
     {
       timeout: 900_000,
