@@ -1,8 +1,6 @@
-import { EventEmitter } from 'node:events'
 import { join } from 'node:path'
 import { pathToFileURL } from 'node:url'
 import { arp, bgp, createSpeaker, ndp } from '@carillon/library'
-import { platformOf } from '@carillon/runtime/unstable'
 import { Dice } from './generate/dice.ts'
 
 /** The part of the public API that routine seeds use. */
@@ -29,26 +27,11 @@ function mix(seed: number, previous: Version): NextVersion {
   return () => first.shift() ?? dice.pick([currentVersion, previous])
 }
 
-/** The previous release runs on this version's simulated machines, whose network thread lacks one of its emitters. */
-function withGroupDeferrals(create: typeof createSpeaker): typeof createSpeaker {
-  return options => {
-    const platform = options?.network && platformOf(options.network)
-    platform?.runInNetworkThread({
-      serve: (_, host) => void Object.assign(host, { groupDeferrals: new EventEmitter() }),
-    } as Parameters<typeof platform.runInNetworkThread>[0])
-    return create(options)
-  }
-}
-
 /** @param folder a built checkout of the previous release */
 export async function versionsOf(kind: ClusterKind, seed: number, folder: string): Promise<NextVersion> {
   if (kind === 'current') return () => currentVersion
 
   const library = await import(pathToFileURL(join(folder, 'packages/library/dist/index.js')).href)
-  const previous: Version = {
-    ...library,
-    name: 'previous',
-    createSpeaker: withGroupDeferrals(library.createSpeaker),
-  }
+  const previous: Version = { ...library, name: 'previous' }
   return kind === 'previous' ? () => previous : mix(seed, previous)
 }
