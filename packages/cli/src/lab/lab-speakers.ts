@@ -1,4 +1,5 @@
 import type { ChildProcess } from 'node:child_process'
+import { randomBytes } from 'node:crypto'
 import { once } from 'node:events'
 import { mkdtemp, rename, rm, writeFile } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
@@ -28,10 +29,20 @@ export class LabSpeakers implements AsyncDisposable {
 
   /** Replaces the manifests atomically. */
   async edit(manifests: string): Promise<void> {
-    if (this.#folder === '') this.#folder = await mkdtemp(join(tmpdir(), 'carillon-lab-'))
+    if (this.#folder === '') await this.#createFolder()
     const file = join(this.#folder, 'cluster.yaml')
     await writeFile(`${file}.new`, manifests)
     await rename(`${file}.new`, file)
+  }
+
+  /** Creates the private folder of the manifests, with a random gossip key that the nodes share. */
+  async #createFolder(): Promise<void> {
+    this.#folder = await mkdtemp(join(tmpdir(), 'carillon-lab-'))
+    await writeFile(this.#keyFile, `${randomBytes(32).toString('base64')}\n`, { mode: 0o600 })
+  }
+
+  get #keyFile(): string {
+    return join(this.#folder, 'gossip.key')
   }
 
   serveWeb(node: string): void {
@@ -42,7 +53,8 @@ export class LabSpeakers implements AsyncDisposable {
     const peers = [...this.#nodes]
       .filter(([other]) => other !== node)
       .flatMap(([, address]) => ['--gossip-join', address])
-    const what = ['run', '--node', node, '--manifests', this.#folder, ...peers, ...this.#flags]
+    const key = ['--gossip-key-file', this.#keyFile]
+    const what = ['run', '--node', node, '--manifests', this.#folder, ...key, ...peers, ...this.#flags]
     const args = [bin, ...what, '--log-level', 'error', '--log-format', 'pretty']
     const stdio = ['ignore', 'ignore', 'inherit'] as const
     this.#speakers.set(node, this.#net.spawn(node, process.execPath, args, { stdio: [...stdio] }))
