@@ -112,7 +112,7 @@ describeLab('control-plane VIP on three hosts', ['kubernetes'], () => {
 
   it('the VIP has a stable owner before any API server runs, then moves to the first ready API server', async () => {
     const hosts = nodes.map(addressOf).join()
-    const words = [bin, 'control-plane', '--systemd', '--address', vip, '--hosts', hosts]
+    const words = [bin, 'control-plane', '--systemd', '--address', vip, '--hosts', hosts, ...lab.keyFlags]
     const { stdout } = await lab.client(execPath, ...words)
     const [, options = ''] = /CARILLON_OPTIONS=([^"]*)"/.exec(stdout) ?? []
     const split = options.split(' ').flatMap(word => word.split(/=(.*)/, 2))

@@ -32,7 +32,7 @@ describeLab('control-plane VIP alongside MetalLB speakers', ['go', 'arping'], ()
     const { net } = lab.speakers
 
     const hosts = nodes.map(name => lab.addressOf(name)).join()
-    const words = ['control-plane', '--systemd', '--address', vip, '--hosts', hosts]
+    const words = ['control-plane', '--systemd', '--address', vip, '--hosts', hosts, ...lab.speakers.keyFlags]
     const { stdout: settings } = await lab.speakers.carillon('client', ...words)
     const [, options = ''] = /CARILLON_OPTIONS=([^"]*)"/.exec(settings) ?? []
     const startPlanes = (): readonly ChildProcess[] =>

@@ -83,7 +83,12 @@ describeLab('the configuration file, beside 0.3.0', ['curl', 'nft'], () => {
       site.launch('node-a', released)
       site.launch('node-b')
       await site.lab.waitForCluster()
-      const { stdout } = await site.lab.client(process.execPath, observer, site.lab.address('node-b'))
+      const { stdout } = await site.lab.client(
+        process.execPath,
+        observer,
+        site.lab.address('node-b'),
+        site.lab.keyFile,
+      )
       const [first, ...rest] = stdout.trim().split('\n')
       expect([first, ...rest]).toEqual([expect.stringMatching(/^[\da-f]{16}$/), first])
     },

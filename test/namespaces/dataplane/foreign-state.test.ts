@@ -101,7 +101,15 @@ describeLab('addresses, sysctls and netfilter state of other programs', ['nft', 
     await sh('sysctl -qw net.ipv4.conf.all.arp_ignore=1', 'ip link add eth1 type bridge')
     const readOnly = 'mount --bind /proc/sys /proc/sys && mount -o remount,bind,ro /proc/sys && exec "$@"'
     const command = [process.execPath, bin, 'run', '--manifests', lab.folder, '--node', node, ...local]
-    const speaker = lab.net.spawn(node, 'unshare', ['--mount', 'sh', '-c', readOnly, 'sh', ...command])
+    const speaker = lab.net.spawn(node, 'unshare', [
+      '--mount',
+      'sh',
+      '-c',
+      readOnly,
+      'sh',
+      ...command,
+      ...lab.keyFlags,
+    ])
     await until('ip address show lo', vip)
     await sh('sysctl -qw net.ipv4.conf.eth1.arp_ignore=2')
     speaker.kill('SIGTERM')

@@ -281,7 +281,7 @@ describeLab('--accept forward', ['arping', 'curl', 'nft'], () => {
 
   it('refuses to start without CAP_NET_ADMIN, and names the capability', async () => {
     const args = ['--bounding-set=-net_admin', process.execPath, 'packages/cli/bin/carillon.js']
-    const run = ['run', '--manifests', lab.folder, '--accept', 'forward', '--node', 'x']
+    const run = ['run', '--manifests', lab.folder, '--accept', 'forward', '--node', 'x', ...lab.keyFlags]
     const { code, stderr } = await lab.net.exec('client', 'setpriv', [...args, ...run])
     expect(code).toBe(1)
     expect(stderr).toContain('CAP_NET_ADMIN')

@@ -91,7 +91,13 @@ describeLab('carillon doctor', ['nft', 'iptables', 'setpriv', 'python3'], () => 
   })
 
   it('checks inbound gossip and identifies the ARP responder from a node without a speaker', async () => {
-    const { of, code } = await runDoctor('node-c', ['--gossip-join', '10.77.0.11', '--address', vip])
+    const { of, code } = await runDoctor('node-c', [
+      ...lab.keyFlags,
+      '--gossip-join',
+      '10.77.0.11',
+      '--address',
+      vip,
+    ])
     expect(of('gossip', '10.77.0.11:7946 back')).toMatchObject({ result: 'ok' })
     expect(of('responders', vip)).toMatchObject({
       result: 'ok',
@@ -110,10 +116,13 @@ describeLab('carillon doctor', ['nft', 'iptables', 'setpriv', 'python3'], () => 
   })
 
   it('a speaker without a gossip key warns in its log and its status, and is ready', async () => {
-    expect(lab.log(owner)).toContain('gossip has no key')
+    await using keyless = await SpeakerLab.build('keyless', { nodes: ['node-a'], manifests })
+    await keyless.start(['node-a'], [], { isKeyless: true })
+    await keyless.waitForOwner('default/web', name => name === 'node-a')
+    expect(keyless.log('node-a')).toContain('gossip has no key')
     const stdout = expect.stringContaining('warning: gossip has no key')
-    expect(await lab.carillon(owner, 'status')).toMatchObject({ code: 0, stdout })
-    expect((await lab.httpGet(owner, '/readyz')).code).toBe(200)
+    expect(await keyless.carillon('node-a', 'status')).toMatchObject({ code: 0, stdout })
+    expect((await keyless.httpGet('node-a', '/readyz')).code).toBe(200)
   })
 
   describe('on a misconfigured network', () => {
@@ -182,7 +191,7 @@ describeLab('carillon doctor', ['nft', 'iptables', 'setpriv', 'python3'], () => 
 
     it('reports a member whose gossip TCP port is blocked by a firewall', async () => {
       const at = owner === 'node-a' ? '10.77.0.11' : '10.77.0.12'
-      const { of, code } = await runDoctor('node-c', ['--gossip-join', at])
+      const { of, code } = await runDoctor('node-c', [...lab.keyFlags, '--gossip-join', at])
       expect(of('gossip', `${at}:7946 TCP`)).toMatchObject({
         result: 'error',
         message: 'cannot be reached (ETIMEDOUT)',

@@ -6,6 +6,7 @@ import { createInterface } from 'node:readline'
 import { fileURLToPath } from 'node:url'
 import { afterEach, beforeEach, expect, test } from 'vitest'
 import { eventually } from '../../support/eventually.ts'
+import { writeKeyFile } from '../../support/lab/gossip-key.ts'
 import { cable, Namespace, ready } from '../../support/lab/namespace.ts'
 import { describeLab } from '../../support/lab/needs.ts'
 
@@ -16,9 +17,11 @@ describeLab('a group member with a network worker', [], () => {
   let host: Namespace
   let router: Namespace
   let folder: string
+  let keyFile: string
 
   beforeEach(async () => {
     folder = mkdtempSync(join(tmpdir(), 'carillon-stall-'))
+    keyFile = writeKeyFile(folder)
     host = new Namespace('host')
     router = new Namespace('router')
     cable(host, router, { a: ['10.0.0.1/24'], b: ['10.0.0.254/24'] })
@@ -31,15 +34,15 @@ describeLab('a group member with a network worker', [], () => {
     rmSync(folder, { recursive: true })
   })
 
-  function member(...args: readonly string[]) {
+  function member(name: string, ...args: readonly string[]) {
     const child = host.inside(() =>
-      spawn(process.execPath, [program, ...args], { stdio: ['pipe', 'pipe', 'inherit'] }),
+      spawn(process.execPath, [program, name, keyFile, ...args], { stdio: ['pipe', 'pipe', 'inherit'] }),
     )
     children.push(child)
     const lines: string[] = []
     createInterface(child.stdout).on('line', line => lines.push(line))
     const prints = (line: string): Promise<unknown> =>
-      eventually(`${args[0]} prints "${line}"`, () => lines.includes(line) || undefined)
+      eventually(`${name} prints "${line}"`, () => lines.includes(line) || undefined)
     return { lines, prints, block: (until: string | number) => child.stdin.write(`${until}\n`) }
   }
 

@@ -72,6 +72,7 @@ class Workers implements Members, AsyncDisposable {
       name,
       own,
       address,
+      this.#lab.keyFile,
       join(this.#lab.folder, 'addresses'),
       store,
       ...tasks,

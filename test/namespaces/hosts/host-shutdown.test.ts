@@ -14,7 +14,7 @@ import { type RouterKind, routerPrograms } from '../../support/peers/routers/rou
 const unit = readFileSync(new URL('../../../deploy/debian/carillon.service', import.meta.url), 'utf8')
   .replace(
     /^ExecStart=.*/m,
-    `ExecStart=${process.execPath} /srv/checkout/packages/cli/bin/carillon.js run --manifests /srv/manifests.json --http off`,
+    `ExecStart=${process.execPath} /srv/checkout/packages/cli/bin/carillon.js run --manifests /srv/manifests.json --gossip-key-file /srv/gossip.key --http off`,
   )
   .replace(/^User=.*/m, 'User=nobody')
   .replace(/^Group=.*/m, 'Group=nogroup')
@@ -79,6 +79,9 @@ describeLab('graceful restart on a systemd host', [...routerPrograms, 'nsenter']
       routers.push(await lab.start(kind, kind, { as: 65020, routerId: lab.address(kind), neighbors }))
     }
     host = await SystemdHost.start(lab.net, 'node', service, service, file)
+    await host.must(
+      'umask 077 && head -c 32 /dev/urandom | base64 > /srv/gossip.key && chown nobody /srv/gossip.key',
+    )
     await host.must('cp carillon.service /run/systemd/system && systemctl daemon-reload')
     await host.must('systemctl start carillon')
     await established()

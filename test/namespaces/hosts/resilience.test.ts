@@ -115,6 +115,7 @@ describeLab('speaker resilience', ['arping', 'setpriv'], () => {
       'silent',
       '--manifests',
       lab.folder,
+      ...lab.keyFlags,
     )
     expect(code).toBe(1)
     expect(stderr.trim().split('\n')).toEqual([
@@ -127,7 +128,7 @@ describeLab('speaker resilience', ['arping', 'setpriv'], () => {
     await lab.stop('node-a')
     const without = ['--bounding-set', '-net_raw', '--inh-caps', '-net_raw', '--ambient-caps', '-net_raw']
     const args = [...without, execPath, bin, 'run', '--node', 'node-a', '--manifests', lab.folder]
-    const child = lab.net.spawn('node-a', 'setpriv', args)
+    const child = lab.net.spawn('node-a', 'setpriv', [...args, ...lab.keyFlags])
     try {
       const status = await lab.waitForStatus('node-a', 'the status to name CAP_NET_RAW', current =>
         current.members[0]?.obstacles?.some(({ message }) => message.includes('CAP_NET_RAW'))
@@ -153,7 +154,7 @@ describeLab('speaker resilience', ['arping', 'setpriv'], () => {
       return [code, stderr.trim()]
     }
     expect(await run()).toEqual([2, expect.stringMatching(/^carillon: specify a configuration file.*$/)])
-    expect(await run('--manifests', lab.folder, '--http', 'nonsense')).toEqual([
+    expect(await run(...lab.keyFlags, '--manifests', lab.folder, '--http', 'nonsense')).toEqual([
       2,
       expect.stringMatching(/^carillon: .*--http.*$/),
     ])
@@ -161,7 +162,7 @@ describeLab('speaker resilience', ['arping', 'setpriv'], () => {
       2,
       expect.stringMatching(/^.*--no-such-option.*$/),
     ])
-    expect(await run('--manifests', join(lab.folder, 'nothing'))).toEqual([
+    expect(await run(...lab.keyFlags, '--manifests', join(lab.folder, 'nothing'))).toEqual([
       1,
       expect.stringMatching(/^carillon: .*nothing: there is no such file or folder$/),
     ])
@@ -172,7 +173,7 @@ describeLab('speaker resilience', ['arping', 'setpriv'], () => {
     await mkdir(folder)
     await lab.stop('node-a')
     const args = [bin, 'run', '--node', 'node-a', '--manifests', folder, '--garp-count', '1']
-    const child = lab.net.spawn('node-a', execPath, args)
+    const child = lab.net.spawn('node-a', execPath, [...args, ...lab.keyFlags])
     await eventually('the speaker to be ready', async () =>
       (await lab.httpGet('node-a', '/readyz')).code === 200 ? true : undefined,
     )

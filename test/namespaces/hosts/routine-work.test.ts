@@ -46,12 +46,16 @@ function program(name: string, ...args: readonly string[]): readonly string[] {
 async function startLibrary(lab: SpeakerLab, files: Files): Promise<void> {
   const peers = nodes.map(node => lab.address(node))
   for (const node of nodes)
-    lab.launch(node, program('backend-speaker', node, files.backends, files.acquisitions, ...peers))
+    lab.launch(
+      node,
+      program('backend-speaker', node, files.backends, files.acquisitions, lab.keyFile, ...peers),
+    )
 }
 
 async function startDaemons(lab: SpeakerLab, files: Files): Promise<void> {
   const config = {
     peers: nodes.map(node => lab.address(node)),
+    keyFile: lab.keyFile,
     onMove: `/usr/bin/test -n "$CARILLON_AGAIN" || echo $CARILLON_ADDRESS $CARILLON_TO >> ${files.acquisitions}`,
     addresses: backends.map(({ address, port }) => ({ address, healthCheck: `tcp://127.0.0.1:${port}` })),
   }

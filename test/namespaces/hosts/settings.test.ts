@@ -173,9 +173,7 @@ addresses:
     await site.reload(lab.nodes, textOf(true))
     await expect.poll(answer, poll).toBe('provider')
     expect([await advice(), await onWan('node-a'), await onWan('node-b')]).toEqual([false, true, false])
-    expect((await lab.carillon('node-a', 'status')).stdout).not.toMatch(
-      /warning(?!: gossip has no key)|fault|error/,
-    )
+    expect((await lab.carillon('node-a', 'status')).stdout).not.toMatch(/warning|fault|error/)
 
     await lab.stop('node-a', 'SIGKILL')
     await expect.poll(() => onWan('node-b'), poll).toBe(true)

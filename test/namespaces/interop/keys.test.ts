@@ -1,13 +1,11 @@
 import { createHash, randomBytes } from 'node:crypto'
 import { expect, it } from 'vitest'
 import type { CommandPeer } from '../../support/peers/command-peer.ts'
-import { GossipLab } from '../../support/peers/gossip-lab.ts'
+import { GossipLab, newKey } from '../../support/peers/gossip-lab.ts'
 import { describeInterop } from '../../support/peers/needs.ts'
 
 /** memberlist's log message for a packet that it cannot decrypt. */
 const decryptionFailure = /no installed keys could decrypt/i
-
-const newKey = (bytes: number): string => randomBytes(bytes).toString('hex')
 
 /** Fails if any peer received a packet that none of its keys could decrypt. */
 async function expectAllDecrypted(ours: readonly CommandPeer[], go: readonly CommandPeer[]): Promise<void> {
@@ -130,7 +128,7 @@ describeInterop('gossip encryption', () => {
     ])
     const keys = [newKey(32)]
     const wrong = { keys: [newKey(32)], join: ['we', 'go'] }
-    const plain = { join: ['we', 'go'] }
+    const plain = { keys: [], join: ['we', 'go'] }
     const carillon = await lab.start('embedded', 'we', { keys })
     const go = await lab.start('go', 'go', { keys, join: ['we'] })
     await lab.waitForMembers(['go', 'we'])

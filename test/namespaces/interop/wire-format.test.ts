@@ -60,7 +60,7 @@ describeInterop('memberlist wire format', () => {
         `bytes-${keys[0]?.length ?? 0}-${Number(compress)}${Number(bare)}`,
         hosts,
       )
-      const settings = { compress, ...(keys.length > 0 && { keys: keys.map(hex) }) }
+      const settings = { compress, keys: keys.map(hex) }
       const recorded = await record(lab.net, 'we', async () => {
         // All members have metadata or none: memberlist distinguishes two forms of empty metadata, we do not.
         const ours = bare ? {} : { meta: 'ours', state: 'ours' }

@@ -175,7 +175,7 @@ describeLab('--accept local', ['arping', 'curl', 'nft'], () => {
 
   it('refuses to start without CAP_NET_ADMIN, and names the capability', async () => {
     const args = ['--bounding-set=-net_admin', process.execPath, 'packages/cli/bin/carillon.js']
-    const run = ['run', '--manifests', lab.folder, '--accept', 'local', '--node', 'x']
+    const run = ['run', '--manifests', lab.folder, '--accept', 'local', '--node', 'x', ...lab.keyFlags]
     const { code, stderr } = await lab.net.exec('client', 'setpriv', [...args, ...run])
     expect(code).toBe(1)
     expect(stderr).toContain('CAP_NET_ADMIN is missing')
@@ -184,7 +184,7 @@ describeLab('--accept local', ['arping', 'curl', 'nft'], () => {
   it('enables strict ARP even in a container with a read-only /proc/sys', async () => {
     const readOnly = 'mount --bind /proc/sys /proc/sys && mount -o remount,bind,ro /proc/sys && exec "$@"'
     const run = ['run', '--manifests', lab.folder, '--accept', 'local', '--node', 'x', '--http', 'off']
-    const args = ['--mount', 'sh', '-c', readOnly, 'sh', process.execPath, bin, ...run]
+    const args = ['--mount', 'sh', '-c', readOnly, 'sh', process.execPath, bin, ...run, ...lab.keyFlags]
     const settings = async (): Promise<string> => {
       const names = ['arp_ignore', 'arp_announce'].map(name => `net.ipv4.conf.eth0.${name}`)
       return (await lab.net.exec('client', 'sysctl', ['-n', ...names])).stdout

@@ -1,9 +1,13 @@
 import { type ChildProcess, spawn } from 'node:child_process'
 import { once } from 'node:events'
+import { mkdtempSync, rmSync } from 'node:fs'
+import { tmpdir } from 'node:os'
+import { join } from 'node:path'
 import { createInterface } from 'node:readline'
 import { fileURLToPath } from 'node:url'
-import { afterEach, expect, test } from 'vitest'
+import { afterEach, expect, onTestFinished, test } from 'vitest'
 import { eventually } from '../../support/eventually.ts'
+import { writeKeyFile } from '../../support/lab/gossip-key.ts'
 import { cable, Namespace, ready } from '../../support/lab/namespace.ts'
 import { describeLab } from '../../support/lab/needs.ts'
 
@@ -44,13 +48,20 @@ describeLab('network worker thread', ['arping'], () => {
     await ready(host)
     seen = []
     output = []
+    const folder = mkdtempSync(join(tmpdir(), 'carillon-busy-'))
+    onTestFinished(() => rmSync(folder, { recursive: true }))
+    const keyFile = writeKeyFile(folder)
     const bin = here('../../../packages/cli/bin/carillon.js')
-    peer = start(client, [bin, 'gossip', '--name', 'peer', '--bind', '10.9.0.2'], line => {
-      const { event, name } = JSON.parse(line) as { readonly event?: string; readonly name?: string }
-      if (event !== undefined) seen.push(`${name} ${event}`)
-    })
+    peer = start(
+      client,
+      [bin, 'gossip', '--name', 'peer', '--bind', '10.9.0.2', '--gossip-key-file', keyFile],
+      line => {
+        const { event, name } = JSON.parse(line) as { readonly event?: string; readonly name?: string }
+        if (event !== undefined) seen.push(`${name} ${event}`)
+      },
+    )
     const addresses = ['10.9.0.1', '10.9.0.2', '10.9.0.100', '10.9.0.101']
-    program = start(host, [here('../../support/programs/busy.mjs'), ...addresses, ...more], line =>
+    program = start(host, [here('../../support/programs/busy.mjs'), ...addresses, keyFile, ...more], line =>
       output.push(line),
     )
     await line(0)

@@ -5,6 +5,8 @@ import { describeInterop } from '../../support/peers/needs.ts'
 import { transpiled } from '../../support/peers/transpiled.ts'
 
 const members = ['a', 'b', 'c', 'd']
+/** Only members without a key act on the packets of a non-member, which makes a flood most expensive. */
+const options = { profile: 'fast', keys: [] }
 
 describeInterop('gossip under a packet flood', () => {
   let lab: GossipLab
@@ -12,10 +14,8 @@ describeInterop('gossip under a packet flood', () => {
 
   beforeAll(async () => {
     lab = await GossipLab.build('flood', [...members, 'stranger'])
-    victim = await lab.start('embedded', 'a', { profile: 'fast' })
-    await Promise.all(
-      members.slice(1).map(name => lab.start('embedded', name, { profile: 'fast', join: ['a'] })),
-    )
+    victim = await lab.start('embedded', 'a', options)
+    await Promise.all(members.slice(1).map(name => lab.start('embedded', name, { ...options, join: ['a'] })))
     await lab.waitForMembers(members)
   })
   afterAll(() => lab?.[Symbol.asyncDispose]())

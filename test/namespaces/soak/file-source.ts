@@ -21,7 +21,15 @@ export class FileSource implements SoakSource {
     const { process, address } = this.#lab.node(node)
     const others = [...this.#lab.nodes.values()].filter(other => other.address !== address)
     const peers = others.flatMap(other => ['--gossip-join', other.address])
-    return ['run', '--node', node, '--manifests', join(process.disk.path, 'manifests'), ...peers]
+    return [
+      'run',
+      '--node',
+      node,
+      '--manifests',
+      join(process.disk.path, 'manifests'),
+      ...this.#lab.keyFlags,
+      ...peers,
+    ]
   }
 
   async apply(wanted: DesiredState): Promise<void> {

@@ -68,10 +68,10 @@ await Promise.all([speaker.close(), bfd.close()])`
 import { renameSync } from 'node:fs'
 import { Gossip } from 'carillon/gossip'
 renameSync('node_modules', 'away')
-const error = await Gossip.create().catch(error => error)
+const error = await Gossip.create({ keyFile: 'gossip.key' }).catch(error => error)
 renameSync('away', 'node_modules')
 console.log(error.code, error.cause.code)
-const gossip = await Gossip.create({ name: 'a' })
+const gossip = await Gossip.create({ name: 'a', keyFile: 'gossip.key' })
 console.log([...gossip.alive()])
 await gossip.close()`
     expect(await output(program)).toMatch(/^THREAD_ENDED (ERR_)?MODULE_NOT_FOUND\n\[ 'a' \]\n$/)

@@ -227,6 +227,11 @@ export class KubernetesCluster extends ScenarioCluster implements AsyncDisposabl
     }
   }
 
+  /** The flags that name a gossip key file, which the static Pods of all nodes can mount. */
+  get keyFlags(): readonly string[] {
+    return this.#lab.keyFlags
+  }
+
   async cut(host: string, cut: boolean): Promise<void> {
     await (cut ? this.#lab.disconnect(host) : this.#lab.reconnect(host))
   }

@@ -102,7 +102,15 @@ export class AvailabilityLab extends Lab {
     const others = this.hosts.filter(other => other !== host).map(other => this.#address(other, this.#gossip))
     const words = ['--node', name, '--manifests', this.folderOf(host), '--gossip-bind', own, '--http', 'off']
     const peers = (join ?? others).flatMap(address => ['--gossip-join', address])
-    const speaker = this.launch(host, [...through, execPath, bin, 'run', ...words, ...peers])
+    const speaker = this.launch(host, [
+      ...through,
+      execPath,
+      bin,
+      'run',
+      ...words,
+      ...this.keyFlags,
+      ...peers,
+    ])
     await eventually(
       `${host} to start`,
       () => speaker.log.includes('speaker running') || !speaker.isRunning,

@@ -17,7 +17,7 @@ export interface Embedded {
 
 /** @param prefix a command that runs the program, such as `setpriv` */
 export async function embed(
-  lab: Pick<SpeakerLab, 'net'>,
+  lab: Pick<SpeakerLab, 'net' | 'keyFile'>,
   name: string,
   mode: 'hold' | 'speak',
   address: string,
@@ -30,7 +30,7 @@ export async function embed(
     program,
     mode,
     address,
-    JSON.stringify({ name, ...options }),
+    JSON.stringify({ name, ...(mode === 'speak' && { keyFile: lab.keyFile }), ...options }),
   ]
   const child = lab.net.spawn(name, command, words, { stdio: ['pipe', 'pipe', 'ignore'] })
   const exit = once(child, 'exit')

@@ -23,10 +23,11 @@ onRelease: /bin/echo backup $CARILLON_ADDRESS >> ${lab.folder}/$CARILLON_FROM.lo
     return new FileHosts(lab)
   }
 
-  /** Writes the file, with `peers` in its first line. */
+  /** Writes the file, with `peers` in its first line. Appends the lab's `keyFile`, unless the text has that field. */
   async write(text: string): Promise<void> {
     const { lab } = this
-    await lab.file('carillon.conf', `peers: [${lab.nodes.map(node => lab.address(node))}]\n${text}\n`)
+    const key = /^keyFile:/m.test(text) ? '' : `keyFile: ${lab.keyFile}\n`
+    await lab.file('carillon.conf', `peers: [${lab.nodes.map(node => lab.address(node))}]\n${text}\n${key}`)
   }
 
   launch(node: string, program = bin): void {

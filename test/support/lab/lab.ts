@@ -4,6 +4,7 @@ import { rename, writeFile } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { LabNet, type LabPort } from '@carillon/cli/unstable'
+import { writeKeyFile } from './gossip-key.ts'
 import { LabProcess } from './lab-process.ts'
 
 /** Runs the set-up of a lab and returns the lab. Disposes of the lab if the set-up fails. */
@@ -28,6 +29,10 @@ export class Lab implements AsyncDisposable {
   readonly net: LabNet
   /** A temporary folder. */
   readonly folder: string = mkdtempSync(join(tmpdir(), 'carillon-test-'))
+  /** The file with the gossip key that the lab's speakers and groups share. */
+  readonly keyFile: string = writeKeyFile(this.folder)
+  /** The flags that pass `keyFile` to `carillon run`, `gossip` or `doctor`. */
+  readonly keyFlags: readonly string[] = ['--gossip-key-file', this.keyFile]
   /** The newest process that was launched under each name. */
   readonly processes = new Map<string, LabProcess>()
   readonly #bridges = new Set<string>()

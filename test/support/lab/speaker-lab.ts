@@ -6,6 +6,7 @@ import { fileURLToPath } from 'node:url'
 import type { Outcome } from '@carillon/cli/unstable'
 import type { SpeakerStatus } from '@carillon/core'
 import { eventually } from '../../support/eventually.ts'
+import { insecureEnv } from './gossip-key.ts'
 import { HttpClient, type HttpResponse } from './http-client.ts'
 import { Lab, setUp } from './lab.ts'
 
@@ -29,6 +30,11 @@ export interface SpeakerLabOptions {
    * @default 'lan'
    */
   readonly gossip?: 'lan' | 'fast'
+}
+
+interface StartOptions extends SpawnOptions {
+  /** Passes no gossip key, and sets the variable that allows this. @default false */
+  readonly isKeyless?: boolean
 }
 
 /**
@@ -61,17 +67,22 @@ export class SpeakerLab extends Lab {
     })
   }
 
-  /** Starts `carillon run` on a node, or on several that join each other, and waits until each is ready. */
+  /**
+   * Starts `carillon run` on a node, or on several that join each other, and waits until each is ready. The speakers use
+   * the lab's gossip key, unless `args` name another.
+   */
   async start(
     nodes: readonly string[] = this.nodes,
     args: readonly string[] = [],
-    options: SpawnOptions = {},
+    { isKeyless = false, ...options }: StartOptions = {},
   ): Promise<void> {
+    const key = isKeyless || args.includes('--gossip-key-file') ? [] : this.keyFlags
+    if (isKeyless) options.env = insecureEnv(options.env)
     for (const node of nodes) {
       const others = args.includes('--gossip-join') ? [] : nodes.filter(other => other !== node)
       const joining = others.flatMap(other => ['--gossip-join', this.address(other)])
       const flags = ['--node', node, '--manifests', this.folder, ...this.gossipFlags, ...joining, ...args]
-      this.launch(node, [process.execPath, this.program, 'run', ...flags], options)
+      this.launch(node, [process.execPath, this.program, 'run', ...key, ...flags], options)
     }
     for (const node of nodes) {
       await eventually(`${node} to start`, () => this.status(node)).catch((error: Error) => {

@@ -1,9 +1,10 @@
+import { randomBytes } from 'node:crypto'
 import { setTimeout as pause } from 'node:timers/promises'
 import { eventually } from '../../support/eventually.ts'
+import { insecureEnv } from '../lab/gossip-key.ts'
 import { Lab, setUp } from '../lab/lab.ts'
 import { bin } from '../lab/speaker-lab.ts'
 import { CommandPeer } from './command-peer.ts'
-
 import { memberlistPeer } from './memberlist-peer.ts'
 import { type Peer, type PeerOptions, withPort } from './peer.ts'
 import { ProgramPeer } from './program-peer.ts'
@@ -35,6 +36,11 @@ type StartOptions = Partial<Omit<PeerOptions, 'join'>> & {
 /** Minimum, maximum and current delegate protocol version of a serf agent. */
 const serfVersions = '2,5,5'
 
+/** A random key in hex. Its first byte is zero, so that no parser mistakes the raw key for text such as a comment. */
+export const newKey = (bytes: number): string => `00${randomBytes(bytes - 1).toString('hex')}`
+
+const labKey = newKey(32)
+
 /** Hosts on one bridge, each with room for one peer: host number i (from 1) has `10.79.0.i` and `fd79::i`. */
 export class GossipLab extends Lab {
   readonly hosts: readonly string[]
@@ -59,7 +65,7 @@ export class GossipLab extends Lab {
     return family === 4 ? `10.79.0.${number}` : `fd79::${number.toString(16)}`
   }
 
-  /** Starts a peer named like its host, and resolves when it is ready. */
+  /** Starts a peer named like its host, and resolves when it is ready. Without a key option, the peer uses the lab's key. */
   async start<Kind extends PeerKind>(
     kind: Kind,
     name: string,
@@ -67,7 +73,8 @@ export class GossipLab extends Lab {
   ): Promise<StartedPeer<Kind>> {
     const { host = name, family = 4, args = [] } = options
     const join = (options.join ?? []).map(other => this.peers.get(other)?.address ?? other)
-    const peerOptions: PeerOptions = { address: this.address(host, family), ...options, name, join }
+    const key = options.keyFile === undefined && options.secret === undefined && { keys: [labKey] }
+    const peerOptions: PeerOptions = { address: this.address(host, family), ...key, ...options, name, join }
     const peer = await this.#launch(kind, host, peerOptions, args)
     this.peers.set(name, peer)
     await peer
@@ -85,8 +92,9 @@ export class GossipLab extends Lab {
     args: readonly string[],
   ): Promise<Peer> {
     const pipes = { stdio: ['pipe', 'pipe', 'pipe'] as ('pipe' | 'ignore')[] }
+    const env = peerOptions.keys?.length === 0 ? insecureEnv() : process.env
     const spawn = (command: string, words: readonly string[]) =>
-      this.net.spawn(host, command, [...words, ...args], pipes)
+      this.net.spawn(host, command, [...words, ...args], { ...pipes, env })
     switch (kind) {
       case 'go':
         return new CommandPeer(host, peerOptions, spawn(await memberlistPeer(), goArgs(peerOptions)))

@@ -23,7 +23,7 @@ export interface PeerOptions {
   readonly address: string
   /** Addresses of members to join. */
   readonly join: readonly string[]
-  /** In hex, the primary first. */
+  /** In hex, the primary first. An empty list means gossip without a key. */
   readonly keys?: readonly string[]
   /** Path of a key file that is watched for changes; instead of `keys`, for embedded peers. */
   readonly keyFile?: string

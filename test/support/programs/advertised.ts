@@ -3,6 +3,7 @@ import { Gossip } from '@carillon/gossip'
 import { silentLogger } from '@carillon/runtime'
 import { systemNetwork } from '@carillon/sockets'
 
+const key = 'k'.repeat(32)
 const resolve = async (): Promise<string[]> => ['192.168.50.2']
 const cases: readonly { readonly join?: readonly string[]; readonly bind?: string }[] = [
   {},
@@ -14,7 +15,7 @@ const cases: readonly { readonly join?: readonly string[]; readonly bind?: strin
 const advertised: string[] = []
 for (const { join = [], bind = '0.0.0.0' } of cases) {
   const options = { name: 'a', network: systemNetwork(), thread: false, bind: { address: bind, port: 0 } }
-  await using member = await Gossip.create({ log: silentLogger, ...options, join, resolve })
+  await using member = await Gossip.create({ log: silentLogger, ...options, join, resolve, key })
   advertised.push(member.local.address)
 }
 process.stdout.write(JSON.stringify(advertised))

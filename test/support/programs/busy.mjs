@@ -1,6 +1,6 @@
-// A program that blocks its main thread: `busy.mjs ADDRESS PEER OWN NEXT`. It joins the gossip member `peer`,
+// A program that blocks its main thread: `busy.mjs ADDRESS PEER OWN NEXT KEY_FILE`. It joins the gossip member `peer`,
 // announces the VIP OWN, is the standby for the peer's VIP NEXT, and prints `ready`. Then it blocks for three
-// seconds and prints the gossip events received meanwhile. With a fifth argument it crashes the network
+// seconds and prints the gossip events received meanwhile. With a sixth argument it crashes the network
 // worker instead, and prints its state after the worker has been replaced.
 import { arp } from '@carillon/arp'
 import { announcerContext } from '@carillon/core'
@@ -9,7 +9,7 @@ import { Gossip } from '@carillon/gossip'
 import { silentLogger } from '@carillon/runtime'
 import { systemNetwork } from '@carillon/sockets'
 
-const [address, peer, own, next, crash] = process.argv.slice(2)
+const [address, peer, own, next, keyFile, crash] = process.argv.slice(2)
 const network = systemNetwork()
 const gossip = await Gossip.create({
   log: silentLogger,
@@ -17,6 +17,7 @@ const gossip = await Gossip.create({
   network,
   bind: { address, port: 7946 },
   join: [peer],
+  keyFile,
   profile: 'fast',
 })
 const announcer = arp({ rounds: 1 })(announcerContext({ node: 'busy', network }))

@@ -1,6 +1,6 @@
 // A group member that writes to a store for each task it leads, and sends sequence numbers to its peers. Prints
 // `confirmed NUMBER TO` and `heard PROCESS NUMBER`. Each input line shifts its wall clock by that many ms.
-// group-worker.mjs NAME PROCESS ADDRESS FILE STORE TASK...: FILE lists the addresses of all members.
+// group-worker.mjs NAME PROCESS ADDRESS KEY_FILE FILE STORE TASK...: FILE lists the addresses of all members.
 // With QUORUM in the environment, it also prints `ran TASK TOKEN MS` while it leads, by the machine's monotonic clock.
 import { readFileSync } from 'node:fs'
 import { createInterface } from 'node:readline'
@@ -8,7 +8,7 @@ import { setTimeout as pause } from 'node:timers/promises'
 import { silentLogger, systemClock } from '@carillon/core'
 import { join, TokenRefused } from '@carillon/group'
 
-const [name, own, address, file, store, ...tasks] = process.argv.slice(2)
+const [name, own, address, keyFile, file, store, ...tasks] = process.argv.slice(2)
 let ahead = 0
 const clock = { ...systemClock, date: () => new Date(Date.now() + ahead) }
 createInterface({ input: process.stdin }).on('line', line => {
@@ -19,6 +19,7 @@ const quorum = process.env.QUORUM ? Number(process.env.QUORUM) : undefined
 const group = await join({
   name,
   quorum,
+  keyFile,
   bind: { address, port: 7947 },
   peers: ['workers'],
   resolve: async () => readFileSync(file, 'utf8').split('\n').filter(Boolean),

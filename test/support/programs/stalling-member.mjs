@@ -1,4 +1,4 @@
-// A group member that leads the task `mail` and prints what happens: `stalling-member.mjs NAME PORT [PEER…]`.
+// A group member that leads the task `mail` and prints what happens: `stalling-member.mjs NAME KEY_FILE PORT [PEER…]`.
 // Each input line blocks the main thread: for that many milliseconds, or until the file of that name exists.
 import { once } from 'node:events'
 import { existsSync } from 'node:fs'
@@ -8,11 +8,12 @@ import { silentLogger } from '@carillon/runtime'
 
 /** @param {string} line */
 const print = line => void process.stdout.write(`${line}\n`)
-const [name, port, ...peers] = process.argv.slice(2)
+const [name, keyFile, port, ...peers] = process.argv.slice(2)
 const group = await join({
   name,
   bind: { port: Number(port) },
   peers,
+  keyFile,
   // Tolerates a pause of the whole machine.
   profile: 'lan',
   stallTimeoutMs: 3000,

@@ -7,6 +7,7 @@ import { systemNetwork } from '@carillon/sockets'
 
 const network = systemNetwork()
 const any = { address: '::', port: 0 }
+const key = 'k'.repeat(32)
 const port = 1179
 const peer = { name: 'node', myAsn: 65001, peerAsn: 65002, peerAddress: '127.0.0.1' }
 
@@ -23,8 +24,8 @@ await active.start()
 await up
 
 const members = [
-  await Gossip.create({ log: silentLogger, name: 'a', network, bind: any }),
-  await Gossip.create({ log: silentLogger, name: 'b', network, bind: any }),
+  await Gossip.create({ log: silentLogger, name: 'a', network, bind: any, key }),
+  await Gossip.create({ log: silentLogger, name: 'b', network, bind: any, key }),
 ] as const
 const joined = await members[0].join(`127.0.0.1:${members[1].local.port}`)
 process.stdout.write(JSON.stringify({ session: active.sessions()[0]?.state, joined }))

@@ -9,7 +9,7 @@ describeLab('the dashboard of a pair of hosts with a witness', ['chromium'], () 
     await using lab = await SpeakerLab.build('pagewit', { nodes, manifests: '' })
     await lab.start(['node-a', 'node-b'], ['--address', '10.77.0.100'])
     const flags = ['--node', 'node-c', ...lab.gossipFlags, '--gossip-join', lab.address('node-a')]
-    lab.launch('node-c', [process.execPath, bin, 'run', ...flags])
+    lab.launch('node-c', [process.execPath, bin, 'run', ...flags, ...lab.keyFlags])
     await using browser = await LabBrowser.start(lab.net.namespace('node-a'))
     const page = await browser.open('http://127.0.0.1:7472/#nodes')
 

@@ -127,7 +127,7 @@ function installation(modes: readonly ProxyMode[]): void {
     it('static Pods provide a control-plane VIP alongside the speakers', async () => {
       const address = '10.89.0.240'
       const hosts = cluster.nodes.map(name => cluster.addressOf(name)).join()
-      const words = [bin, 'control-plane', '--address', address, '--hosts', hosts]
+      const words = [bin, 'control-plane', '--address', address, '--hosts', hosts, ...cluster.keyFlags]
       const { stdout } = await cluster.net.exec('client', execPath, words)
       const readyz = async (): Promise<string> => {
         const curl = ['--silent', '--insecure', '--max-time', '1', `https://${address}:6443/readyz`]
