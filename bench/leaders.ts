@@ -91,7 +91,7 @@ async function measure(kind: Kind, rounds: number, etcd?: string): Promise<Recor
   }
   const terms: { readonly host: string; readonly at: number }[] = []
   const start = (host: string): void => {
-    const { child } = lab.launch(host, [execPath, program, kind, host, ...hosts.map(addressOf)])
+    const { child } = lab.launch(host, [execPath, program, kind, host, lab.keyFile, ...hosts.map(addressOf)])
     child.stdout?.on('data', line => terms.push({ host, at: Number.parseFloat(String(line)) }))
   }
   const termAfter = async (since: number, except?: string): Promise<number> => {

@@ -1,10 +1,12 @@
 import { execFile, spawn } from 'node:child_process'
-import { readFileSync } from 'node:fs'
+import { mkdtempSync, readFileSync, rmSync } from 'node:fs'
+import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { execPath } from 'node:process'
 import { setTimeout as pause } from 'node:timers/promises'
 import { pathToFileURL } from 'node:url'
 import { promisify } from 'node:util'
+import { writeKeyFile } from '../test/support/lab/gossip-key.ts'
 import type { BenchResult } from './support/result.ts'
 import { summary } from './support/statistics.ts'
 
@@ -25,9 +27,9 @@ async function packaged(checkout: string): Promise<string> {
   return pathToFileURL(join(checkout, 'lib/library/dist/index.js')).href
 }
 
-const embedding = (url: string): readonly string[] => [
+const embedding = (url: string, keyFile: string): readonly string[] => [
   '--eval',
-  `import('${url}').then(carillon => carillon.createSpeaker()).then(speaker => speaker.setAddresses([{ address: '${vip}' }]))`,
+  `import('${url}').then(carillon => carillon.createSpeaker({ keyFile: '${keyFile}' })).then(speaker => speaker.setAddresses([{ address: '${vip}' }]))`,
 ]
 
 /** The memory of a process that has been idle for `idleMs`, in MB. */
@@ -51,10 +53,12 @@ export async function run(): Promise<BenchResult[]> {
   for (let i = 0; i < runs; i++)
     costs.push(JSON.parse(await node(process.cwd(), 'bench/support/import-cost.mjs', url)))
 
+  const folder = mkdtempSync(join(tmpdir(), 'carillon-bench-library-'))
+  const keyFile = writeKeyFile(folder)
   const [embedded, program] = await Promise.all([
-    idle(embedding(url)),
-    idle(['packages/cli/bin/carillon.js', 'run', '--address', vip]),
-  ])
+    idle(embedding(url, keyFile)),
+    idle(['packages/cli/bin/carillon.js', 'run', '--address', vip, '--gossip-key-file', keyFile]),
+  ]).finally(() => rmSync(folder, { recursive: true }))
   const memory = (name: string, key: 'rss' | 'anonymous'): BenchResult[] => [
     { name, unit: 'MB', value: embedded[key] },
     { name, unit: 'MB', product: 'carillon run', value: program[key] },

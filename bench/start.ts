@@ -6,6 +6,7 @@ import { execPath, getuid, pid } from 'node:process'
 import { createInterface } from 'node:readline'
 import { setTimeout as pause } from 'node:timers/promises'
 import { fileURLToPath } from 'node:url'
+import { writeKeyFile } from '../test/support/lab/gossip-key.ts'
 import type { BenchResult } from './support/result.ts'
 import { summary } from './support/statistics.ts'
 
@@ -102,8 +103,19 @@ class AnnouncementCapture {
   }
 }
 
-function start(folder: string): ChildProcess {
-  const args = [bin, 'run', '--node', 'node-a', '--manifests', folder, '--log-level', 'warn']
+function start(folder: string, keyFile: string): ChildProcess {
+  const args = [
+    bin,
+    'run',
+    '--node',
+    'node-a',
+    '--manifests',
+    folder,
+    '--gossip-key-file',
+    keyFile,
+    '--log-level',
+    'warn',
+  ]
   // `ip netns exec` execs the command, so the child's PID is the speaker's.
   return spawn(...inside(server, execPath, ...args), { stdio: ['ignore', 'ignore', 'inherit'] })
 }
@@ -118,6 +130,7 @@ function megabytes(child: ChildProcess): number {
 export async function run(): Promise<BenchResult[]> {
   if (getuid?.() !== 0) throw new Error('this benchmark creates network namespaces: run it as root')
   const folder = mkdtempSync(join(tmpdir(), 'carillon-bench-start-'))
+  const keyFile = writeKeyFile(folder)
   const children: ChildProcess[] = []
   let wire: AnnouncementCapture | undefined
   try {
@@ -131,7 +144,7 @@ export async function run(): Promise<BenchResult[]> {
     for (let i = 0; i < runs; i++) {
       const first = wire.announcement()
       const began = performance.timeOrigin + performance.now()
-      const child = start(folder)
+      const child = start(folder, keyFile)
       children.push(child)
       times.push((await first) - began)
       const stopping = performance.now()
@@ -140,7 +153,7 @@ export async function run(): Promise<BenchResult[]> {
       stops.push(performance.now() - stopping)
     }
 
-    const idle = start(folder)
+    const idle = start(folder, keyFile)
     children.push(idle)
     // Announcements stop after 4.4 s, and memory used during startup is released within a minute.
     await pause(60_000)

@@ -73,7 +73,7 @@ async function failOverAndFlood({ flags }: Variant): Promise<{ failoverMs: numbe
   await using segment = await Segment.build('flags', 2)
   const [owner, standby] = segment.nodes as [SegmentNode, SegmentNode]
   const entries = vips.map(address => `  - { address: ${address}, preferredNodes: ${owner.name} }\n`)
-  const text = `peers: [${owner.address}, ${standby.address}]\nlayer2: { rounds: 1 }\naddresses:\n${entries.join('')}`
+  const text = `keyFile: ${segment.keyFile}\npeers: [${owner.address}, ${standby.address}]\nlayer2: { rounds: 1 }\naddresses:\n${entries.join('')}`
   const file = await segment.file('carillon.yaml', text)
   const start = ({ name }: SegmentNode) =>
     segment.spawn(name, [execPath, ...flags, bin, 'run', '--config', file, '--node', name, '--http', 'off'])

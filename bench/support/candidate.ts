@@ -1,12 +1,12 @@
 // A candidate for one task. Prints the monotonic time in milliseconds whenever it becomes the leader.
-// Arguments: gossip, quorum or etcd; its name; the addresses of all hosts.
+// Arguments: gossip, quorum or etcd; its name; the gossip key file; the addresses of all hosts.
 import { once } from 'node:events'
 import { argv, hrtime } from 'node:process'
 import { setTimeout as pause } from 'node:timers/promises'
 import { join } from '@carillon/group'
 import { silentLogger } from '@carillon/runtime'
 
-const [kind, name = '', ...peers] = argv.slice(2)
+const [kind, name = '', keyFile = '', ...peers] = argv.slice(2)
 const report = (): void => console.log(Number(hrtime.bigint()) / 1e6)
 
 /** Calls the JSON gateway of the etcd member on this host. */
@@ -41,7 +41,13 @@ if (kind === 'etcd') {
     )
   while (await fails()) await pause(100)
 } else {
-  const group = await join({ name, peers, quorum: kind === 'quorum' ? 2 : undefined, log: silentLogger })
+  const group = await join({
+    name,
+    peers,
+    keyFile,
+    quorum: kind === 'quorum' ? 2 : undefined,
+    log: silentLogger,
+  })
   group.lead(
     'task',
     ({ signal }) => {

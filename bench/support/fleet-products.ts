@@ -1,4 +1,5 @@
 import { env, execPath } from 'node:process'
+import { gossipKey } from '../../test/support/lab/gossip-key.ts'
 import type { SegmentNode } from './segment.ts'
 import { bin } from './speakers.ts'
 
@@ -18,7 +19,8 @@ export interface FleetProduct {
   readonly name: string
   /** Whether the program announces `fleetVips`. Otherwise it only tracks the membership. */
   readonly announces: boolean
-  command(host: SegmentNode, seeds: readonly string[]): readonly [string, ...string[]]
+  /** @param keyFile contains `gossipKey` */
+  command(host: SegmentNode, seeds: readonly string[], keyFile: string): readonly [string, ...string[]]
   /** Applies one line of the log to the view. */
   read(line: string, view: View): void
 }
@@ -26,11 +28,12 @@ export interface FleetProduct {
 const carillon = (product: string, program: string): FleetProduct => ({
   name: product,
   announces: true,
-  command: ({ name }, seeds) => [
+  command: ({ name }, seeds, keyFile) => [
     execPath,
     program,
     'run',
     `--node=${name}`,
+    `--gossip-key-file=${keyFile}`,
     '--log-format=json',
     ...fleetVips.map(vip => `--address=${vip}`),
     ...seeds.map(seed => `--gossip-join=${seed}`),
@@ -51,6 +54,7 @@ const serf: FleetProduct = {
     'agent',
     `-node=${name}`,
     `-bind=${address}`,
+    `-encrypt=${gossipKey}`,
     '-profile=lan',
     '-retry-interval=1s',
     ...seeds.filter(seed => seed !== address).map(seed => `-retry-join=${seed}`),

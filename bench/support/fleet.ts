@@ -78,7 +78,7 @@ export class Fleet implements AsyncDisposable {
     for (const node of this.nodes) {
       const log = join(folder, `${node.name}.log`)
       const file = openSync(log, 'w')
-      const [command, ...args] = this.product.command(node, seeds)
+      const [command, ...args] = this.product.command(node, seeds, this.#segment.keyFile)
       const { pid = 0 } = net.spawn(node.name, command, args, { stdio: ['ignore', file, file] })
       closeSync(file)
       this.#hosts.set(node, { pid, log, view: { alive: 0, failed: new Set() }, read: 0 })

@@ -5,6 +5,7 @@ import { env, execPath } from 'node:process'
 import { createInterface } from 'node:readline'
 import { setTimeout as pause } from 'node:timers/promises'
 import { fileURLToPath } from 'node:url'
+import { gossipKey } from '../../test/support/lab/gossip-key.ts'
 import { setUp } from '../../test/support/lab/lab.ts'
 import { totalProcessorTime } from './processor-time.ts'
 import { Segment } from './segment.ts'
@@ -17,6 +18,8 @@ export interface MemberKind {
     readonly name: string
     readonly address: string
     readonly join: string
+    /** Contains `gossipKey`. */
+    readonly keyFile: string
   }): readonly string[]
 }
 
@@ -25,9 +28,9 @@ const root = (path: string): string => fileURLToPath(new URL(`../../../../${path
 /** `carillon gossip`. */
 export const carillonMember = (profile: 'fastest' | 'fast' | 'lan'): MemberKind => ({
   name: profile,
-  command: ({ name, address, join: first }) => {
+  command: ({ name, address, join: first, keyFile }) => {
     const args = ['--name', name, '--bind', address, '--join', first, '--profile', profile]
-    return [execPath, root('packages/cli/bin/carillon.js'), 'gossip', ...args]
+    return [execPath, root('packages/cli/bin/carillon.js'), 'gossip', ...args, '--key-file', keyFile]
   },
 })
 
@@ -55,6 +58,7 @@ export function memberlistMember(folder: string): MemberKind | undefined {
     command: ({ name, address, join: first }) => [
       program,
       ...['-name', name, '-bind', address, '-profile', 'lan', '-bare', '-join', `${first}:7946`],
+      ...['-key', Buffer.from(gossipKey, 'base64').toString('hex')],
     ],
   }
 }
@@ -101,7 +105,11 @@ export class MemberCluster implements AsyncDisposable {
       const other = nodes.find(node => node.name !== name)?.address ?? address
       // All members join through the first, which starts before them.
       const first = nodes[0]?.address === address ? other : (nodes[0]?.address ?? other)
-      const member = this.segment.spawn(name, kind.command({ name, address, join: first }), true)
+      const member = this.segment.spawn(
+        name,
+        kind.command({ name, address, join: first, keyFile: this.segment.keyFile }),
+        true,
+      )
       this.#members.push(member)
       if (member.stdout) createInterface(member.stdout).on('line', line => this.#read(name, line))
       await pause(300)

@@ -2,6 +2,7 @@ import { writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { execPath } from 'node:process'
 import { fileURLToPath } from 'node:url'
+import { writeKeyFile } from '../../test/support/lab/gossip-key.ts'
 
 /** The virtual IPs, by address family. */
 export const vip = { 4: '10.77.0.100', 6: 'fd77::100' } as const
@@ -75,7 +76,8 @@ export function carillon(profile: 'fastest' | 'fast' | 'lan', hasManifests = fal
         ? ['--manifests', path, '--accept', 'local', '--check-ports', 'off']
         : ['--address', vip[4], '--address', vip[6]]
       const what = ['--node', name, ...vips, '--gossip-profile', profile]
-      return [execPath, bin, 'run', ...what, ...where, '--http', 'off', '--log-level', 'warn']
+      const key = ['--gossip-key-file', writeKeyFile(folder)]
+      return [execPath, bin, 'run', ...what, ...where, ...key, '--http', 'off', '--log-level', 'warn']
     },
   }
 }
@@ -86,10 +88,11 @@ export function embedded(blockMs = 0): SpeakerKind {
   return {
     ...carillon('fast'),
     name: 'embedded',
-    prepare: ({ name, address, others }) => [
+    prepare: ({ name, address, others, folder }) => [
       execPath,
       program,
       name,
+      writeKeyFile(folder),
       address,
       others.map(peer => peer.address).join(),
       vip[4],

@@ -66,7 +66,7 @@ export async function bfdDowntimes(
   for (const node of segment.nodes) {
     await segment.net.serve(node.name, [vip])
     segment.spawn(node.name, [...answers, 'serve', node.name])
-    if (product === 'Carillon') segment.spawn(node.name, [...run, `--node=${node.name}`])
+    if (product === 'Carillon') segment.spawn(node.name, [...run, ...segment.keyFlags, `--node=${node.name}`])
     else bird(node, `protocol static { ipv4; route ${vip}/32 blackhole; }`, session(65_002, router, 65_001))
   }
   const hasBothPaths = async (): Promise<true | undefined> =>

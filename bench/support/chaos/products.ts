@@ -1,7 +1,5 @@
-import { randomBytes } from 'node:crypto'
-import { writeFileSync } from 'node:fs'
-import { join } from 'node:path'
 import { execPath } from 'node:process'
+import { writeKeyFile } from '../../../test/support/lab/gossip-key.ts'
 import { bin, keepalived, type Placement, vip } from '../speakers.ts'
 import type { History } from './history.ts'
 
@@ -14,8 +12,6 @@ export const products = ['Carillon', ...rivals] as const
 /** The name of a product. */
 export type Product = (typeof products)[number]
 
-const gossipKey = randomBytes(32).toString('base64')
-
 /** Writes the configuration of a product into the host's folder. Returns the command line. */
 export function prepare(product: Product, history: History, place: Placement): readonly string[] {
   if (product === 'Carillon') return prepareCarillon(history, place)
@@ -25,8 +21,7 @@ export function prepare(product: Product, history: History, place: Placement): r
 
 /** The setup of docs/hosts/install.md as flags, and `--prefer` as the equivalent of keepalived's priorities. */
 function prepareCarillon({ hosts, isSticky }: History, { name, others, folder }: Placement): string[] {
-  const keyFile = join(folder, 'gossip.key')
-  writeFileSync(keyFile, gossipKey, { mode: 0o600 })
+  const keyFile = writeKeyFile(folder)
   return [
     ...[execPath, bin, 'run', '--node', name, '--address', vip[4], '--gossip-key-file', keyFile],
     ...others.flatMap(({ address }) => ['--gossip-join', address]),
