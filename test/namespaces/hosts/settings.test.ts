@@ -13,7 +13,7 @@ describeLab('the settings of a host', ['curl', 'nft', 'arping'], () => {
     const { lab } = site
     const vips = ['10.77.0.100', '10.77.0.101', '10.77.0.102', '10.77.0.103', '10.77.0.12', '192.0.2.53']
     const text = `
-keyFile:
+sticky:
 bgp: { asn: 65001, peers: [{ address: 10.77.0.1, asn: 65000, nodes: [node-a, node-x] }] }
 addresses:
   - { address: ${vips[0]}, bgp: false, preferredNodes: [node-a], onMove: /bin/false, onRelease: /missing }
@@ -25,11 +25,11 @@ addresses:
     await site.start(text)
     await site.reload(
       ['node-b'],
-      `${text.replace('keyFile:', '').replace(`  - { address: ${vips[4]}, bgp: false }\n`, '')}\n  - 10.77.0.104`,
+      `${text.replace('sticky:', '').replace(`  - { address: ${vips[4]}, bgp: false }\n`, '')}\n  - 10.77.0.104`,
     )
     const status = async () => (await lab.carillon('node-a', 'status')).stdout
     await expect.poll(status, { ...poll, timeout: 90_000 }).toContain('different addresses')
-    expect(await status()).toContain('keyFile: has no value')
+    expect(await status()).toContain('sticky: has no value')
     expect(await status()).toMatch(
       /addresses\[1\]\.nodes: the host "node-a.example.org" .*did you mean node-a\?/,
     )
@@ -41,10 +41,10 @@ addresses:
       `validate ${site.path}`,
       `run ${site.path}`,
     ]
-    // `drain` and `doctor` have flags of their own. A speaker without a key gets advice for every way to set one.
+    // `drain` and `doctor` have flags of their own.
     // The event type `manifestsDiffer` is a released code, and keeps its spelling.
     const foreign =
-      /address-\d|host-addresses|(?:L2|BGP)Advertisement|advertisements?\b|IPAddressPool|BGPPeer|Selectors|\bpool\b|manifests\b|s3cret|--(?!all\b|hold|release|gossip-key-file|ml-secret)[a-z]/
+      /address-\d|host-addresses|(?:L2|BGP)Advertisement|advertisements?\b|IPAddressPool|BGPPeer|Selectors|\bpool\b|manifests\b|s3cret|--(?!all\b|hold|release)[a-z]/
     const wrong = []
     for (const command of commands) {
       const { stdout, stderr } = await lab.carillon('node-a', ...command.split(' '))
@@ -86,7 +86,7 @@ addresses:
     await expect.poll(onWan, { timeout: 11_000 }).not.toContain(vip)
   })
 
-  it('get the first VIP and the first key by a reload, and report a refused one', async () => {
+  it('get the first VIP and another key file by a reload, and report a refused one', async () => {
     await using site = await FileHosts.build('first-vip', ['node-a'])
     const { lab } = site
     await site.start('')
