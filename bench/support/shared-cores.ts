@@ -83,6 +83,7 @@ export class SharedCores {
         },
       },
       network: {
+        isSimulated: true,
         datagrams: async (at, options) => datagramsOf(await network.datagrams(at, options)),
         connect: async (to, options) => later(costs.connection, delayed(await network.connect(to, options))),
         async listen(at, options) {
