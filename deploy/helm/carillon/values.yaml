@@ -102,6 +102,9 @@ speaker:
     label: ""
     # Secret with the gossip encryption key. The controller creates it if it is missing.
     secretName: memberlist
+    # Let speakers gossip with an empty or guessable key in the Secret. Only for a trusted network, a migration or
+    # an upgrade.
+    insecure: false
     # Contents of MetalLB's `memberlist/config.json`; overrides the profile.
     config: {}
   # Regular expressions of interfaces to exclude from layer 2 announcements; null: container interfaces, or the

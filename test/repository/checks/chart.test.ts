@@ -61,6 +61,19 @@ describe('Helm chart', () => {
     expect(container(rendered(), 'Deployment').args.join()).not.toContain('delay')
   })
 
+  it.each(['DaemonSet', 'Deployment'])('allows insecure gossip in the %s only on request', kind => {
+    const variable = { name: 'CARILLON_GOSSIP_INSECURE', value: '1' }
+    const envWith = (gossip: object): Json => container(rendered({ speaker: { gossip } }), kind).env
+    expect(envWith({ insecure: true })).toContainEqual(variable)
+    expect(envWith({})).not.toContainEqual(variable)
+    // Null removes the value, which `helm upgrade --reuse-values` lacks if the installed chart did.
+    expect(envWith({ insecure: null })).toEqual(envWith({}))
+  })
+
+  it('refuses text as speaker.gossip.insecure, because "false" would count as true', () => {
+    expect(() => rendered({ speaker: { gossip: { insecure: 'false' } } })).toThrow(/insecure/)
+  })
+
   it('mounts the IPAM token only in the controller and allows egress to the IPAM', () => {
     const ipam = { url: 'https://netbox.test:8443', kind: 'netbox', cluster: 'prod', secretName: 'netbox' }
     const objects = rendered({ ipam, networkPolicy: { enabled: true } })

@@ -78,6 +78,11 @@ spec:
             # would get a different gossip key than running speakers.
             - name: METALLB_ML_SECRET_NAME
               value: {{ .Values.speaker.gossip.secretName }}
+            {{- if .Values.speaker.gossip.insecure }}
+            # Pod failover probes the speakers with the key of the same Secret.
+            - name: CARILLON_GOSSIP_INSECURE
+              value: "1"
+            {{- end }}
             {{- end }}
           ports:
             - name: probes

@@ -88,6 +88,10 @@ spec:
               value: /etc/ml_secret_key
             - name: METALLB_ML_SECRET_NAME
               value: {{ $gossip.secretName }}
+            {{- if $gossip.insecure }}
+            - name: CARILLON_GOSSIP_INSECURE
+              value: "1"
+            {{- end }}
           {{- end }}
           {{- if or $gossip.enabled .Values.metrics.enabled }}
           ports:
