@@ -9,7 +9,7 @@ const vip = '10.0.0.100'
 const node = hostname()
 const peers = ['10.0.0.1', '10.0.0.2']
 
-const gossip = await Gossip.create({ name: node, join: peers })
+const gossip = await Gossip.create({ name: node, join: peers, keyFile: 'gossip.key' })
 const layer2 = await arp.start()
 
 const bgp = new BgpSpeaker()

@@ -48,7 +48,6 @@ beforeAll(async () => {
     writeFileSync(join(cwd, 'package.json'), '{ "private": true }')
     writeFileSync(join(cwd, '.npmrc'), settings)
     writeFileSync(join(cwd, 'tsconfig.json'), JSON.stringify({ compilerOptions }))
-    writeFileSync(join(cwd, 'gossip.key'), Buffer.alloc(32, 7).toString('base64'))
     const commands = snippetsOf(readme).flatMap(({ language, text }) => (language === 'sh' ? text : []))
     await must('sh', ['-ec', commands.join('').replace('/path/to/clone/npm', dirname(tarball))], cwd)
   }
@@ -174,14 +173,15 @@ describeLab('with real sockets', ['arping', 'ndisc6', 'bird', 'serf', 'unshare']
       expect(await a.exit).toEqual([0, null])
     },
     delegateVersions: async example => {
-      start('node-b', folder, 'serf', 'agent', '-node', 'serf-b', '-bind', '10.0.0.2')
+      const key = readFileSync(join(folder, example.short, 'gossip.key'), 'utf8').trim()
+      start('node-b', folder, 'serf', 'agent', '-node', 'serf-b', '-bind', '10.0.0.2', `-encrypt=${key}`)
       await listening('node-b').toContain(':7373')
       await expectOutput(example)
       await eventually(() => hosts['node-b'].run('serf', 'members')).toMatch(
         /node-a +10\.0\.0\.1:7946 +alive/,
       )
     },
-    'KeyFile.open': async example => {
+    'keyFile.close()': async example => {
       const program = await expectOutput(example)
       expect(await program.exit).toEqual([0, null])
     },
