@@ -18,5 +18,5 @@ test('every command that writes a gossip key file runs in a subshell with umask 
       .map(line => `${page}: ${line}`),
   )
   expect(commands.length).toBeGreaterThan(5)
-  expect(commands.filter(command => !/\(umask 077; .* > \S*gossip\.key\)/.test(command))).toEqual([])
+  expect(commands.filter(command => !/\(umask 077(;| &&) .* > \S*gossip\.key\)/.test(command))).toEqual([])
 })
