@@ -1,5 +1,6 @@
 # Example configuration: uncomment the manifests below to use it. Every host needs the same manifests.
-# Files in this directory take effect when they are saved.
+# Set peers and keyFile in /etc/carillon/carillon.yaml too, and use "systemctl restart carillon" the first time.
+# After that, files in this directory take effect when they are saved.
 #
 #apiVersion: metallb.io/v1beta1
 #kind: IPAddressPool

@@ -34,6 +34,8 @@ const architectures = { x64: 'amd64', arm64: 'arm64' }
  */
 const installed = {
   carillon: 'usr/bin/carillon',
+  'check-upgrade': 'usr/lib/carillon/check-upgrade',
+  'upgrade-check.conf': 'usr/lib/carillon/upgrade-check.conf',
   'carillon.service': 'usr/lib/systemd/system/carillon.service',
   'service.conf': 'usr/share/carillon/defaults/service.conf',
   'carillon.yaml': 'usr/share/carillon/defaults/carillon.yaml',
@@ -41,7 +43,8 @@ const installed = {
   'root-scripts.conf': 'usr/share/carillon/root-scripts.conf',
   'example.yaml': 'usr/share/carillon/defaults/manifests/example.yaml',
 }
-const programs = ['carillon', 'postinst', 'prerm', 'postrm']
+const maintainerScripts = ['postinst', 'prerm', 'postrm']
+const programs = ['carillon', 'check-upgrade', ...maintainerScripts]
 
 /**
  * @param {string} command
@@ -178,7 +181,7 @@ export async function debianPackage({
     chmodSync(join(root, path), programs.includes(name) ? 0o755 : 0o644)
   }
   for (const [name, path] of Object.entries(installed)) put(name, path)
-  for (const name of programs.slice(1)) put(name, `DEBIAN/${name}`)
+  for (const name of maintainerScripts) put(name, `DEBIAN/${name}`)
   // Host-specific unit overrides live next to the manifests, linked as a systemd drop-in.
   mkdirSync(join(root, 'usr/lib/systemd/system/carillon.service.d'))
   symlinkSync('/etc/carillon/service.conf', join(root, 'usr/lib/systemd/system/carillon.service.d/host.conf'))

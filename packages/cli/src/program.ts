@@ -22,6 +22,7 @@ import { queryCommands } from './command-line/queries.ts'
 import type { Shell } from './completion/index.ts'
 import { eventsAt } from './follow-events.ts'
 import { localHttpAddress } from './local-speaker/http-address.ts'
+import { inUnitMode } from './systemd/unit-mode.ts'
 import { Printer, type Terminal } from './terminal.ts'
 
 /** Rethrows an error. If no speaker answers and its service has failed, starting another speaker is the wrong advice. */
@@ -106,7 +107,7 @@ export function commandLine(terminal: Printer, act: (action: Action) => void): P
     doctor,
     completion(root),
     lab,
-  ]
+  ].map(inUnitMode)
   const names = Object.values(sections).flat()
   addCommands(
     root,

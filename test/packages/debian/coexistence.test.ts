@@ -7,6 +7,7 @@ import { debianPackages } from '../../support/lab/debian-packages.ts'
 import { describeLab } from '../../support/lab/needs.ts'
 import { SystemdHost } from '../../support/lab/systemd-host.ts'
 import { serveWeb } from '../../support/lab/web.ts'
+import { installKey, keyFile } from './support/gossip-key.ts'
 
 const repository = fileURLToPath(new URL('../../../', import.meta.url))
 const vip = '192.168.1.240'
@@ -38,7 +39,7 @@ endpoints:
 ${names.map(name => `- { addresses: [${addressOf(name)}], nodeName: ${name} }`).join('\n')}
 `
 const service = `[Service]
-Environment="CARILLON_OPTIONS=${names.map(name => `--gossip-join ${addressOf(name)}`).join(' ')}"
+Environment="CARILLON_OPTIONS=${names.map(name => `--gossip-join ${addressOf(name)}`).join(' ')} --gossip-key-file ${keyFile}"
 Environment=CARILLON_ACCEPT=forward
 AmbientCapabilities=CAP_NET_ADMIN
 `
@@ -106,7 +107,7 @@ describeLab('alongside Docker, ufw and a full WireGuard tunnel', programs, () =>
         await on(name, 'systemctl start docker && wg-quick up wg0')
         await on(name, 'ufw --force reset && ufw allow 7946 && ufw --force enable')
         before.set(name, await on(name, traces))
-        await on(name, `dpkg --install ${first}`)
+        await on(name, `dpkg --install ${first} && ${installKey}`)
         await on(name, write('/etc/carillon/manifests/web.yaml', manifests))
         await on(name, write('/etc/carillon/service.conf', service))
         await on(name, 'systemctl daemon-reload && systemctl restart carillon')

@@ -3,6 +3,7 @@ import { afterAll, beforeAll, expect, it } from 'vitest'
 import { debianPackages } from '../../support/lab/debian-packages.ts'
 import { describeLab } from '../../support/lab/needs.ts'
 import { SystemdHost } from '../../support/lab/systemd-host.ts'
+import { installKey, keyFile } from './support/gossip-key.ts'
 
 const journal = 'journalctl -u carillon'
 
@@ -10,7 +11,7 @@ describeLab('doctor and status on a host with the Debian package', ['dpkg-deb', 
   const net = new LabNet('diag')
   let host: SystemdHost
   const restartWith = (file: string) =>
-    host.run(`echo '${file}' > /etc/carillon/carillon.yaml; systemctl restart carillon`)
+    host.run(`echo 'keyFile: ${keyFile}\n${file}' > /etc/carillon/carillon.yaml; systemctl restart carillon`)
 
   beforeAll(async () => {
     const [deb] = await debianPackages()
@@ -18,7 +19,7 @@ describeLab('doctor and status on a host with the Debian package', ['dpkg-deb', 
     await net.host('lb-a')
     await net.join('switch', 'lb-a', ['192.168.1.1/24'])
     host = await SystemdHost.start(net, 'lb-a', deb)
-    await host.must('dpkg --install carillon_*.deb')
+    await host.must(`dpkg --install carillon_*.deb && ${installKey}`)
   })
   afterAll(() => net[Symbol.asyncDispose]())
 

@@ -10,6 +10,7 @@ import { Capture } from '../../support/lab/capture.ts'
 import { debianPackages } from '../../support/lab/debian-packages.ts'
 import { describeLab } from '../../support/lab/needs.ts'
 import { SystemdHost } from '../../support/lab/systemd-host.ts'
+import { installKey, keyFile } from './support/gossip-key.ts'
 
 const vip = '192.168.1.240'
 const names = ['host-a', 'host-b'] as const
@@ -84,7 +85,7 @@ describeLab(
       const order = [first, otherThan(first)]
       await Promise.all(names.map(name => must(name, `systemctl stop ${unit}`)))
       for (const [i, name] of order.entries()) {
-        const args = `--address ${vip} --gossip-join ${addressOf(otherThan(name))} ${options[i]}`
+        const args = `--address ${vip} --gossip-join ${addressOf(otherThan(name))} --gossip-key-file ${keyFile} ${options[i]}`
         const lines = `[Service]\nEnvironment="CARILLON_OPTIONS=${args}"\nAmbientCapabilities=CAP_NET_ADMIN\n`
         await must(name, `printf '${lines.replaceAll('\n', '\\n')}' >/etc/carillon/service.conf`)
         await must(name, `systemctl daemon-reload && systemctl start ${unit}`)
@@ -128,7 +129,7 @@ describeLab(
         hosts.set(name, await SystemdHost.start(net, name, first, first, next))
       }
       packages.push(...[first, next].map(path => `/srv/${path.split('/').at(-1)}`))
-      const start = `systemctl start systemd-journald && apt-get install -y ${packages[0]}`
+      const start = `systemctl start systemd-journald && apt-get install -y ${packages[0]} && ${installKey}`
       await Promise.all(names.map(name => must(name, start)))
       await settle('host-a', ['', ''])
       follow('connects', [vip, '80', '20'], lost.opened)

@@ -12,6 +12,7 @@ import { serveWeb } from '../../support/lab/web.ts'
 const polling = { timeout: 60_000, interval: 500 }
 /** The first run builds a release. */
 const timeout = 900_000
+const rc1 = 'fdfc7307'
 const configuration = 'cd /etc/carillon && find . -type f | sort | xargs sha256sum'
 
 /** Two hosts after the README's quick start with `installed`. Each also has `other` in /srv. */
@@ -47,13 +48,15 @@ async function expectServing(hosts: readonly SystemdHost[]): Promise<void> {
       .toMatch(/2 of 2 members.* serving/s)
 }
 
-/** Runs a command on one host at a time. No request may fail, and no file in /etc/carillon may change. */
-async function expectHarmless(net: LabNet, hosts: readonly SystemdHost[], line: string): Promise<void> {
+/** Changes one host at a time. No request may fail. */
+async function expectNoDowntime(
+  net: LabNet,
+  hosts: readonly SystemdHost[],
+  change: (host: SystemdHost) => Promise<void>,
+): Promise<void> {
   const { answered, failures } = await requestsWhile(net, 'client', 'http://192.168.1.240/', async () => {
     for (const host of hosts) {
-      const before = await host.must(configuration)
-      await host.must(`${line} </dev/null`)
-      expect(await host.must(configuration)).toBe(before)
+      await change(host)
       await expectServing(hosts)
     }
   })
@@ -61,11 +64,33 @@ async function expectHarmless(net: LabNet, hosts: readonly SystemdHost[], line: 
   expect(failures).toEqual([])
 }
 
+/** Runs a command on one host at a time. No request may fail, and no file in /etc/carillon may change. */
+const expectHarmless = (net: LabNet, hosts: readonly SystemdHost[], line: string): Promise<void> =>
+  expectNoDowntime(net, hosts, async host => {
+    const before = await host.must(configuration)
+    await host.must(`${line} </dev/null`)
+    expect(await host.must(configuration)).toBe(before)
+  })
+
+const mainPid = (host: SystemdHost): Promise<string> =>
+  host.must('systemctl show --value -p MainPID carillon')
+
+/** Installs the package of rc.1 from /root on one host at a time, and expects it to restart Carillon. */
+async function expectRollback(net: LabNet, hosts: readonly SystemdHost[]): Promise<void> {
+  const before = await Promise.all(hosts.map(mainPid))
+  await expectHarmless(net, hosts, 'apt-get install -y --allow-downgrades ./carillon_*.deb')
+  for (const [i, host] of hosts.entries()) {
+    expect(await host.must('dpkg -s carillon')).toMatch(/install ok installed.*Version: 1\.0\.0~rc\.1/s)
+    expect(await mainPid(host)).not.toBe(before[i])
+  }
+}
+
 describeLab('upgrades of the Debian package', ['dpkg-deb', 'curl', 'nsenter'], () => {
   it.each([
     ['0.4.0', '3c8d4dc1'],
     ['0.5.0', '8763a1d0'],
     ['0.6.0', 'a4287757'],
+    ['1.0.0-rc.1', rc1],
   ])('from %s ask no question, and keep every edit', { timeout }, async (_, release) => {
     const [[current], released] = await Promise.all([debianPackages(), releasedPackage(release)])
     await using net = new LabNet('debup')
@@ -79,6 +104,46 @@ describeLab('upgrades of the Debian package', ['dpkg-deb', 'curl', 'nsenter'], (
       expect(await host.must('dpkg -s carillon | grep ^Version')).toBe('Version: 1.0')
       await host.must('apt-get purge -y carillon && ! test -e /etc/carillon')
     }
+  })
+
+  it('from 1.0.0-rc.1 with a key roll back', { timeout }, async () => {
+    const [[current], released] = await Promise.all([debianPackages(), releasedPackage(rc1)])
+    await using net = new LabNet('debkey')
+    const hosts = await quickStart(net, released, current)
+
+    await expectHarmless(net, hosts, `apt-get install -y /srv/${basename(current)}`)
+    await expectRollback(net, hosts)
+  })
+
+  it('from 1.0.0-rc.1 without a key fail until the printed step, and roll back', { timeout }, async () => {
+    const [[current], released] = await Promise.all([debianPackages(), releasedPackage(rc1)])
+    await using net = new LabNet('debopen')
+    const hosts = await quickStart(net, released, current, 'sed -i /keyFile/d /etc/carillon/carillon.yaml')
+    let step = ''
+    const expectRefusal = async (host: SystemdHost): Promise<void> => {
+      const before = await mainPid(host)
+      const { code, stdout, stderr } = await host.run(
+        `apt-get install -y /srv/${basename(current)} </dev/null`,
+      )
+      expect(code).toBe(100)
+      step = /Environment=\S+/.exec(stdout + stderr)?.[0] ?? ''
+      expect(step).toBe('Environment=CARILLON_GOSSIP_INSECURE=1')
+      expect((await host.run('dpkg --configure -a')).code).toBe(1)
+      expect(await mainPid(host)).toBe(before)
+    }
+
+    await expectNoDowntime(net, hosts, expectRefusal)
+    await expectRollback(net, hosts)
+
+    await expectNoDowntime(net, hosts, expectRefusal)
+    await expectNoDowntime(net, hosts, async host => {
+      const before = await mainPid(host)
+      const finish = host === hosts[0] ? 'dpkg --configure -a' : 'apt-get install -f -y'
+      await host.must(`echo ${step} >> /etc/carillon/service.conf && ${finish} </dev/null`)
+      expect(await host.must('dpkg -s carillon')).toMatch(/install ok installed.*Version: 1\.0$/ms)
+      expect(await mainPid(host)).not.toBe(before)
+    })
+    await expectRollback(net, hosts)
   })
 
   it('roll a first installation back with --force-confold', { timeout }, async () => {

@@ -6,7 +6,7 @@ const nameOf = (setting: string): string => setting.replace(/=.*/, '')
 
 /** The settings of the unit that restrict no script. Any other one has to be lifted. */
 const harmless =
-  /^(Description|Documentation|Wants|After|StartLimit.*|Type|Environment|Exec.*|\w+Directory|Restart.*|\w+Sec|AmbientCapabilities|WantedBy)$/
+  /^(Description|Documentation|Wants|After|StartLimit.*|Type|Environment|Exec.*|\w+Directory|Restart.*|SuccessExitStatus|\w+Sec|AmbientCapabilities|WantedBy)$/
 
 const dropIn = settingsOf('deploy/debian/root-scripts.conf')
 
