@@ -192,7 +192,7 @@ function adaptBind(given: Endpoint): Endpoint {
   return { ...defaultBind, ...bind, address: defaultBind.address }
 }
 
-const switches = ['verifyIncoming', 'verifyOutgoing', 'takePart', 'thread'] as const
+const switches = ['verifyIncoming', 'verifyOutgoing', 'takePart', 'thread', 'insecure'] as const
 
 /** Adapts the options to the types of a member, and omits `key` and `keyFile`. Throws a `TypeError` for an invalid or unknown option. */
 export function adaptOptions(options: GossipOptions & KeyOptions): AdaptedOptions & { readonly log: Logger } {

@@ -59,8 +59,8 @@ export class Gossip extends GuardedEmitter<GossipEvents> implements Membership, 
   }
 
   /**
-   * Opens the sockets and starts as a cluster of one. `name` defaults to the host name, and `network` to the system's. Rejects if a
-   * socket cannot be opened or `keyFile` cannot be read, and with a `TypeError` for an invalid or unknown option.
+   * Opens the sockets and starts as a cluster of one. `name` defaults to the host name, and `network` to the system's. Rejects with
+   * `NO_KEY` without a key, if a socket cannot be opened or `keyFile` cannot be read, and with a `TypeError` for an invalid or unknown option.
    * `key` and `keyFile` work as in `createSpeaker`.
    */
   static async create(given: Partial<GossipOptions> & KeyOptions = {}): Promise<Gossip> {

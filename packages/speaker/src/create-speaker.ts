@@ -196,6 +196,7 @@ function checkOptions<Data>(options: CreateSpeakerOptions<Data>): void {
   )
   checkSettings(options)
   checkSwitch('createSpeaker', 'standalone', standalone)
+  checkSwitch('createSpeaker', 'insecure', options.insecure)
   expectDuration('failOverAfterMs', options.failOverAfterMs, 0)
   checkKey(options)
   if (!source && standalone !== undefined) throw new TypeError('standalone needs the option source')

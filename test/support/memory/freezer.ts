@@ -35,6 +35,7 @@ export class Freezer {
     const after: Clock['after'] = (ms, run) => this.clock.after(Math.max(1, Math.ceil(ms)), run)
     const thread = { clock: { ...this.clock, after }, enter, deliver: enter }
     this.network = {
+      isSimulated: true,
       datagrams: async (at, options) =>
         withHeartbeats(await network.datagrams(at, options), { loop: thread, native: thread }),
       listen: async (at, options) => this.#streams(await network.listen(at, options)),

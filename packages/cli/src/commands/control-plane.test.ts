@@ -31,7 +31,14 @@ it('prints a static Pod, or the same options as a systemd drop-in', async () => 
 })
 
 it('mounts a client certificate from the host for the health check', async () => {
-  const certificate = ['--check-cert', '/tls/client.crt', '--check-key', '/tls/client.key']
+  const certificate = [
+    '--check-cert',
+    '/tls/client.crt',
+    '--check-key',
+    '/tls/client.key',
+    '--gossip-key-file',
+    '/etc/key',
+  ]
   const [, text] = await controlPlane('--address', '192.168.1.10', ...hosts, ...certificate)
   const { spec } = parse(text)
   const [{ args, volumeMounts }] = spec.containers

@@ -66,7 +66,7 @@ it.each([
 const peer = (fields: string) => `bgp: { asn: 1, peers: [{ address: 10.0.0.9, asn: 2, ${fields} }] }`
 
 it.each([
-  ['peers: [a]\nkeyFile:', '2 keyFile: has no value'],
+  ['peers: [a]\nsticky:', '2 sticky: has no value'],
   [`${vip}    healthCheck: ~`, '3 addresses[0].healthCheck: has no value'],
   [`${vip}    nodes:`, '3 addresses[0].nodes: has no value'],
   [`${vip}    nodes: [a, b/c]`, '3 addresses[0].nodes[1]: expected a host name'],

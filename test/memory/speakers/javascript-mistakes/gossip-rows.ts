@@ -279,10 +279,9 @@ export const gossipRows: Row[] = [
   row('KeyFile.open', 'a misspelled option', cluster =>
     expect(cluster.keyFile({ pollMS: 100 })).rejects.toThrow('did you mean "pollMs"'),
   ),
-  row('KeyFile.open', 'an unknown format', async cluster => {
-    await cluster.keyFile({ format: 'MetalLB' })
-    expect(cluster.warnings).toContain('format is keys or metallb')
-  }),
+  row('KeyFile.open', 'an unknown format', cluster =>
+    expect(cluster.keyFile({ format: 'MetalLB' })).rejects.toThrow("format must be 'keys' or 'metallb'"),
+  ),
   row('KeyFile.open', 'a numeric string, and a second close', async cluster => {
     const read = vi.fn(async () => Buffer.from(base64Key))
     const file = await cluster.keyFile({ pollMs: '100', read })

@@ -81,6 +81,7 @@ export const harmless: Readonly<Record<string, string>> = {
   'only observes':
     'http log logLevel logFormat metrics --metrics-cert-dir --metrics-port --secure-metrics-port',
   'is how every seed runs the product': 'clock network random',
+  'only lifts a refusal at the start': 'insecure',
   'only identifies a party or its socket':
     'name bind advertise defineAnnouncer.name bgp.routerId bgp.peers[].port',
   'is a credential or a filter: a wrong one is a lost session or a failed check, which seeds draw':
