@@ -91,7 +91,7 @@ describeLab('Debian package', ['dpkg-deb', 'curl', 'nft', 'systemd-analyze', 'ns
     expect(responses.length).toBeGreaterThan(0)
     expect(responses.filter(name => !names.includes(name))).toEqual([])
     expect(await host(owner).must('dpkg -s carillon | grep ^Version; systemctl is-active carillon')).toBe(
-      'Version: 1.1\nactive',
+      'Version: 99.1\nactive',
     )
   })
 

@@ -48,7 +48,7 @@ describeLab('the check before an upgrade of the Debian package', ['dpkg-deb', 'n
 
   it.each([
     ['no key', removeKey, insecure],
-    ['a blank keyFile', `sed -i 's/^keyFile.*/keyFile:/' ${file}`, `${file}:2`],
+    ['a blank keyFile', `sed -i 's/^keyFile.*/keyFile:/' ${file}`, insecure],
     ['a placeholder as the key', `echo '{{ carillon_gossip_key }}' > ${keyFile}`, insecure],
     ['a key that only root can read', `chmod 600 ${keyFile}`, keyFile],
     ['a misspelled field', append(file, 'stickey: true'), 'stickey'],
@@ -76,6 +76,7 @@ describeLab('the check before an upgrade of the Debian package', ['dpkg-deb', 'n
     const { code, stderr } = await host.run(`${insecure} ${upgrade}`)
 
     expect(stderr).toContain(cause)
+    expect(stderr.includes(insecure)).toBe(cause === insecure)
     expect(stderr).toContain('dpkg --configure -a')
     expect(code).toBe(1)
     expect(await mainPid()).toBe(before)
@@ -107,7 +108,8 @@ describeLab('the check before an upgrade of the Debian package', ['dpkg-deb', 'n
     ],
     [
       'the key as a credential',
-      `chmod 600 ${keyFile} && ${inUnit(`LoadCredential=key:${keyFile}`)}
+      // systemd passes credentials by mount propagation, which it enables only outside containers.
+      `mount --make-rshared /run && chmod 600 ${keyFile} && ${inUnit(`LoadCredential=key:${keyFile}`)}
        sed -i 's,^keyFile.*,keyFile: /run/credentials/carillon.service/key,' ${file}`,
     ],
   ])('passes, and the speaker restarts, with %s', async (_, edit) => {

@@ -101,7 +101,7 @@ describeLab('upgrades of the Debian package', ['dpkg-deb', 'curl', 'nsenter'], (
 
     await expectHarmless(net, hosts, `apt-get install -y /srv/${basename(current)}`)
     for (const host of hosts) {
-      expect(await host.must('dpkg -s carillon | grep ^Version')).toBe('Version: 1.0')
+      expect(await host.must('dpkg -s carillon | grep ^Version')).toBe('Version: 99.0')
       await host.must('apt-get purge -y carillon && ! test -e /etc/carillon')
     }
   })
@@ -140,7 +140,7 @@ describeLab('upgrades of the Debian package', ['dpkg-deb', 'curl', 'nsenter'], (
       const before = await mainPid(host)
       const finish = host === hosts[0] ? 'dpkg --configure -a' : 'apt-get install -f -y'
       await host.must(`echo ${step} >> /etc/carillon/service.conf && ${finish} </dev/null`)
-      expect(await host.must('dpkg -s carillon')).toMatch(/install ok installed.*Version: 1\.0$/ms)
+      expect(await host.must('dpkg -s carillon')).toMatch(/install ok installed.*Version: 99\.0$/ms)
       expect(await mainPid(host)).not.toBe(before)
     })
     await expectRollback(net, hosts)

@@ -1,4 +1,4 @@
-// Prints the paths of the Debian package as version 1.0 and as its upgrade 1.1. Both are cached per build.
+// Prints the paths of the Debian package as version 99.0 and as its upgrade 99.1, which are above every release. Both are cached per build.
 // Run this under `flock`, because several test files need them.
 import { execFileSync } from 'node:child_process'
 import { createHash } from 'node:crypto'
@@ -38,9 +38,9 @@ if (!existsSync(folder)) {
   rmSync(made, { recursive: true, force: true })
   const unfinished = join(made, 'unfinished')
   mkdirSync(unfinished, { recursive: true })
-  const file = await debianPackage({ folder: unfinished, compression: 'none', version: '1.0' })
-  const repack = `dpkg-deb -R ${file} new && sed -i 's/^Version: .*/Version: 1.1/' new/DEBIAN/control
-    dpkg-deb -Znone --build new ${file.replace('1.0', '1.1')} >&2 && rm -r new`
+  const file = await debianPackage({ folder: unfinished, compression: 'none', version: '99.0' })
+  const repack = `dpkg-deb -R ${file} new && sed -i 's/^Version: .*/Version: 99.1/' new/DEBIAN/control
+    dpkg-deb -Znone --build new ${file.replace('99.0', '99.1')} >&2 && rm -r new`
   execFileSync('sh', ['-ec', repack], { cwd: unfinished, stdio: ['ignore', 'ignore', 'inherit'] })
   renameSync(unfinished, folder)
 }

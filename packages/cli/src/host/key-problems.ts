@@ -55,6 +55,7 @@ export async function keyProblems(
   if (!isStart && path !== undefined && isPipe(path)) return [unchecked(`${path} is a pipe`)]
   const refusal = await refusalOf(settings)
   if (!refusal) return []
-  if (!isStart && refusal.code === 'KEY_FILE_UNREADABLE') return [unchecked(refusal.message)]
-  return [problem('error', refusal.message)]
+  if (refusal.code !== 'KEY_FILE_UNREADABLE') return [problem('error', refusal.message)]
+  if (!isStart) return [unchecked(refusal.message)]
+  return [{ ...problem('error', refusal.message), code: 'unreadableFile' }]
 }

@@ -1,3 +1,4 @@
+import type { Problem } from '@carillon/model'
 import type { FlagOrigins } from '../command-line/command.ts'
 import { nameOf } from '../command-line/flags/flag.ts'
 import type { RunOptions } from '../command-line/flags/run.ts'
@@ -11,6 +12,9 @@ import { manifestsOf } from './host-manifests.ts'
 import { isUnconfigured } from './unconfigured-host.ts'
 
 const keySettings = [fieldOfFlag.gossipKeyFile, nameOf('gossipKeyFile')]
+
+const isKeyRefusal = ({ field, code }: Problem): boolean =>
+  keySettings.includes(field) && code !== 'unreadableFile'
 
 /** The refusal itself advises a new key, which is right only for a new cluster. */
 const keyStep = [
@@ -38,6 +42,6 @@ export async function checkUpgrade(
   )
   if (refusals.length === 0) return 0
   terminal.print(problemLines(refusals, terminal, config.files))
-  if (refusals.some(({ field }) => keySettings.includes(field))) terminal.print(keyStep)
+  if (refusals.some(isKeyRefusal)) terminal.print(keyStep)
   return 1
 }
