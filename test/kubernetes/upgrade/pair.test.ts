@@ -42,7 +42,8 @@ describeLab('a pair of hosts of the previous release', ['arping', 'python3'], ()
           }
       })
       expect([failures, answered > 0]).toEqual([[], true])
-      expect(watch.conflictMs(vip, since)).toBe(0)
+      // In a handover, both hosts answer briefly, also within one version. Two owners would do so for the two seconds above.
+      expect(watch.conflictMs(vip, since)).toBeLessThan(500)
     },
   )
 })

@@ -1,6 +1,6 @@
 import { type ChildProcess, spawn } from 'node:child_process'
 import { randomBytes } from 'node:crypto'
-import { mkdtempSync, rmSync, writeFileSync } from 'node:fs'
+import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { fileURLToPath } from 'node:url'
@@ -94,6 +94,11 @@ it('prints the settings of a file without a key, because that starts no gossip',
   expect(await carillon('run', config(''), '--print-config')).toMatchObject({ code: 0 })
 })
 
+it('starts no gossip for --clean-up, which therefore accepts a blank keyFile', async () => {
+  const lines = `keyFile:\nbind: 127.0.0.1:${await freePort()}\nmanifests: [${empty}]`
+  expect(await carillon('run', config(lines), '--clean-up')).toMatchObject({ code: 0 })
+})
+
 describe('control-plane', () => {
   const words = ['control-plane', '--address', '192.0.2.10', '--hosts', '192.0.2.1,192.0.2.2']
 
@@ -144,6 +149,16 @@ describe('a reload', () => {
     for (const more of ['', '\naddresses: [192.0.2.1]'])
       expect(await reload(`keyFile: ${key}${more}`)).toMatch(/all hosts need a restart.*not reloaded/s)
     expect(await reload('')).toContain('configuration reloaded')
+  })
+
+  it('applies while the key file of the running node is unusable', async () => {
+    const lines = `keyFile: ${write('lost', readFileSync(key, 'utf8'))}`
+    const reload = await start(lines)
+    write('lost', '{{ key }}\n')
+    expect(await reload(lines)).toContain('configuration reloaded')
+    rmSync(join(folder, 'lost'))
+    expect(await reload(lines)).toContain('configuration reloaded')
+    expect(await reload(`${lines}\naddresses: [192.0.2.1]`)).toMatch(/keyFile: .*not reloaded/s)
   })
 
   it('with a refused key keeps the node running', async () => {

@@ -74,6 +74,7 @@ describeLab('a new host with the Debian package', ['dpkg-deb', 'nsenter', 'opens
   it.each([
     ['peers', `echo 'peers: [192.168.1.2]' >> ${file}`],
     ['a Service', `sed -i 's/^#\\([a-z-]\\|  \\)/\\1/' ${example}`],
+    ['a router', `echo 'bgp: { asn: 64512, peers: [{ address: 192.168.1.2, asn: 64513 }] }' >> ${file}`],
     ['a flag', inUnit('Environment="CARILLON_OPTIONS=--log-level debug"')],
     ['its own ExecStart', inUnit('ExecStart=', 'ExecStart=/usr/bin/carillon run --gossip-join 192.168.1.2')],
     [

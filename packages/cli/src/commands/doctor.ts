@@ -71,8 +71,9 @@ export async function doctor(
   const context = await collectContext(options, settings, file, terminal)
   const { keyring, warning: keyWarning, isUnreadable } = await keysOf(settings.key)
   // A running speaker may have its key from a flag, or the opt-out from its own environment.
-  const isKeyless = file !== undefined && !settings.key && !settings.status && !settings.hasProcess
-  const keyRefusals = isKeyless ? await keyProblems(config, false) : []
+  const isStopped = !settings.status && !settings.hasProcess
+  const usesKeyOfFile = file !== undefined && settings.key?.path === file.values.gossipKeyFile
+  const keyRefusals = isStopped && usesKeyOfFile ? await keyProblems(config, false) : []
   // Members reject a probe without their key, and log it.
   const lacksKey =
     keyring.primary === undefined && (context.status ? !context.status.unencrypted : isUnreadable)
@@ -125,8 +126,10 @@ export async function doctor(
       ),
       // In Kubernetes, no VIP is an address of the host.
       ...(env.KUBERNETES_SERVICE_HOST ? [] : checkBareInterfaces(status, all)),
-      ...(keyWarning === undefined ? [] : [findingsOf('gossip')('key', 'warning', keyWarning)]),
-      ...keyRefusals.map(({ message }) => findingsOf('gossip')('key', 'error', message)),
+      ...keyRefusals.map(({ severity, message }) => findingsOf('gossip')('key', severity, message)),
+      ...(keyWarning === undefined || keyRefusals.length > 0
+        ? []
+        : [findingsOf('gossip')('key', 'warning', keyWarning)]),
       ...gossip,
       ...(lacksKey && members.length > 0
         ? [

@@ -9,8 +9,8 @@ import type { FlagOrigins } from '../command-line/command.ts'
 import type { RunOptions } from '../command-line/flags/run.ts'
 import { configText } from '../config/print-config.ts'
 import { type Config, hasErrors } from '../config/read-config.ts'
+import { hostProblems } from '../host/host-problems.ts'
 import { withPrimaryNames } from '../host/interface-names.ts'
-import { keyProblems } from '../host/key-problems.ts'
 import { readHostConfig } from '../host/read-host-config.ts'
 import { ReloadedNode } from '../host/reload.ts'
 import { type RunSettings, runSettings } from '../host/run-settings.ts'
@@ -43,9 +43,9 @@ export async function run(given: RunOptions, origins: FlagOrigins, terminal: Pri
   else if (flags.printManifests) terminal.print(manifestsText(settings).trimEnd().split('\n'))
   else if (flags.cleanUp) await cleanUp(settings)
   else {
-    const refusals = await keyProblems(config, true)
-    if (refusals.length > 0) return refuse([...config.problems, ...refusals])
-    await serve(settings, config.problems, flags.config === undefined ? undefined : read)
+    const { problems, stopsStart } = await hostProblems(config, true)
+    if (stopsStart) return refuse(problems)
+    await serve(settings, problems, flags.config === undefined ? undefined : read)
   }
   return 0
 }

@@ -55,7 +55,7 @@ const hostFlagsOf = ({ gossipKeyFile, gossipJoin }: ValidateOptions): PartialSet
 async function flagProblems(options: ValidateOptions): Promise<readonly Problem[]> {
   const flags = hostFlagsOf(options)
   if (Object.keys(flags.values).length === 0) return []
-  return hostProblems(await readConfig(undefined, flags))
+  return (await hostProblems(await readConfig(undefined, flags), false)).problems
 }
 
 /** Configuration files are checked on their own, because they describe hosts and no cluster. */
@@ -66,7 +66,8 @@ async function validateConfigs(
 ): Promise<number> {
   const { json } = options
   const problems: Problem[] = []
-  for (const file of files) problems.push(...(await hostProblems(parseConfig(file, hostFlagsOf(options)))))
+  for (const file of files)
+    problems.push(...(await hostProblems(parseConfig(file, hostFlagsOf(options)), false)).problems)
   const valid = !problems.some(({ severity }) => severity === 'error')
   const lines = [
     ...problemLines(problems, terminal, files),

@@ -8,8 +8,10 @@ export interface Mistake {
   /** The mistake is located at the field's name, and not at its value. */
   readonly isKey?: boolean
   readonly isUnknown?: boolean
-  /** The mistake refuses a reload, but does not prevent a start. */
+  /** The mistake refuses a reload, but the other settings can be read. Unless it is a safeguard, a node starts with them. */
   readonly isTolerated?: boolean
+  /** The settings can be read, as `--clean-up` needs, but a node must not start with them. */
+  readonly isSafeguard?: boolean | undefined
 }
 
 /**

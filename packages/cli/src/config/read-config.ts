@@ -16,8 +16,10 @@ import { readShape } from './shape.ts'
 
 /** The result of reading a configuration file together with the flags. */
 export interface Config {
-  /** Absent if an error of the file prevents a start. A tolerated mistake does not. */
+  /** Absent if the file has an error that is not tolerated. */
   readonly settings?: HostSettings
+  /** A node must not start with `settings`, because a field such as `keyFile` is blank. */
+  readonly lacksSafeguard?: boolean
   readonly document: ConfigDocument
   readonly problems: readonly Problem[]
   /** Locates a field in the file. Absent without a file. */
@@ -80,10 +82,10 @@ export function parseConfig(file: ManifestFile, flags: PartialSettings = noFlags
   }
   const mistakes: Mistake[] = []
   const warnings: Mistake[] = []
-  const canStart = (): boolean =>
+  const isReadable = (): boolean =>
     first.repeated.length === 0 && mistakes.every(({ isTolerated }) => isTolerated)
   const document = readShape(configShape, first.values[0], '', { mistakes, sourceOf }) as ConfigDocument
-  const settings = canStart() ? settingsOf(document, flags, mistakes, warnings) : undefined
+  const settings = isReadable() ? settingsOf(document, flags, mistakes, warnings) : undefined
 
   const located = (
     severity: Problem['severity'],
@@ -101,9 +103,10 @@ export function parseConfig(file: ManifestFile, flags: PartialSettings = noFlags
     }),
   )
   const errors = [...repeated, ...mistakes.map(mistake => located('error', mistake))]
-  if (!settings || !canStart()) return { document: {}, problems: errors }
+  if (!settings || !isReadable()) return { document: {}, problems: errors }
   return {
     settings,
+    lacksSafeguard: mistakes.some(({ isSafeguard }) => isSafeguard),
     document,
     placeOf,
     problems: [...errors, ...warnings.map(warning => located('warning', warning))],

@@ -153,7 +153,7 @@ function readObject(
     else if (!required.includes(name)) {
       // The usual cause is an empty template variable, which must not remove a key or a check unnoticed.
       const message = 'has no value: give it one, or remove the field'
-      mistakes.push({ field, message, isKey: true, isTolerated: !shape.isSafeguard })
+      mistakes.push({ field, message, isKey: true, isTolerated: true, isSafeguard: shape.isSafeguard })
     }
   }
   for (const name of required)

@@ -7,8 +7,8 @@ import { fieldOfFlag, flagFields, reloadedFlags } from '../config/flag-fields.ts
 import { type Config, configProblem, hasErrors } from '../config/read-config.ts'
 import { ConfigProblems } from './config-problems.ts'
 import { type HostNode, openHostNode } from './host-node.ts'
-import { hostProblems } from './host-problems.ts'
 import { withPrimaryNames } from './interface-names.ts'
+import { keyProblems } from './key-problems.ts'
 import { type RunSettings, runSettings } from './run-settings.ts'
 
 /** What the VIPs need from the start of a node. The new VIPs would not work without it. */
@@ -120,17 +120,22 @@ export class ReloadedNode {
     if (!node) return [configProblem('error', '', 'the speaker is not running')]
     const config = await read()
     const { settings } = config
-    const problems = await hostProblems(config, { isStart: true })
-    if (!settings || hasErrors(problems)) return problems
-    logProblems(problems, log)
+    if (!settings || hasErrors(config.problems)) return config.problems
 
     const next = runSettings(await withPrimaryNames(settings))
-    if (addsKey(node, next)) return [configProblem('error', fieldOfFlag.gossipKeyFile, addedKeyMessage)]
     const obstacle = changedPrerequisite(node.started, next)
     const fields = fieldsForRestart(node.started, next)
     const needsRestart = obstacle !== undefined || fields.length > 0
     const getsFirstVips = !node.hasVips() && (next.vips?.length ?? 0) > 0
-    if (needsRestart && getsFirstVips) {
+    const reopens = needsRestart && getsFirstVips
+    // A running node keeps its keys, and reports that, if its key file has become unusable.
+    const keepsKeys = !reopens && next.gossip.keyFile === node.started.gossip.keyFile
+    const refusals = keepsKeys ? [] : await keyProblems(config, true)
+    if (refusals.length > 0) return [...config.problems, ...refusals]
+    if (addsKey(node, next)) return [configProblem('error', fieldOfFlag.gossipKeyFile, addedKeyMessage)]
+    logProblems(config.problems, log)
+
+    if (reopens) {
       await this.#reopen(node, next, log)
       // The logger belongs to the process.
       return fields.filter(field => field === 'logLevel' || field === 'logFormat').map(needsRestartWarning)

@@ -24,8 +24,10 @@ export async function isUnconfigured(given: RunOptions, origins: FlagOrigins): P
     const { settings, problems } = (await readHostConfig(given, origins)).config
     if (!settings || hasErrors(problems)) return false
     if (settings.values.gossipJoin?.length || settings.vips?.length) return false
-    const manifests = await manifestsOf(settings)
-    return manifests.services.length === 0 && !hasErrors(manifests.problems)
+    // A host without VIPs can still import routes from its BGP peers.
+    if (settings.routers?.length) return false
+    const { services, bgpPeers, problems: invalid } = await manifestsOf(settings)
+    return services.length + bgpPeers.length === 0 && !hasErrors(invalid)
   } catch (error) {
     if (error instanceof CarillonError) return false
     throw error

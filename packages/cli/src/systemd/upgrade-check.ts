@@ -35,12 +35,9 @@ export async function checkUpgrade(
   if (await isUnconfigured(given, origins)) return 0
   const { config } = await readHostConfig(given, origins)
   if (config.settings) await manifestsOf(runSettings(config.settings))
-  // A file that yields settings starts in spite of its own errors, as it did in earlier versions.
-  const tolerated = config.settings ? config.problems : []
-  const refusals = (await hostProblems(config, { isStart: true })).filter(
-    problem => problem.severity === 'error' && !tolerated.includes(problem),
-  )
-  if (refusals.length === 0) return 0
+  const { problems, stopsStart } = await hostProblems(config, true)
+  if (!stopsStart) return 0
+  const refusals = problems.filter(({ severity }) => severity === 'error')
   terminal.print(problemLines(refusals, terminal, config.files))
   if (refusals.some(isKeyRefusal)) terminal.print(keyStep)
   return 1
