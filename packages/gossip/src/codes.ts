@@ -1,6 +1,6 @@
 /** Error codes of this package, with their descriptions. */
 export const codes = {
-  BAD_KEY: 'an encryption key is not secret, not 16, 24 or 32 bytes long, or not in the keyring',
+  BAD_KEY: 'an encryption key is not 16, 24 or 32 bytes long, or not in the keyring',
   BAD_LABEL: 'a gossip label is longer than 255 bytes',
   BAD_MEMBERLIST_CONFIG: "the file with a MetalLB cluster's gossip settings is not valid",
   KEY_FILE_UNREADABLE: 'the file with the encryption keys cannot be read',

@@ -10,12 +10,21 @@ const keepMs = 10_000
 /** The keyring of a speaker at its start. */
 type Version = (cluster: Cluster) => Promise<Keyring>
 
+/** This version, with the upgrade step without which a comment is never a key. */
 const current =
   (text: string): Version =>
   async ({ clock }) => {
     const keyring = new Keyring()
     const read = async (): Promise<Uint8Array> => Buffer.from(text)
-    await KeyFile.open({ path: 'gossip.key', format: 'metallb', keyring, clock, read, keepMs })
+    await KeyFile.open({
+      path: 'gossip.key',
+      format: 'metallb',
+      keyring,
+      clock,
+      read,
+      keepMs,
+      insecure: true,
+    })
     return keyring
   }
 const upgraded: Version = current(commented)
