@@ -51,7 +51,7 @@ async function withMarker(
   isMarked: boolean,
   hold: boolean,
   status: () => object,
-  { ifSafe = false, dryRun = false } = {},
+  { ifSafe = false, force = false, dryRun = false } = {},
 ): Promise<{ readonly outcome: unknown; readonly isMarked: boolean }> {
   const folder = mkdtempSync(join(tmpdir(), 'carillon-'))
   const marker = join(folder, 'a.drained')
@@ -67,7 +67,7 @@ async function withMarker(
   const flags = { json: false, recursive: false, standalone: false, ignoreExcludeLb: false, dryRun }
   const outcome = await drain(
     'a',
-    { ...flags, getStatus, onHost: true, hold, ifSafe, release: !hold },
+    { ...flags, getStatus, onHost: true, hold, ifSafe, force, release: !hold },
     terminal,
   ).catch((error: Error) => error.message)
   clock.mockRestore()
@@ -79,9 +79,15 @@ async function withMarker(
 const drainedMembers = [{ name: 'a', obstacles: [{ because: 'drained' }] }]
 
 it.each([
-  { ifSafe: false, outcome: 0, isMarked: true },
-  { ifSafe: true, outcome: 1, isMarked: false },
-])('a script drains the last node of a VIP unless it has --if-safe: %j', async ({ ifSafe, ...expected }) => {
+  { flags: {}, outcome: 1, isMarked: false },
+  { flags: { ifSafe: true }, outcome: 1, isMarked: false },
+  { flags: { force: true }, outcome: 0, isMarked: true },
+  {
+    flags: { force: true, ifSafe: true },
+    outcome: '--force and --if-safe cannot be combined',
+    isMarked: false,
+  },
+])('a script drains the last node of a VIP only with --force: %j', async ({ flags, ...expected }) => {
   const verdict = {
     state: 'noStandby',
     message: '',
@@ -90,7 +96,7 @@ it.each([
     lastNode: { node: 'a', why: '' },
   } as const
   const services = [service('web', '192.0.2.1', { verdicts: [{ address: '192.0.2.1', ...verdict }] })]
-  expect(await withMarker(false, true, () => ({ members: drainedMembers, services }), { ifSafe })).toEqual(
+  expect(await withMarker(false, true, () => ({ members: drainedMembers, services }), flags)).toEqual(
     expected,
   )
 })

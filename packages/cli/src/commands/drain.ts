@@ -39,6 +39,9 @@ export async function drain(
 ): Promise<number> {
   const { manifests, onHost } = options
   if (options.ifSafe && !options.hold) throw new CarillonError('USAGE', '--if-safe needs --hold')
+  if (options.force && !options.hold) throw new CarillonError('USAGE', '--force needs --hold')
+  if (options.force && options.ifSafe)
+    throw new CarillonError('USAGE', '--force and --if-safe cannot be combined')
   const needsHost = options.hold || options.release
   if (needsHost && !onHost)
     throw new CarillonError('USAGE', `--hold and --release only work on the host itself: ${howToDrain}`)
@@ -73,15 +76,12 @@ async function localStatus(node: string, getStatus: GetStatus): Promise<SpeakerS
 const applyTimeoutMs = 5000
 
 /** Creates or removes the drain marker file, and waits until the speaker on this host has applied it. */
-async function holdOrRelease(
-  node: string,
-  { getStatus, hold = false, ifSafe = false }: DrainOptions,
-  terminal: Printer,
-): Promise<number> {
+async function holdOrRelease(node: string, options: DrainOptions, terminal: Printer): Promise<number> {
+  const { getStatus, hold = false } = options
   const status = await localStatus(node, getStatus)
   const outages = hold ? outagesWithout(node, status.services) : []
-  if (outages.length > 0 && !(await mayCause(outages, ifSafe, terminal))) {
-    terminal.warn(`${node} is not drained`)
+  if (outages.length > 0 && !(await mayCause(outages, options, terminal))) {
+    terminal.warn(`${node} is not drained; --force drains it anyway`)
     return 1
   }
   const wasDrained = isDrained(node)
@@ -108,11 +108,16 @@ async function holdOrRelease(
   return 0
 }
 
-/** Warns of the outages. Scripts without `--if-safe` continue, and a user on a terminal is asked. */
-async function mayCause(outages: readonly Outage[], ifSafe: boolean, terminal: Printer): Promise<boolean> {
+/** Warns of the outages, and asks a user on a terminal. A script gets that question's default answer. */
+async function mayCause(
+  outages: readonly Outage[],
+  { ifSafe, force }: DrainOptions,
+  terminal: Printer,
+): Promise<boolean> {
   for (const line of outageLines(outages)) terminal.warn(`warning: ${line}`)
-  if (ifSafe) return false
-  if (!process.stdin.isTTY || !process.stderr.isTTY) return true
+  if (force) return true
+  const isTerminal = process.stdin.isTTY && process.stderr.isTTY
+  if (ifSafe || !isTerminal) return false
   const prompt = createInterface({ input: process.stdin, output: process.stderr })
   // Ctrl-D closes the input without an answer.
   const closed = once(prompt, 'close').then(() => '')

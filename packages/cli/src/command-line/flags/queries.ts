@@ -14,7 +14,8 @@ const ownDrainFlags = {
   hold: {
     description: 'drain the speaker on this host: hand its IPs over to other nodes until --release',
   },
-  ifSafe: { description: 'with --hold: refuse, and exit with 1, if a VIP would go down' },
+  ifSafe: { description: 'with --hold: refuse without asking, and exit with 1, if a VIP would go down' },
+  force: { description: 'with --hold: drain without asking, even if a VIP goes down' },
   release: { description: 'undo --hold, so that the node is eligible again' },
   manifests: { value: '<path>', description: 'use manifests instead of a running speaker', type: 'many' },
 } as const
