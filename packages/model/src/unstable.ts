@@ -95,6 +95,7 @@ export {
 } from './resources/service.ts'
 export { parseSourceRange } from './resources/service-clients.ts'
 export { fieldPath } from './resources/value.ts'
+export { automaticPoolsOf, withWrittenAutoAssign } from './resources/written-auto-assign.ts'
 export { describeSession } from './session-status.ts'
 export type { SnapshotList } from './snapshot.ts'
 export { attachedFacts, isGenerated, sameFacts, withFacts } from './vip-facts.ts'

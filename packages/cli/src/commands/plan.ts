@@ -9,7 +9,13 @@ import {
   type Snapshot,
   serviceKey,
 } from '@carillon/model'
-import { type Examined, examine, lostAddresses, prefixesInUse } from '@carillon/model/unstable'
+import {
+  automaticPoolsOf,
+  type Examined,
+  examine,
+  lostAddresses,
+  prefixesInUse,
+} from '@carillon/model/unstable'
 import { canonicalAddress } from '@carillon/runtime'
 import { byName, definedFields } from '@carillon/runtime/unstable'
 import type { PlanOptions } from '../command-line/flags/plan.ts'
@@ -41,6 +47,7 @@ export function planOf(
     config,
     nodeAddresses,
     prefixes: prefixesInUse(config.pools, services),
+    ...(standalone && { automaticPools: automaticPoolsOf(snapshot.pools) }),
   })
   // Manifests in Git have no EndpointSlices. In that case, assume ready endpoints, as in standalone mode.
   const assumeEndpoints = !standalone && endpointSlices.length === 0
@@ -61,6 +68,10 @@ export function planOf(
   const lost = lostBy(allocation, services)
   return lost.length === 0 ? document : { ...document, lost }
 }
+
+/** The plan of hosts without Kubernetes, without the reasons for each node. */
+export const hostPlanOf = (snapshot: Snapshot, lbClass: string | undefined): PlanDocument =>
+  planOf(snapshot, { standalone: true, ignoreExcludeLb: false, brief: true, ...definedFields({ lbClass }) })
 
 /** The IPs in `status.loadBalancer` that Services would lose, sorted by namespace and name. */
 function lostBy(

@@ -107,6 +107,7 @@ export class ManifestSource implements Source {
   #unwatch: (() => Promise<void>) | undefined
   #reading: Promise<void> | undefined
   #rereadPending = false
+  #isStarted = false
   #closed = false
 
   constructor(options: ManifestsOptions) {
@@ -127,12 +128,15 @@ export class ManifestSource implements Source {
     this.#reader = new ManifestReader(object => kinds.some(kind => hasKind(kind, object)))
   }
 
+  /** Reads the files, and watches them. A further call returns the current snapshot. */
   async start(): Promise<Snapshot> {
+    if (this.#isStarted) return this.#snapshot
     const changed = (): void => {
       if (!this.#closed) this.#translate()
     }
     for (const translation of this.#translations) await translation.start?.(changed)
     await this.#load(await this.#files.read())
+    this.#isStarted = true
     void this.#watch()
     return this.#snapshot
   }

@@ -1,5 +1,10 @@
 import { type Problem, parseResource, type Resource } from '@carillon/model'
-import { explainOldConfiguration, identify, namespacedKinds } from '@carillon/model/unstable'
+import {
+  explainOldConfiguration,
+  identify,
+  namespacedKinds,
+  withWrittenAutoAssign,
+} from '@carillon/model/unstable'
 import { isRecord, type UnknownRecord } from '@carillon/runtime/unstable'
 import { fileProblem } from './file-problem.ts'
 import { type DocumentText, placeIn } from './text/documents.ts'
@@ -89,6 +94,11 @@ function duplicateKeyWarnings(
   }))
 }
 
+function withWrittenFields(resource: Resource, { spec }: UnknownRecord): Resource {
+  const isWritten = resource.kind === 'IPAddressPool' && isRecord(spec) && spec.autoAssign === true
+  return isWritten ? withWrittenAutoAssign(resource) : resource
+}
+
 /** Parses the objects of a document. `found` is called with each raw object, of any kind. */
 export function readObjects(
   document: DocumentText,
@@ -125,7 +135,7 @@ export function readObjects(
       const parsed = parseResource(object)
       if (isWanted(object)) others.push(object)
       if (!parsed) continue
-      if (parsed.resource) resources.push(parsed.resource)
+      if (parsed.resource) resources.push(withWrittenFields(parsed.resource, object))
       const duplicates =
         repeated.length > 0 ? duplicateKeyWarnings(object, path, repeatedIn.get(path) ?? []) : []
       problems.push(

@@ -47,6 +47,8 @@ export interface SpeakerOptions {
    * @default 'allocate'
    */
   readonly assignments?: 'allocate' | 'adopt'
+  /** Unstable. With `standalone`: a Service must request or reserve its IP, unless its pool's manifest has `autoAssign: true` written out. */
+  readonly needsRequestedAddresses?: boolean
   /** The `loadBalancerClass` of the Services to handle. If absent, Services without a class are handled. */
   readonly loadBalancerClass?: string
   /**

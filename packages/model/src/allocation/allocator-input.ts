@@ -27,4 +27,9 @@ export interface AllocatorInput {
    * @default none
    */
   readonly expiredPrefixes?: ReadonlySet<string>
+  /**
+   * Unstable. With `standalone`: the only pools from which a Service gets an address that it has neither requested nor reserved.
+   * @default all pools
+   */
+  readonly automaticPools?: ReadonlySet<string>
 }

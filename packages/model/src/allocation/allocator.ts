@@ -18,6 +18,7 @@ import type { ClassOptions } from './service-request.ts'
 import { mayShare } from './service-request.ts'
 import { assignmentOf, type ServiceState } from './service-state.ts'
 import { ServiceStates } from './service-states.ts'
+import { refuseUnrequestedAddresses } from './unrequested-addresses.ts'
 
 /** Options of an `Allocator`. */
 export interface AllocatorOptions extends ClassOptions {
@@ -73,6 +74,8 @@ export class Allocator {
       const table = new AllocationTable(input.config.pools, nodeAddresses, fetchedAddresses?.services)
       recordExternalUses(this.#states.all, input.usedAddresses, table)
       this.#allocate(table, removed, fetchedAddresses)
+      if (this.#isStandalone && input.automaticPools)
+        refuseUnrequestedAddresses(this.#states.inAllocationOrder, input.automaticPools, table)
       this.#reassign(changed, input)
       const usage = table.usage()
       if (!sameUsage(usage, this.#usage)) this.#usage = usage
@@ -99,6 +102,7 @@ export class Allocator {
     fetchedAddresses,
     prefixes,
     expiredPrefixes,
+    automaticPools,
   }: AllocatorInput): boolean {
     const before = this.#input
     return (
@@ -107,6 +111,7 @@ export class Allocator {
       before?.fetchedAddresses === fetchedAddresses &&
       before?.prefixes === prefixes &&
       before?.expiredPrefixes === expiredPrefixes &&
+      before?.automaticPools === automaticPools &&
       samePools(before?.config.pools ?? [], config.pools)
     )
   }

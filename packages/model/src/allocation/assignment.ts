@@ -14,6 +14,7 @@ import type { AwaitedAddress } from './fetched-addresses.ts'
  * - `NoPrefix`: the pool has a dynamic IPv6 prefix, and the interface has no prefix yet.
  * - `AddressOfNode`: the Service holds a node's address, which is therefore not announced.
  * - `AwaitsAddress`: the pool's IPAM or DHCP server has not provided the address yet.
+ * - `AddressNotRequested`: on hosts without Kubernetes, the Service neither requests nor reserves its address.
  * - `notLoadBalancer`, `otherClass`: Carillon does not manage the Service.
  * - `beingDeleted`: the Service is being deleted, whatever finalizers it still has.
  * - `noIPAllocated`, `invalidIP`, `ipNotAllowed`: a speaker cannot announce the Service.
@@ -28,6 +29,7 @@ export type ReasonCode =
   | 'NoPrefix'
   | 'AddressOfNode'
   | 'AwaitsAddress'
+  | 'AddressNotRequested'
   | 'notLoadBalancer'
   | 'otherClass'
   | 'beingDeleted'

@@ -13,6 +13,7 @@ import {
   StatusAssignments,
 } from '@carillon/model'
 import {
+  automaticPoolsOf,
   nodeAddresses,
   protocolVersions,
   ResourceCompiler,
@@ -20,7 +21,7 @@ import {
   type VipSpec,
   type VipSpecs,
 } from '@carillon/model/unstable'
-import { diffLists, sameList, speakerSettings } from '@carillon/runtime/unstable'
+import { diffLists, sameList, sameSet, speakerSettings } from '@carillon/runtime/unstable'
 import type { CompiledList } from '../../source/source.ts'
 import type { SpeakerOptions } from '../options.ts'
 import type { ElectionConfig } from './election-config/election-config.ts'
@@ -87,6 +88,7 @@ export class VipInputs implements Disposable {
   /** The labels of this node if it has no Node object. */
   readonly #hostLabels: LabelMap
   #nodeAddresses: { readonly inputs: readonly unknown[]; readonly result: NodeAddresses } | undefined
+  #automaticPools: ReadonlySet<string> = new Set()
   /** The newest snapshot that is known to compile to `specs`. */
   #compiled: Pick<Vips, 'snapshot' | 'specs'> | undefined
   #ofList: { readonly inputs: readonly unknown[]; readonly result: Configuration } | undefined
@@ -181,6 +183,7 @@ export class VipInputs implements Disposable {
       nodeAddresses,
       ...(usedAddresses && { usedAddresses }),
       prefixes: hostPrefixes.prefixes,
+      ...(this.#options.needsRequestedAddresses && { automaticPools: this.#automaticPoolsOf(snapshot) }),
     })
     const resources = { services, endpointSlices: this.#settledEndpoints(snapshot, rules) }
     const specs = this.#compiler.update(
@@ -189,6 +192,13 @@ export class VipInputs implements Disposable {
     )
     this.#compiled = { snapshot, specs }
     return { specs, pools: allocation.pools }
+  }
+
+  /** The same set while it has not changed, because another set makes the allocator start again. */
+  #automaticPoolsOf({ pools }: Snapshot): ReadonlySet<string> {
+    const names = automaticPoolsOf(pools)
+    if (!sameSet(names, this.#automaticPools)) this.#automaticPools = names
+    return this.#automaticPools
   }
 
   #settledEndpoints({ endpointSlices }: Snapshot, rules: number): Snapshot['endpointSlices'] {
