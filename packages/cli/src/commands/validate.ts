@@ -2,19 +2,23 @@ import { type ManifestFile, manifestsOnDisk } from '@carillon/core'
 import { locate } from '@carillon/core/internal'
 import type { PlanDocument, Problem, ServiceDocument } from '@carillon/model'
 import { examine, unannouncedPools, unroutedPools } from '@carillon/model/unstable'
+import { CarillonError } from '@carillon/runtime'
 import { definedFields } from '@carillon/runtime/unstable'
 import type { ValidateOptions } from '../command-line/flags/plan.ts'
-import { isConfigFile, parseConfig, readConfig } from '../config/read-config.ts'
+import { type Config, configProblem, isConfigFile, parseConfig, readConfig } from '../config/read-config.ts'
+import { manifestsOf, refusedServices } from '../host/host-manifests.ts'
 import { hostProblems } from '../host/host-problems.ts'
 import type { PartialSettings } from '../host/settings.ts'
 import { type Printer, paint } from '../terminal.ts'
 import { readManifests } from './manifests.ts'
-import { planOf } from './plan.ts'
+import { hostPlanOf, planOf } from './plan.ts'
 import { isUnannounced, type MissingKinds, missingKinds, showServices, withoutNodes } from './plan-table.ts'
 import { problemLines } from './problems.ts'
 
 /** `carillon validate`: 0 without errors, 1 otherwise. Also lists Services that get no IP or are not announced. */
-export async function validate(options: ValidateOptions, terminal: Printer): Promise<number> {
+export async function validate(given: ValidateOptions, terminal: Printer): Promise<number> {
+  const hasHostFlags = Object.keys(hostFlagsOf(given).values).length > 0
+  const options = { ...given, standalone: given.standalone || hasHostFlags }
   const read = await manifestsOnDisk(options.manifests, { recursive: options.recursive }).read()
   const configs = read.filter(isConfigFile)
   if (configs.length > 0 && configs.length === read.length) return validateConfigs(configs, options, terminal)
@@ -30,7 +34,8 @@ export async function validate(options: ValidateOptions, terminal: Printer): Pro
       ...planned.problems,
       ...unannouncedPools(examined.config, examined.problems),
       ...unroutedPools(examined.config),
-      ...(await flagProblems(options)),
+      ...refusedServices(planned),
+      ...(hasHostFlags ? await flagProblems(options) : []),
     ],
     files,
   )
@@ -51,11 +56,22 @@ const hostFlagsOf = ({ gossipKeyFile, gossipJoin }: ValidateOptions): PartialSet
   values: definedFields({ gossipKeyFile, gossipJoin }),
 })
 
-/** The problems of a host that has flags in place of a configuration file. None without such flags: manifests may be a cluster's. */
+/** The problems of a host that has flags in place of a configuration file. */
 async function flagProblems(options: ValidateOptions): Promise<readonly Problem[]> {
-  const flags = hostFlagsOf(options)
-  if (Object.keys(flags.values).length === 0) return []
-  return (await hostProblems(await readConfig(undefined, flags), false)).problems
+  const config = await readConfig(undefined, hostFlagsOf(options))
+  return (await hostProblems(config, false)).problems
+}
+
+/** The refused Services among the manifests that a configuration file names, which may exist only on another host. */
+async function manifestRefusals({ settings }: Config): Promise<readonly Problem[]> {
+  if (!settings || settings.values.manifests.length === 0) return []
+  try {
+    const { snapshot, files } = await manifestsOf(settings)
+    return locate(refusedServices(hostPlanOf(snapshot, settings.values.lbClass)), files)
+  } catch (error) {
+    if (!(error instanceof CarillonError)) throw error
+    return [configProblem('warning', 'manifests', `the Services have not been checked: ${error.message}`)]
+  }
 }
 
 /** Configuration files are checked on their own, because they describe hosts and no cluster. */
@@ -66,8 +82,10 @@ async function validateConfigs(
 ): Promise<number> {
   const { json } = options
   const problems: Problem[] = []
-  for (const file of files)
-    problems.push(...(await hostProblems(parseConfig(file, hostFlagsOf(options)), false)).problems)
+  for (const file of files) {
+    const config = parseConfig(file, hostFlagsOf(options))
+    problems.push(...(await hostProblems(config, false)).problems, ...(await manifestRefusals(config)))
+  }
   const valid = !problems.some(({ severity }) => severity === 'error')
   const lines = [
     ...problemLines(problems, terminal, files),

@@ -72,6 +72,7 @@ function readEntry(
     field,
     layer2: layer2Of(entry, vip.interfaces),
     bgp: bgp === true ? {} : bgp || undefined,
+    isBgpImplied: bgp === true && entry.bgp === undefined && layer2 === undefined,
     routes: (isFromDhcp(vip.address) ? [] : routes).map((route, i) =>
       readRoute(route, vip, (inner, message) => refuse(`.routes[${i}]${inner}`, message)),
     ),

@@ -26,6 +26,7 @@ import { PasswordTranslation } from '../manifests/password-translation.ts'
 import { openElbManifests } from '../openelb/openelb-manifests.ts'
 import { HostShutdown } from '../shutdown/host-shutdown.ts'
 import { version } from '../version.ts'
+import { FirstServices, withAcceptAdvice } from './first-services.ts'
 import { hostMessages } from './messages.ts'
 import type { RunSettings } from './run-settings.ts'
 import { RunningSettings } from './running-settings.ts'
@@ -37,6 +38,10 @@ import type { joinVoters } from './voter.ts'
 /** The running node of `carillon run`. */
 export interface HostNode {
   readonly started: RunSettings
+  /** `started`, or what the last reload has applied. */
+  readonly settings: RunSettings
+  /** Resolves when the manifests get their first Services, which only a new node can accept. */
+  readonly firstServices: Promise<void> | undefined
   /** Rejects if the node cannot continue, as when its name is taken. */
   readonly failed: Promise<never> | undefined
   /** The longest time that the release hooks add to `close`. */
@@ -101,7 +106,7 @@ async function announce(
   { log, metrics, network }: AnnouncerContext & { readonly metrics: ReturnType<typeof prometheusMetrics> },
   { health, dhcp, quorumLeases, problems, dispose }: HostParts,
 ): Promise<HostNode> {
-  const { node, values, http, announced, gossip, passwords, isWitness, accept, hooks, quorum } = settings
+  const { node, values, http, announced, gossip, passwords, isWitness, hooks, quorum } = settings
   const running = new RunningSettings(settings, health, dhcp, quorumLeases)
   // Check before leasing or announcing anything, in case a speaker is already running.
   if (http) await (await import('../http/port.ts')).checkPort(http, nameOf(settings, 'http'))
@@ -117,8 +122,12 @@ async function announce(
   const onDisk = manifestsOnDisk(values.manifests, { recursive: values.recursive })
   const origin = settings.origins.vips === 'flag' ? '--address' : 'addresses'
   const files = settings.hasObjects ? withObjects(onDisk, origin, running) : onDisk
+  const firstServices = settings.acceptNeedsServices ? new FirstServices() : undefined
   const translations = [openElbManifests(), ...passwordsOf(passwords), problems]
+  if (firstServices) translations.push(firstServices)
   const source = new ManifestSource({ files, clock: systemClock, translations })
+  if (firstServices) await source.start().catch(closing(source))
+  const accept = firstServices?.areAwaited ? undefined : settings.accept
   // The DSR tunnels have fixed device names, so only the speaker on the default port uses them.
   const isDirect = accept === 'forward' && gossip.bind.port === usualGossipPort
   const host = new HostShutdown(node, () => source.current())
@@ -141,6 +150,7 @@ async function announce(
     node,
     source,
     standalone: true,
+    needsRequestedAddresses: true,
     network,
     log,
     metrics,
@@ -158,6 +168,10 @@ async function announce(
     isDrained: () => isDrained(node),
     isHostStopping: () => host.begun(),
   })
+    .catch((error: unknown) => {
+      throw firstServices ? withAcceptAdvice(error, settings) : error
+    })
+    .catch(closing(source))
   const { speaker, cluster, direct } = local
   members = () => cluster?.members() ?? []
   const timeline = Timeline.of(speaker)
@@ -218,6 +232,10 @@ async function announce(
   }
   return {
     started: settings,
+    get settings() {
+      return running.settings
+    },
+    firstServices: firstServices?.appeared,
     failed: cluster?.failed,
     get releaseTimeoutMs() {
       return local.hooks.releaseTimeoutMs
@@ -234,6 +252,14 @@ async function announce(
     },
   }
 }
+
+/** Handles a failed start: the watchers of a source would keep the process alive. */
+const closing =
+  (source: ManifestSource) =>
+  async (error: unknown): Promise<never> => {
+    await source.close()
+    throw error
+  }
 
 /** The translation that adds BGP passwords from files, if any are configured. */
 function passwordsOf(files: PasswordFiles): readonly ManifestTranslation[] {

@@ -1,6 +1,7 @@
 import type { Problem } from '@carillon/model'
 import { type Config, hasErrors } from '../config/read-config.ts'
 import { keyProblems } from './key-problems.ts'
+import { unsafeSettings } from './unsafe-settings.ts'
 
 /** The problems of a host's settings, and of the files that they name. */
 export interface HostProblems {
@@ -11,7 +12,7 @@ export interface HostProblems {
 
 /** @param isStart this process has the permissions of the speaker, so a file that it cannot read is an error */
 export async function hostProblems(config: Config, isStart: boolean): Promise<HostProblems> {
-  const refusals = await keyProblems(config, isStart)
+  const refusals = [...(await keyProblems(config, isStart)), ...(await unsafeSettings(config))]
   return {
     problems: [...config.problems, ...refusals],
     stopsStart: !config.settings || config.lacksSafeguard === true || hasErrors(refusals),

@@ -10,10 +10,12 @@ import { type HostNode, openHostNode } from './host-node.ts'
 import { withPrimaryNames } from './interface-names.ts'
 import { keyProblems } from './key-problems.ts'
 import { type RunSettings, runSettings } from './run-settings.ts'
+import { unsafeSettings } from './unsafe-settings.ts'
 
 /** What the VIPs need from the start of a node. The new VIPs would not work without it. */
 const prerequisitesOf = (settings: RunSettings): Readonly<Record<string, unknown>> => ({
-  'whether this host has addresses': [settings.accept, settings.isWitness, settings.hasObjects],
+  'whether this host has addresses': [settings.isWitness, settings.hasObjects],
+  'how this host accepts traffic': [settings.accept, settings.acceptNeedsServices],
   'the addresses from DHCP': settings.dhcpLeases.toSorted(),
   'the password files': settings.passwords.paths,
   'quorum and quorumLeaseMs': settings.quorum,
@@ -75,6 +77,7 @@ export class ReloadedNode {
   #fail = (_: unknown): void => {}
   /** Undefined before the start, and after a failed one. */
   #node: HostNode | undefined
+  #isStopping = false
   /** The start and the reloads run one after the other. */
   #steps: Promise<unknown> = Promise.resolve()
 
@@ -96,8 +99,19 @@ export class ReloadedNode {
   }
 
   async #open(settings: RunSettings, log: Logger): Promise<void> {
-    this.#node = await openHostNode(settings, this.#problems, log)
-    this.#node.failed?.catch(this.#fail)
+    const node = await openHostNode(settings, this.#problems, log)
+    this.#node = node
+    node.failed?.catch(this.#fail)
+    void node.firstServices?.then(() => this.#acceptServices(node, log))
+  }
+
+  #acceptServices(node: HostNode, log: Logger): void {
+    this.#steps = this.#steps.then(async () => {
+      if (this.#node !== node || this.#isStopping) return
+      log.info({}, 'the manifests have their first Services: starting again, to accept their traffic')
+      // A failure rejects `failed`.
+      await this.#reopen(node, node.settings, log).catch(() => {})
+    })
   }
 
   reload(read: () => Promise<Config>, log: Logger): void {
@@ -130,10 +144,14 @@ export class ReloadedNode {
     const reopens = needsRestart && getsFirstVips
     // A running node keeps its keys, and reports that, if its key file has become unusable.
     const keepsKeys = !reopens && next.gossip.keyFile === node.started.gossip.keyFile
-    const refusals = keepsKeys ? [] : await keyProblems(config, true)
-    if (refusals.length > 0) return [...config.problems, ...refusals]
+    const problems = [
+      ...config.problems,
+      ...(keepsKeys ? [] : await keyProblems(config, true)),
+      ...(await unsafeSettings(config, node.settings.vips)),
+    ]
+    if (hasErrors(problems)) return problems
     if (addsKey(node, next)) return [configProblem('error', fieldOfFlag.gossipKeyFile, addedKeyMessage)]
-    logProblems(config.problems, log)
+    logProblems(problems, log)
 
     if (reopens) {
       await this.#reopen(node, next, log)
@@ -160,6 +178,7 @@ export class ReloadedNode {
 
   /** Returns the node for its shutdown. Waits only if a reload is replacing it: other reloads can wait for slow checks. */
   async settled(): Promise<HostNode | undefined> {
+    this.#isStopping = true
     if (!this.#node) await this.#steps
     return this.#node
   }

@@ -25,7 +25,10 @@ export interface RunSettings extends HostSettings {
   readonly hasObjects: boolean
   /** A witness has neither addresses nor manifests, and only takes part in failure detection. */
   readonly isWitness: boolean
-  readonly accept: Values['accept']
+  /** Undefined if this host only announces its VIPs, or has none. */
+  readonly accept: 'local' | 'forward' | undefined
+  /** `accept` is the default for manifests. It changes the host's settings and needs CAP_NET_ADMIN, so it applies only with a Service. */
+  readonly acceptNeedsServices: boolean
   readonly checks: readonly Check[]
   readonly hooks: Notifiers
   /** The names of the DHCP leases, such as `dhcp:web`. */
@@ -63,6 +66,8 @@ export function runSettings(settings: HostSettings): RunSettings {
   const hostAddresses = settings.origins.vips === 'file' ? 'all' : addresses.filter(each => !isFromDhcp(each))
   const announced = announcing(values, name)
   const passwordSetting = values.bgpPasswordFile ? name('bgpPasswordFile') : 'bgp.peers'
+  const isWitness = vips === undefined && values.manifests.length === 0
+  const accept = values.accept ?? (isWitness ? 'none' : 'local')
   return {
     ...settings,
     node: values.node ?? hostname(),
@@ -71,8 +76,9 @@ export function runSettings(settings: HostSettings): RunSettings {
     gossip: gossipOf(values, name),
     passwords: new PasswordFiles([...(values.bgpPasswordFile ?? []), ...passwordFiles], passwordSetting),
     hasObjects: vips !== undefined || routers.length > 0,
-    isWitness: vips === undefined && values.manifests.length === 0,
-    accept: values.accept ?? (vips && 'local'),
+    isWitness,
+    accept: accept === 'none' ? undefined : accept,
+    acceptNeedsServices: !isWitness && vips === undefined && values.accept === undefined,
     checks: allChecksOf(settings),
     hooks: allHooksOf(settings),
     dhcpLeases: addresses.filter(isFromDhcp),

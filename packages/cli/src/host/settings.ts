@@ -25,6 +25,8 @@ export interface HostVip extends RoutedVip {
   readonly layer2?: 'off' | 'implied' | 'requested'
   /** Absent: not announced by BGP. */
   readonly bgp?: BgpAnnouncing | undefined
+  /** The entry has BGP only because the file has routers, and mentions neither `bgp` nor `layer2`. */
+  readonly isBgpImplied?: boolean
   readonly onInterface?: boolean | undefined
   readonly lease?: boolean | undefined
   readonly strictHealthCheck?: boolean | undefined
@@ -75,6 +77,10 @@ export function nameOf({ origins, hasFile }: HostSettings, key: SettingKey): str
   const origin = origins[key] ?? (hasFile ? 'file' : 'flag')
   return origin === 'file' ? fieldOfFlag[key] : flagNameOf(key)
 }
+
+/** The fields of an entry that are set, and that concern an elected owner. */
+export const ownerFieldsOf = (vip: HostVip): readonly string[] =>
+  (['preferredNodes', 'syncGroup', 'onMove', 'onRelease'] as const).filter(name => vip[name]?.length)
 
 /** A list of host names in the file. */
 export interface HostList {

@@ -19,6 +19,8 @@ type Refuse = (field: string, message: string) => void
 const written = <Key extends SettingKey>(settings: HostSettings, key: Key): Values[Key] | undefined =>
   settings.origins[key] === 'file' ? settings.values[key] : undefined
 
+const acceptsLocally = ({ accept = 'local' }: Values): boolean => accept === 'local'
+
 function checkEntry(vip: HostVip, { quorum, values }: HostSettings, refuse: Refuse): void {
   const { address, layer2, bgp, lease, nodes, preferredNodes } = vip
   if (layer2 === 'off' && !bgp) refuse('layer2', 'without BGP, no protocol would announce the VIP')
@@ -33,6 +35,7 @@ function checkEntry(vip: HostVip, { quorum, values }: HostSettings, refuse: Refu
   if (lease && vip.strictHealthCheck === false)
     refuse('strictHealthCheck', 'the checks of a VIP with a lease are strict')
   if (lease && isFromDhcp(address)) refuse('lease', 'needs a fixed IP, not one from DHCP')
+  if (vip.routes?.length && values.accept === 'none') refuse('routes', 'needs accept: local')
   if (nodes?.length === 0) refuse('nodes', 'no host could hold the VIP')
   const excluded = preferredNodes?.find(name => nodes?.includes(name) === false)
   if (excluded !== undefined) refuse('preferredNodes', `${excluded} is not in nodes`)
@@ -57,7 +60,7 @@ function whyNotOnInterface(vip: HostVip, { values }: HostSettings): string | und
   if (vip.interfaces?.length !== 1) return `needs one interface, as in ${vip.address}%eth1`
   if (vip.lease) return "cannot be combined with a lease, which does not stop the kernel's ARP replies"
   if (isFromDhcp(vip.address)) return 'needs a fixed IP, not one from DHCP'
-  return values.accept === 'forward' ? 'needs accept: local' : undefined
+  return acceptsLocally(values) ? undefined : 'needs accept: local'
 }
 
 /** A search for a similar name visits all names. This many searches take about a second. */
@@ -189,7 +192,7 @@ function checkQuorum(settings: HostSettings, refuse: Refuse): void {
       'healthCheck',
       'also guards a VIP with a lease: set strictHealthCheck, or move the check to the other VIPs',
     )
-  if (written(settings, 'accept') === 'forward') refuse('accept', 'a VIP with a lease needs local')
+  if (!acceptsLocally(settings.values)) refuse('accept', 'a VIP with a lease needs local')
   if (written(settings, 'vrrp')) refuse('vrrp', 'cannot be combined with a lease')
 }
 

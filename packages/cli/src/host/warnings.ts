@@ -6,13 +6,12 @@ import { speakerSettingRows } from '@carillon/runtime/unstable'
 import { bgpWarnings, noOwnerMessage } from '@carillon/speaker/unstable'
 import { defaultOf, fieldOfFlag } from '../config/flag-fields.ts'
 import type { Mistake } from '../config/mistake.ts'
-import { selfCheckWarnings } from './self-check-warnings.ts'
-import { type HostSettings, hostListsOf } from './settings.ts'
+import { selfChecks } from './self-checks.ts'
+import { type HostSettings, hostListsOf, ownerFieldsOf } from './settings.ts'
 import { syncGroupsOf } from './source.ts'
 import { isFromDhcp } from './vip-text.ts'
 
-/** The settings of an entry, and those of the whole file, that concern an elected owner. */
-const entryOwnerFields = ['preferredNodes', 'syncGroup', 'onMove', 'onRelease'] as const
+/** The settings of the whole file that concern an elected owner. */
 const ownerFlags = speakerSettingRows.filter(({ needsOwner }) => needsOwner).map(({ flag }) => flag)
 const fileOwnerKeys = [...ownerFlags, 'onMove', 'onRelease'] as const
 
@@ -28,7 +27,8 @@ function* ignoredByBgp(settings: HostSettings, hasManifests: boolean): Iterable<
   for (const vip of vips) {
     const { address, bgp, layer2 = 'requested' } = vip
     if (!bgp || isFromDhcp(address)) continue
-    const ownerFields = entryOwnerFields.filter(name => isSet(vip[name]))
+    // With layer 2, such an entry has stated `bgp`, or is refused.
+    const ownerFields = layer2 === 'off' ? ownerFieldsOf(vip) : []
     for (const { field, message } of bgpWarnings({ addresses: [address], bgp, layer2, ownerFields }, peers))
       yield { field: `${vip.field}.${field}`, message }
   }
@@ -64,5 +64,6 @@ export const warningsOf = (settings: HostSettings, hasManifests: boolean): reado
   ...ignoredByBgp(settings, hasManifests),
   ...addressesAsNames(settings),
   ...groupsOfOne(settings),
-  ...selfCheckWarnings(settings),
+  // A command or a probe file may mention the VIP without connecting to it.
+  ...selfChecks(settings, 'mentioned'),
 ]

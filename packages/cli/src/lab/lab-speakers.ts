@@ -55,7 +55,8 @@ export class LabSpeakers implements AsyncDisposable {
       .flatMap(([, address]) => ['--gossip-join', address])
     const key = ['--gossip-key-file', this.#keyFile]
     const what = ['run', '--node', node, '--manifests', this.#folder, ...key, ...peers, ...this.#flags]
-    const args = [bin, ...what, '--log-level', 'error', '--log-format', 'pretty']
+    // Each node of a lab has the VIPs on lo already.
+    const args = [bin, ...what, '--accept', 'none', '--log-level', 'error', '--log-format', 'pretty']
     const stdio = ['ignore', 'ignore', 'inherit'] as const
     this.#speakers.set(node, this.#net.spawn(node, process.execPath, args, { stdio: [...stdio] }))
   }

@@ -3,9 +3,9 @@ import { sendToUnixSocket } from '@carillon/sockets/unstable'
 import type { FlagOrigins } from '../command-line/command.ts'
 import type { RunOptions } from '../command-line/flags/run.ts'
 import { hasErrors } from '../config/read-config.ts'
+import { manifestsOf } from '../host/host-manifests.ts'
 import { readHostConfig } from '../host/read-host-config.ts'
 import type { Printer } from '../terminal.ts'
-import { manifestsOf } from './host-manifests.ts'
 
 /** The only argument that carillon.service itself passes. */
 const unitManifests = '/etc/carillon/manifests'
@@ -26,7 +26,7 @@ export async function isUnconfigured(given: RunOptions, origins: FlagOrigins): P
     if (settings.values.gossipJoin?.length || settings.vips?.length) return false
     // A host without VIPs can still import routes from its BGP peers.
     if (settings.routers?.length) return false
-    const { services, bgpPeers, problems: invalid } = await manifestsOf(settings)
+    const { services, bgpPeers, problems: invalid } = (await manifestsOf(settings)).snapshot
     return services.length + bgpPeers.length === 0 && !hasErrors(invalid)
   } catch (error) {
     if (error instanceof CarillonError) return false

@@ -1,14 +1,19 @@
+import { locate } from '@carillon/core/internal'
 import type { Problem } from '@carillon/model'
 import type { FlagOrigins } from '../command-line/command.ts'
 import { nameOf } from '../command-line/flags/flag.ts'
 import type { RunOptions } from '../command-line/flags/run.ts'
+import { hostPlanOf } from '../commands/plan.ts'
 import { problemLines } from '../commands/problems.ts'
 import { fieldOfFlag } from '../config/flag-fields.ts'
+import { configProblem } from '../config/read-config.ts'
+import { effectiveCapabilities } from '../doctor/probe/proc.ts'
+import { acceptNoneAdvice, hasServices } from '../host/first-services.ts'
+import { manifestsOf, refusedServices } from '../host/host-manifests.ts'
 import { hostProblems } from '../host/host-problems.ts'
 import { readHostConfig } from '../host/read-host-config.ts'
-import { runSettings } from '../host/run-settings.ts'
+import { type RunSettings, runSettings } from '../host/run-settings.ts'
 import type { Printer } from '../terminal.ts'
-import { manifestsOf } from './host-manifests.ts'
 import { isUnconfigured } from './unconfigured-host.ts'
 
 const keySettings = [fieldOfFlag.gossipKeyFile, nameOf('gossipKeyFile')]
@@ -23,6 +28,19 @@ const keyStep = [
   '  Environment=CARILLON_GOSSIP_INSECURE=1',
 ]
 
+const netAdminBit = 1n << 12n
+
+/** Why the Services of the manifests would lose their VIPs. */
+async function serviceRefusals(settings: RunSettings): Promise<readonly Problem[]> {
+  const { snapshot, files } = await manifestsOf(settings)
+  const refusals = locate(refusedServices(hostPlanOf(snapshot, settings.values.lbClass)), files)
+  if (!settings.acceptNeedsServices || !hasServices(snapshot)) return refusals
+  const capabilities = (await effectiveCapabilities()) ?? netAdminBit
+  if (capabilities & netAdminBit) return refusals
+  const message = `the default, local, needs AmbientCapabilities=CAP_NET_ADMIN in /etc/carillon/service.conf; ${acceptNoneAdvice(settings)}`
+  return [...refusals, configProblem('error', 'accept', message)]
+}
+
 /**
  * Prints why `carillon run` with these options would not start, or would drop a VIP, and returns 1. Otherwise prints
  * nothing, and returns 0. Opens no socket. Throws `USAGE` and `SOURCE_UNREADABLE`, as the start would.
@@ -34,10 +52,12 @@ export async function checkUpgrade(
 ): Promise<number> {
   if (await isUnconfigured(given, origins)) return 0
   const { config } = await readHostConfig(given, origins)
-  if (config.settings) await manifestsOf(runSettings(config.settings))
   const { problems, stopsStart } = await hostProblems(config, true)
-  if (!stopsStart) return 0
-  const refusals = problems.filter(({ severity }) => severity === 'error')
+  const refusals = [
+    ...(stopsStart ? problems.filter(({ severity }) => severity === 'error') : []),
+    ...(config.settings ? await serviceRefusals(runSettings(config.settings)) : []),
+  ]
+  if (refusals.length === 0) return 0
   terminal.print(problemLines(refusals, terminal, config.files))
   if (refusals.some(isKeyRefusal)) terminal.print(keyStep)
   return 1

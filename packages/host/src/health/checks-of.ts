@@ -3,7 +3,7 @@ import type { CarillonError } from '@carillon/runtime'
 import { basicAuthorization, definedFields, redactUrl } from '@carillon/runtime/unstable'
 import type { VipSelector } from '../vip-selector.ts'
 import { type Check, defaultTiming } from './check.ts'
-import { addressesIn } from './check-targets.ts'
+import { addressesIn, isCheckUrl } from './check-targets.ts'
 import { type ClientCertificate, type HealthProbe, httpProbe, shellProbe, tcpProbe } from './probe.ts'
 import { readProbes } from './probe-file.ts'
 
@@ -23,7 +23,7 @@ export function checksOf(target: string, settings: CheckSettings): readonly Chec
   const { periodMs = 1000, client, refuse } = settings
   const selector = definedFields(settings.selector)
   const common = { ...defaultTiming(periodMs / 1000), ...selector, targets: addressesIn(target) }
-  if (/^(?:https?|tcp):/.test(target)) return [{ ...common, ask: urlProbe(target, client, refuse) }]
+  if (isCheckUrl(target)) return [{ ...common, ask: urlProbe(target, client, refuse) }]
   // A command can have such a file as its last argument.
   if (/\.(?:ya?ml|json)$/i.test(target) && (!/\s/.test(target) || existsSync(target))) {
     try {

@@ -1,3 +1,4 @@
+import { selfCheckMessage, urlAddressOf } from '@carillon/host/unstable'
 import type { Snapshot } from '@carillon/model'
 import { familyOf, type Logger } from '@carillon/runtime'
 import { changedKeys } from '@carillon/runtime/unstable'
@@ -13,16 +14,24 @@ const hasLayer2 = ({ addresses, policies }: Entry): boolean =>
 export const impliesLayer2 = (entry: Entry): boolean =>
   entry.policies.written?.layer2 === undefined && hasLayer2(entry)
 
+/** Only for an entry without BGP: each node keeps a routed VIP on lo for its check. */
+function selfCheckWarnings({ addresses, healthCheck }: Entry): readonly BgpWarning[] {
+  const target = typeof healthCheck === 'string' ? urlAddressOf(healthCheck) : undefined
+  if (target === undefined || !addresses.includes(target)) return []
+  return [{ field: 'healthCheck', message: selfCheckMessage(target) }]
+}
+
 function warningsOf(entry: Entry, routers: Snapshot['bgpPeers']): readonly BgpWarning[] {
   const { bgp, preferredNodes } = entry.policies[4]
-  if (!bgp) return []
+  if (!bgp) return selfCheckWarnings(entry)
+  if (routers.length === 0) return []
   const mentioned = hasLayer2(entry) ? 'requested' : 'off'
   const layer2 = impliesLayer2(entry) ? 'implied' : mentioned
   const ownerFields = preferredNodes ? ['preferredNodes'] : []
   return bgpWarnings({ addresses: entry.addresses, bgp, layer2, ownerFields }, routers)
 }
 
-/** Logs the settings of an address list that have no effect with BGP, once for each key and mistake. */
+/** Logs the settings of an address list that do not do what their author expects, once for each key and mistake. */
 export class ListWarnings {
   readonly #log: Logger
   /** The options of `createSpeaker` that only concern the layer 2 election, until they have been reported. */
@@ -38,7 +47,6 @@ export class ListWarnings {
 
   /** Call when the entries or the routers have changed. */
   update(entries: Entries, routers: Snapshot['bgpPeers']): void {
-    if (routers.length === 0) return
     const keys = changedKeys(routers === this.#routers ? this.#entries : undefined, entries)
     this.#entries = entries
     this.#routers = routers
@@ -47,7 +55,7 @@ export class ListWarnings {
       const entry = entries.get(key)
       this.#report(key, entry ? warningsOf(entry, routers) : [])
     }
-    if (this.#electionOptions.length > 0) this.#checkElectionOptions(entries)
+    if (routers.length > 0 && this.#electionOptions.length > 0) this.#checkElectionOptions(entries)
   }
 
   #report(key: string, warnings: readonly BgpWarning[]): void {

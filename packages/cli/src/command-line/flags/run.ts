@@ -32,8 +32,8 @@ const ownFlags = {
   accept: {
     value: '<how>',
     description:
-      'how this host accepts traffic for its VIPs: "local" adds them to lo while it holds them; "forward" forwards connections to the endpoints in the manifests with nftables (default: you configure it)',
-    choices: ['local', 'forward'],
+      'how this host accepts traffic for its VIPs: "local" adds them to lo while it holds them; "forward" forwards connections to the endpoints in the manifests with nftables; "none" leaves that to you (default: local)',
+    choices: ['local', 'forward', 'none'],
     env: 'CARILLON_ACCEPT',
   },
   cleanUp: {
