@@ -32,6 +32,9 @@ const lastLine = (text: string): string =>
 
 const spawnFailure = ({ code }: NodeJS.ErrnoException): string => `cannot run (${code})`
 
+/** The name of a command in messages: its first word, because the rest may contain a password. */
+export const programOf = (line: string): string => line.trimStart().replace(/[\s;&|<>].*/s, '')
+
 /**
  * Runs a command. Never rejects. On timeout the whole process group is killed: the hung process is usually
  * the child of a script, and would leak on every run.

@@ -95,9 +95,9 @@ it.each([
   expect(inspect(error, { depth: 10 })).not.toContain('secret')
 })
 
-it('redacts the URLs in a command and in its output', async () => {
+it('omits the arguments of a command, and redacts the URLs in its output', async () => {
   expect(await check(`/bin/echo 'http://admin:${'secret'.repeat(30)}@host/?secret' && false`)).toBe(
-    `/bin/echo 'http://***@host/' && false exited with code 1: http://***@host/`,
+    '/bin/echo exited with code 1: http://***@host/',
   )
 })
 

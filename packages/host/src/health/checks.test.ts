@@ -104,10 +104,8 @@ describe('parseChecks', () => {
 
   it('a command check passes on exit code 0, and is killed on timeout', async () => {
     expect(await result('/bin/true')).toBeUndefined()
-    expect(await result('/bin/echo no disk && exit 3')).toBe(
-      '/bin/echo no disk && exit 3 exited with code 3: no disk',
-    )
-    expect(await result('/bin/sleep 5', 300)).toBe('/bin/sleep 5 timed out after 300 ms')
+    expect(await result('/bin/echo no disk && exit 3')).toBe('/bin/echo exited with code 3: no disk')
+    expect(await result('/bin/sleep 5', 300)).toBe('/bin/sleep timed out after 300 ms')
   })
 
   it('a command check kills the hung child of a script', async () => {
@@ -124,8 +122,28 @@ describe('parseChecks', () => {
   })
 
   it('a command check reports a fatal signal, and tolerates large output', async () => {
-    expect(await result('/bin/kill -9 $$')).toBe('/bin/kill -9 $$ was killed by SIGKILL')
+    expect(await result('/bin/kill -9 $$')).toBe('/bin/kill was killed by SIGKILL')
     expect(await result('/usr/bin/head -c 3000000 /dev/zero')).toBeUndefined()
+  })
+
+  it.each([
+    '/bin/false -psecret',
+    '/bin/false\t-psecret',
+    '/bin/false\nfalse secret',
+    '/bin/false&&TOKEN=secret',
+  ])('a failing command check names only the program of %j', async line => {
+    expect(await result(line)).toBe('/bin/false exited with code 1')
+  })
+
+  it.each([
+    [['/bin/false', '-psecret'], '/bin/false exited with code 1'],
+    [['/bin/sh', '-c', 'false -psecret'], '/bin/sh exited with code 1'],
+    [['/missing', '-psecret'], '/missing cannot run (ENOENT)'],
+    [['/bin/false -psecret'], '/bin/false cannot run (ENOENT)'],
+  ])('a failing exec probe names only the program of %j', async (command, failure) => {
+    const path = join(folder, 'exec.json')
+    writeFileSync(path, JSON.stringify({ exec: { command } }))
+    expect(await result(path)).toBe(failure)
   })
 
   it('a command check does not wait for background processes', async () => {

@@ -3,7 +3,7 @@ import { connect } from 'node:net'
 import type { TlsOptions } from 'node:tls'
 import { CarillonError } from '@carillon/runtime'
 import { redactUrl, redactUrlsIn } from '@carillon/runtime/unstable'
-import { type CommandResult, runCommand, runShell } from '../subprocess.ts'
+import { type CommandResult, programOf, runCommand, runShell } from '../subprocess.ts'
 
 /** Runs one health probe. Resolves to the failure reason, or to undefined on success. Never rejects. */
 export type HealthProbe = (timeoutMs: number) => Promise<string | undefined>
@@ -130,8 +130,9 @@ const advice =
   'Carillon runs as its own user and cannot signal other processes: query systemd instead, for example with "/usr/bin/systemctl is-active -q haproxy"'
 
 /** Passes if the command exits with code 0. The command is killed on timeout. */
-export function commandProbe(command: readonly string[], name: string = command[0] ?? ''): HealthProbe {
-  return probeOfRuns(name, timeoutMs => runCommand(command, { timeoutMs }))
+export function commandProbe(command: readonly string[]): HealthProbe {
+  // The first item is a whole line if its author has not split the arguments.
+  return probeOfRuns(programOf(command[0] ?? ''), timeoutMs => runCommand(command, { timeoutMs }))
 }
 
 /** The running lines of `shellProbe`. */
@@ -143,7 +144,7 @@ const runningLines = new Map<string, Promise<CommandResult>>()
  * @param isShared probes with the same line use one run if they overlap. Two runs of `pgrep -f` would match each other.
  */
 export function shellProbe(line: string, isShared: boolean): HealthProbe {
-  return probeOfRuns(line, timeoutMs => {
+  return probeOfRuns(programOf(line), timeoutMs => {
     if (!isShared) return runShell(line, { timeoutMs })
     const run =
       runningLines.get(line) ?? runShell(line, { timeoutMs }).finally(() => runningLines.delete(line))
@@ -152,14 +153,14 @@ export function shellProbe(line: string, isShared: boolean): HealthProbe {
   })
 }
 
-function probeOfRuns(name: string, run: (timeoutMs: number) => Promise<CommandResult>): HealthProbe {
+function probeOfRuns(program: string, run: (timeoutMs: number) => Promise<CommandResult>): HealthProbe {
   return async timeoutMs => {
     const { failure, stdout, stderr } = await run(timeoutMs)
     if (failure === undefined) return undefined
     const output = stdout || stderr
     const isRefused = refused.test(output) && process.getuid?.() !== 0
     return [
-      `${redactUrlsIn(name)} ${failure}`,
+      `${redactUrlsIn(program)} ${failure}`,
       ...(output === '' ? [] : [output]),
       ...(isRefused ? [advice] : []),
     ].join(': ')

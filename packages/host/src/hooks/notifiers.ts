@@ -1,7 +1,7 @@
 import { accessSync, constants } from 'node:fs'
 import { CarillonError, type Clock, systemClock } from '@carillon/runtime'
 import { basicAuthorization, definedFields, redactUrl, redactUrlsIn } from '@carillon/runtime/unstable'
-import { runShell } from '../subprocess.ts'
+import { programOf, runShell } from '../subprocess.ts'
 import { splitSelector } from '../vip-selector.ts'
 import type { Move, MoveNotifier } from './move-hook.ts'
 import type { Release, ReleaseNotifier } from './release-hook.ts'
@@ -73,7 +73,7 @@ const run =
     }
     const { failure, stderr } = await runShell(command, { env, signal, timeoutMs })
     if (failure !== undefined)
-      throw new Error(`${command.split(/\s/)[0]} ${failure}${stderr === '' ? '' : `: ${stderr}`}`)
+      throw new Error(`${programOf(command)} ${failure}${stderr === '' ? '' : `: ${stderr}`}`)
   }
 
 /** Parses an `--on-move` value: an optional `IP=` or `service=`, then a URL or a command with an absolute path. Throws `USAGE`. */
