@@ -10,10 +10,12 @@ import type { HookDetails } from './vip-hooks.ts'
 type Notifier = (move: Move | Release, signal: AbortSignal) => Promise<void>
 
 const timeoutMs = 30_000
+/** The limit of `fetch`. */
+const maxRedirects = 20
 
 /**
- * POSTs the move as JSON, with the URL's user and password as basic authentication. Any 2xx status is a success. Errors
- * show only the origin, because the path may contain a token too.
+ * POSTs the move as JSON, with the URL's user and password as basic authentication. Any 2xx status or 303 is a success.
+ * Errors show only the origin, because the path may contain a token too.
  */
 export const urlHook =
   (url: string, clock: Pick<Clock, 'after'> = systemClock): Notifier =>
@@ -30,30 +32,59 @@ export const urlHook =
       call.abort(new Error(`${origin} does not answer within ${timeoutMs / 1000} s`)),
     )
     try {
-      const response = await post(url, JSON.stringify(move), call.signal)
-      await response.body?.cancel()
-      if (!response.ok) throw new Error(`${origin} answers ${response.status}`)
+      checkStatus(origin, await post(url, JSON.stringify(move), call.signal))
     } finally {
       cancel()
       signal.removeEventListener('abort', end)
     }
   }
 
-/** `fetch` refuses credentials in a URL, so they move to a header, which it drops on a redirect to another origin. */
+function checkStatus(origin: string, { ok, status }: Response): void {
+  // RFC 9110 section 15.4.4: the receiver has processed the request.
+  if (ok || status === 303) return
+  const isMoved = status === 301 || status === 302
+  const advice = isMoved ? ', a redirect that drops the POST: use the final URL' : ''
+  throw new Error(`${origin} answers ${status}${advice}`)
+}
+
+/** Where a response sends the same POST. Only 307 and 308 preserve the method and the body. */
+function redirectOf({ status, headers }: Response, from: URL): URL | undefined {
+  if (status !== 307 && status !== 308) return undefined
+  const header = headers.get('location')
+  if (header === null) return undefined
+  // `Headers` decodes as Latin-1, but servers send UTF-8.
+  const target = new URL(Buffer.from(header, 'latin1').toString(), from)
+  if (!/^https?:$/.test(target.protocol)) throw new Error('the target of a redirect is not an HTTP URL')
+  // The error of `fetch` would contain the URL.
+  if (target.username || target.password) throw new Error('the target of a redirect has credentials')
+  return target
+}
+
+/** Returns the last response, without its body. `fetch` itself would follow a 301 or 302 with a GET. */
 async function post(url: string, body: string, signal: AbortSignal): Promise<Response> {
-  const target = new URL(url)
-  const authorization = basicAuthorization(target)
+  let target = new URL(url)
+  const { origin } = target
+  // `fetch` refuses credentials in a URL.
+  let authorization = basicAuthorization(target)
   target.username = ''
   target.password = ''
-  const headers = { 'content-type': 'application/json', ...definedFields({ authorization }) }
   try {
-    return await fetch(target, { method: 'POST', headers, body, signal })
+    for (let redirects = 0; redirects <= maxRedirects; redirects++) {
+      const headers = { 'content-type': 'application/json', ...definedFields({ authorization }) }
+      const response = await fetch(target, { method: 'POST', headers, body, signal, redirect: 'manual' })
+      await response.body?.cancel()
+      const next = redirectOf(response, target)
+      if (!next) return response
+      if (next.origin !== origin) authorization = undefined
+      target = next
+    }
+    throw new Error('redirect count exceeded')
   } catch (error) {
     signal.throwIfAborted()
     // The cause is not passed on: its fields may contain the target of a redirect, with the query.
     const { cause = error } = error as Error
     const { message, code } = cause as NodeJS.ErrnoException
-    throw new Error(`${target.origin}: ${redactUrlsIn(message || (code ?? 'the request failed'))}`)
+    throw new Error(`${origin}: ${redactUrlsIn(message || (code ?? 'the request failed'))}`)
   }
 }
 
