@@ -21,8 +21,14 @@ import {
 } from './environment.ts'
 import { GatedSource } from './gated-source.ts'
 import { openGuestNode } from './guest-node.ts'
-import { checkSettings, electionOptionsOf, settingNames, settingsOf } from './library-settings.ts'
-import { libraryMessages } from './messages.ts'
+import {
+  checkSettings,
+  electionOptionsOf,
+  isStickyByDefault,
+  settingNames,
+  settingsOf,
+} from './library-settings.ts'
+import { libraryMessages, withDefaultStickiness } from './messages.ts'
 import type { VipSpeaker } from './vip-speaker.ts'
 import type { Optional } from './virtual-address.ts'
 
@@ -59,7 +65,10 @@ export interface CreateSpeakerOptions<Data = unknown>
       label: string
       /** The speed of failure detection. @default 'fast' */
       profile: ProfileName
-      /** Disables preemption: an address stays on its owner when a node joins. Every node needs this option. */
+      /**
+       * Disables preemption: an address stays on its owner when a node joins. Every node needs the same value.
+       * @default true with an announcer from `defineAnnouncer` that has one owner, unless `spread` is true; otherwise false
+       */
       sticky: boolean
       /** Spreads addresses evenly over the nodes. Every node needs this option. */
       spread: boolean
@@ -142,9 +151,14 @@ export async function createSpeaker<Data = unknown>(
   const gate = new GatedSource(source ?? (addresses as AddressSource))
   const health = new AddressHealth(clock, healthCheckIntervalMs)
   const key = options.key === undefined ? undefined : Buffer.from(options.key)
+  const messages = libraryMessages(!source, standalone)
   const node = await openGuestNode({
     ...environment,
     ...settingsOf(options),
+    ...(isStickyByDefault(options, announcers) && {
+      sticky: true,
+      messages: withDefaultStickiness(messages),
+    }),
     ...(accept && { accept: { how: 'local' } }),
     gossip: {
       bind,
@@ -171,7 +185,7 @@ export async function createSpeaker<Data = unknown>(
     health,
     gate,
     discovered,
-    messages: libraryMessages(!source, standalone),
+    messages,
     plain: addresses && list && { source: addresses, list },
     warnings: new ListWarnings(log, electionOptionsOf(options)),
     failOverAfterMs: options.failOverAfterMs,

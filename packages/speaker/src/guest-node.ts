@@ -19,7 +19,7 @@ export async function openGuestNode(options: NodeOptions & Environment): Promise
   try {
     const node = await openNode({
       ...options,
-      messages: libraryMessages(source.addressList !== undefined, standalone),
+      messages: options.messages ?? libraryMessages(source.addressList !== undefined, standalone),
       // The state of a key needs the owner's report.
       maxReportingMembers: Number.POSITIVE_INFINITY,
       metrics,

@@ -1,4 +1,6 @@
 // The options of `createSpeaker` that are rows of `speakerSettings`.
+import { claimsForOneOwner } from '@carillon/core/unstable'
+import type { AnnouncerFactory } from '@carillon/model'
 import {
   findSettingConflict,
   type SpeakerSetting,
@@ -20,6 +22,15 @@ export const settingNames = rows.map(({ name }) => name) as readonly SpeakerSett
 export function settingsOf(options: Options): SpeakerSettingValues {
   const present = settingNames.filter(name => options[name] !== undefined)
   return Object.fromEntries(present.map(name => [name, options[name]]))
+}
+
+/** Whether `sticky` applies without the option. A preemption needs a claim, so it takes a VIP down while the provider refuses calls. */
+export function isStickyByDefault(
+  { sticky, spread }: Options,
+  announcers: readonly AnnouncerFactory[],
+): boolean {
+  if (sticky !== undefined || spread) return false
+  return announcers.some(claimsForOneOwner)
 }
 
 /** The options that are set, and that only concern the layer 2 election. */

@@ -143,3 +143,9 @@ export function libraryMessages(hasList: boolean, standalone: boolean): Messages
     },
   }
 }
+
+/** For a speaker that is sticky by default: the messages must not name an option that the program has not set. */
+export const withDefaultStickiness = (messages: Messages): Messages => ({
+  ...messages,
+  option: name => (name === 'sticky' ? "defineAnnouncer's default of no preemption" : messages.option(name)),
+})

@@ -26,6 +26,7 @@ import {
   failedRepeats,
   type PostponesRelease,
 } from './announcer-definition.ts'
+import { markSingleOwner } from './single-owner-mark.ts'
 
 const firstRefreshMs = 2000
 const refreshFactor = 4
@@ -373,6 +374,7 @@ function failed(address: string, error: CarillonError): AnnouncementStatus {
  * - Calls of different nodes are not ordered, so the owner repeats its claim after 2, 8 and 32 seconds, and
  *   then every `refreshMs`. The next repeat corrects a late `claim` or `release` of another node.
  * - During a partition, each side has an owner, and both claim the address.
+ * - With one owner, which is the default of `speakers`, it makes `sticky` the default of `createSpeaker`.
  *
  * @example
  * ```ts
@@ -388,5 +390,7 @@ function failed(address: string, error: CarillonError): AnnouncementStatus {
  */
 export function defineAnnouncer<Data = unknown>(definition: AnnouncerDefinition<Data>): DefinedFactory<Data> {
   checkDefinition(definition as AnnouncerDefinition)
-  return (context: AnnouncerContext) => new DefinedAnnouncer(definition as AnnouncerDefinition, context)
+  const create = (context: AnnouncerContext) =>
+    new DefinedAnnouncer(definition as AnnouncerDefinition, context)
+  return definition.speakers === 'each' ? create : markSingleOwner(create)
 }
