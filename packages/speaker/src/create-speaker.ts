@@ -117,6 +117,16 @@ const aliases = {
   registry: 'metrics',
 }
 
+/** A shorter hold time would end the BGP sessions of a program that is merely busy. */
+const defaultStallDetection = { stallTimeoutMs: 30_000, keepsBgpTimers: true }
+
+/** An injected clock may jump, which says nothing about the main thread. */
+const hasDefaultStallTimeout = ({
+  stallTimeoutMs,
+  clock,
+}: Pick<HostOptions, 'stallTimeoutMs' | 'clock'>): boolean =>
+  stallTimeoutMs === undefined && clock === undefined
+
 /**
  * Creates a speaker: a member of a gossip cluster that elects an owner for each virtual IP (VIP), announces the VIPs of this node,
  * and takes over those of a failed node. It joins the cluster after the first `setAddresses`.
@@ -154,6 +164,7 @@ export async function createSpeaker<Data = unknown>(
   const messages = libraryMessages(!source, standalone)
   const node = await openGuestNode({
     ...environment,
+    ...(hasDefaultStallTimeout(options) && defaultStallDetection),
     ...settingsOf(options),
     ...(isStickyByDefault(options, announcers) && {
       sticky: true,

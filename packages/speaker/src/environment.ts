@@ -35,8 +35,8 @@ export type HostOptions = Optional<{
   healthCheckIntervalMs: number
   /**
    * If the main thread is blocked for this many milliseconds, this node gives up its addresses until the thread runs again. At
-   * least 100. It also limits the BGP hold time, to no less than 3 s.
-   * @default none: a blocked program keeps its addresses
+   * least 100; `Infinity` turns that off. A finite value that you set also limits the BGP hold time, to no less than 3 s.
+   * @default 30000 in `createSpeaker`; none in `holdAddress`, or with `clock`
    */
   stallTimeoutMs: number
   /** `console`, a pino logger, or a `Logger`. @default warnings and errors go to the console */
@@ -97,7 +97,6 @@ export function environmentOf(options: HostOptions): Environment {
     announcers = [arp(), ndp()],
     healthCheckIntervalMs = 1000,
     accept = false,
-    stallTimeoutMs,
     log,
     metrics,
   } = options
@@ -110,6 +109,8 @@ export function environmentOf(options: HostOptions): Environment {
   expectOption(areFactories, 'announcers', 'a list such as [arp(), ndp()]', announcers)
   expectOption(typeof accept === 'boolean', 'accept', 'true or false', accept)
   expectOption(healthCheckIntervalMs >= 10, 'healthCheckIntervalMs', 'at least 10', healthCheckIntervalMs)
+  const stallTimeoutMs =
+    options.stallTimeoutMs === Number.POSITIVE_INFINITY ? undefined : options.stallTimeoutMs
   expectDuration('stallTimeoutMs', stallTimeoutMs, 100)
   return {
     node: name,

@@ -100,9 +100,9 @@ async function openParts(
   faults: KernelFaults,
 ): Promise<NodeParts> {
   const { sticky, directReturn: which, hooks = { onMove: [], onRelease: [] }, roles, ...rest } = options
-  const { stallTimeoutMs } = options
+  const { stallTimeoutMs, keepsBgpTimers } = options
   const announcers = options.announcers.map(create =>
-    stallTimeoutMs ? withStallDetection(create, stallTimeoutMs) : create,
+    stallTimeoutMs ? withStallDetection(create, stallTimeoutMs, keepsBgpTimers) : create,
   )
   const health = nodeHealth(options, context.clock, delivery, faults.reporter())
   const prepareChecks = async (plan: Plan): Promise<void> =>
@@ -176,7 +176,7 @@ function isInContact(cluster: GossipMembership | undefined, peer: string): boole
 }
 
 async function openDelivery(
-  { accept, gossip, source, stallTimeoutMs }: NodeOptions,
+  { accept, gossip, source, stallTimeoutMs, keepsBgpTimers }: NodeOptions,
   context: AnnouncerContext,
   keeper: KernelReconciler,
   faults: KernelFaults,
@@ -187,7 +187,8 @@ async function openDelivery(
     node,
     openInThread: acceptInThread(context),
     lifetimeSeconds: usualLifetimeSeconds,
-    stallTimeoutMs,
+    // With BFD and a long hold time, a router's graceful restart begins only at the stall timeout. So the whole retention follows it.
+    stallTimeoutMs: keepsBgpTimers ? undefined : stallTimeoutMs,
     gossipPort: gossip?.bind.port ?? usualGossipPort,
     checksEndpoints: false,
     log,

@@ -56,6 +56,8 @@ export interface NodeOptions
   readonly egress?: { readonly except: readonly string[] }
   /** If the main thread is blocked for this long, the node stops serving its VIPs until the thread runs again. */
   readonly stallTimeoutMs?: number | undefined
+  /** `stallTimeoutMs` leaves BGP's hold time and keepalives unchanged. */
+  readonly keepsBgpTimers?: boolean
   readonly hooks?: Notifiers
   /** Lets the hooks continue where those of the previous process have stopped. */
   readonly roles?: RoleStore

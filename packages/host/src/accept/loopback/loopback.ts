@@ -39,7 +39,7 @@ export interface LoopbackOptions {
   /** The VIPs that are the source of a route. They are never local routes, because Linux removes such a route only with an address. */
   readonly pinned?: (() => readonly string[]) | undefined
   readonly leased?: LeasedAddresses | undefined
-  /** The stall timeout of the speaker, if it has one. */
+  /** The stall timeout of the speaker, if that also limits the BGP hold time. */
   readonly stallTimeoutMs?: number | undefined
   /** Fences the addresses from before they are added until they are removed. Another program's address is then an error, because it would outlast the fence. */
   readonly openFence?: ((loopback: Loopback, mark: number) => Promise<DeliveryFence>) | undefined

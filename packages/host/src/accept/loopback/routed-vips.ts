@@ -13,7 +13,7 @@ export interface RouteUpdate {
 
 interface RoutedVipsContext {
   readonly clock: Clock
-  /** How long the main thread has been blocked when `setStalled` reports that. */
+  /** How long the main thread has been blocked when `setStalled` reports that. Absent: the retention counts from that report. */
   readonly stallTimeoutMs?: number | undefined
   /** Called with the VIPs for which a result may have changed. */
   readonly changed: (addresses: readonly string[]) => void
