@@ -35,7 +35,11 @@ async function siteWith(
 
 describe('with a custom announcer', () => {
   /** The claims of b end only when the test settles them. */
-  async function withProvider(names = ['a', 'b'], entry?: (name: string) => Partial<VirtualAddress>) {
+  async function withProvider(
+    names = ['a', 'b'],
+    entry?: (name: string) => Partial<VirtualAddress>,
+    options: CreateSpeakerOptions = {},
+  ) {
     const calls: string[] = []
     const claim = { succeed() {}, fail() {} }
     const provider = defineAnnouncer({
@@ -50,10 +54,12 @@ describe('with a custom announcer', () => {
       },
       release: (_, { node }) => node === 'a' && calls.push('release'),
     })
-    const formed = await siteWith(names, { announcers: [provider] }, entry)
+    const formed = await siteWith(names, { announcers: [provider], ...options }, entry)
     calls.length = 0
     return { ...formed, calls, claim, owner: formed.site.on('a').speaker }
   }
+
+  const withPreemption = () => withProvider(['a', 'b'], undefined, { sticky: false })
 
   it.each(['drain', 'close'] as const)(
     '%s serves, and calls nothing, until the successor has claimed',
@@ -107,7 +113,7 @@ describe('with a custom announcer', () => {
   })
 
   it('does not release a VIP that returns during its handover', async () => {
-    const { site, calls, owner } = await withProvider()
+    const { site, calls, owner } = await withPreemption()
     owner.on('released', () => calls.push('released'))
     void owner.drain()
     await site.run(1000)
@@ -117,7 +123,7 @@ describe('with a custom announcer', () => {
   })
 
   it('accepts the traffic for as long as an interrupted claim may take effect', async () => {
-    const { site, accepts, owner } = await withProvider()
+    const { site, accepts, owner } = await withPreemption()
     void owner.drain()
     await site.run(1000)
     owner.undrain()
@@ -201,9 +207,16 @@ describe('with a provider that is slow', () => {
 })
 
 describe('with a provider that locks the IP for 5 s per action', () => {
-  it.each(['abc', 'cba', 'bac'])(
-    'a rolling restart without pauses, in the order %s, causes no downtime',
-    async order => {
+  it.each([
+    ['abc', false, 'a'],
+    ['cba', false, 'a'],
+    ['bac', false, 'a'],
+    ['abc', undefined, 'a'],
+    ['cba', undefined, 'c'],
+    ['bac', undefined, 'b'],
+  ])(
+    'a rolling restart without pauses, in the order %s, with sticky: %s, causes no downtime',
+    async (order, sticky, lastOwner) => {
       let routedTo: string | undefined
       let isLocked = false
       const route = async (node?: string) => {
@@ -219,7 +232,11 @@ describe('with a provider that locks the IP for 5 s per action', () => {
         release: (_, { node }) => routedTo === node && route(),
       })
       const site = new Site(1, async environment => {
-        const instance = await embedded(environment, { announcers: [provider], whenIsolated: 'silent' })
+        const instance = await embedded(environment, {
+          announcers: [provider],
+          whenIsolated: 'silent',
+          sticky,
+        })
         instance.speaker.setAddresses([{ address: vip, preferredNodes: ['a', 'b'] }])
         return instance
       })
@@ -236,7 +253,7 @@ describe('with a provider that locks the IP for 5 s per action', () => {
         await site.during(50, site.start(name))
       }
       await site.run(40_000)
-      expect([failedRequests, routedTo]).toEqual([0, 'a'])
+      expect([failedRequests, routedTo]).toEqual([0, lastOwner])
     },
   )
 })

@@ -54,7 +54,11 @@ describe('with failOverAfterMs', () => {
 
   it('a claim that succeeded before a drain does not exempt the next acquisition', async () => {
     const api = provider()
-    const { site, speaker, states } = await clusterWith([api])
+    const { site, speaker, states } = await controllers([web], () => ({
+      announcers: [api.announcer],
+      failOverAfterMs,
+      sticky: false,
+    }))
     await site.during(1000, speaker('a').drain())
     api.refused = 'a'
     speaker('a').undrain()

@@ -64,7 +64,6 @@ async function clusterWith(heading: string, { reassigns }: { reassigns: boolean 
     const instance = await embedded(environment, {
       announcers: [announcer],
       whenIsolated: 'silent',
-      sticky: true,
     })
     instance.speaker.setAddresses([{ address: vip, preferredNodes: names }])
     return instance

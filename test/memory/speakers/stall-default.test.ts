@@ -30,7 +30,7 @@ async function blockedOwner(options: CreateSpeakerOptions, injectsClock = false)
     instance.speaker.setAddresses([{ key: 'web', address: vip, preferredNodes: ['a'] }])
     return instance
   })
-  const router = new Router(site.addMachine('router'), site.clock)
+  const router = new Router(site.addMachine('router'), site.clock, { holdTimeMs: 90_000 })
   await site.form(['a', 'b'], 5000)
   const { machine, process, address } = site.node('a')
   const resume = process?.mainThread.pause()

@@ -1,5 +1,9 @@
+import { cpSync, mkdtempSync, rmSync, symlinkSync } from 'node:fs'
+import { tmpdir } from 'node:os'
+import { join } from 'node:path'
+import { fileURLToPath } from 'node:url'
 import { arp, type CreateSpeakerOptions, defineAnnouncer } from '@carillon/speaker'
-import { expect, it, vi } from 'vitest'
+import { expect, it, onTestFinished } from 'vitest'
 import { controllers } from '../../support/memory/controllers.ts'
 
 const web = { key: 'web', address: '10.9.1.1', preferredNodes: ['a', 'b'] }
@@ -29,9 +33,18 @@ it.each<[string, string, CreateSpeakerOptions]>([
   expect(await stateAfterRestart(options)).toEqual([`Announced ${owner}`])
 })
 
+async function copyOfCore(): Promise<typeof import('@carillon/core')> {
+  const core = fileURLToPath(new URL('../../../packages/core', import.meta.url))
+  const folder = mkdtempSync(join(tmpdir(), 'carillon-core-'))
+  onTestFinished(() => rmSync(folder, { recursive: true }))
+  for (const name of ['package.json', 'dist'])
+    cpSync(join(core, name), join(folder, name), { recursive: true })
+  symlinkSync(join(core, 'node_modules'), join(folder, 'node_modules'))
+  return import(join(folder, 'dist/index.js'))
+}
+
 it('an announcer from another copy of the engine makes a speaker sticky', async () => {
-  vi.resetModules()
-  const copy = await import('@carillon/core')
+  const copy = await copyOfCore()
   expect(copy.defineAnnouncer).not.toBe(defineAnnouncer)
   expect(await stateAfterRestart({ announcers: [copy.defineAnnouncer(definition)] })).toEqual(['Announced b'])
 })
