@@ -55,7 +55,7 @@ async function cluster({ hasKubeProxy = true, booted = '', objects = webOn('b'),
         reopen: () => {},
       },
       probes: { apiServer: async () => own.reachesApi, kubeProxy: async () => own.kubeProxy },
-      livePeers: () => (own.isAlone ? [] : [{ name: 'peer', hasSign: own.hasSuspectPeer }]),
+      livePeers: () => (own.isAlone ? [] : [{ hasSign: own.hasSuspectPeer }]),
       arePeersSuspect: () => names.every(name => name === node || monitors.get(name)?.failure !== undefined),
       hostUptimeMs: node === booted ? 40_000 : 86_400_000,
       changed: () => history.push(`${node}: ${monitor.failure ?? 'forwards'}`),
@@ -151,7 +151,7 @@ describe('a node yields', () => {
     expect(history).toEqual([booting, 'a: forwards'])
   })
 
-  it('again only once a peer that has returned with a new sign has lost it', async () => {
+  it('again only once a peer that has returned with a sign has lost it', async () => {
     const { a, history, run } = await cluster({ booted: 'a' })
     a.isAlone = true
     await run(2)
