@@ -4,8 +4,6 @@ import type { NodeRequest } from './node-request.ts'
 import type { PortReservations, TakenPort } from './port-reservations.ts'
 import { familiesOf, publishedAddresses } from './published-addresses.ts'
 
-const rangesAnnotation = 'service.beta.kubernetes.io/load-balancer-source-ranges'
-
 const named = (names: readonly string[]): string => listed(names, 3)
 
 /** Describes each port conflict, with the port's holder and the nodes. */
@@ -47,10 +45,7 @@ export function grant(request: NodeRequest, reservations: PortReservations): Gra
   const why =
     reason ??
     describeTaken(taken) ??
-    (addresses.length === 0 ? 'its nodes have no address in its IP families' : undefined) ??
-    (rangesAnnotation in service.metadata.annotations
-      ? `kube-proxy ignores the annotation ${rangesAnnotation}: put the ranges into spec.loadBalancerSourceRanges`
-      : undefined)
+    (addresses.length === 0 ? 'its nodes have no address in its IP families' : undefined)
   const assignment: Assignment = {
     state: addresses.length > 0 ? 'assigned' : 'pending',
     addresses,

@@ -189,24 +189,46 @@ describe('NodeBalancer.update', () => {
     expect([third.changed, third.services.has('default/b')]).toEqual([['default/b'], false])
   })
 
-  it('ignores Services of other classes and types, and reports source ranges that kube-proxy ignores', () => {
-    const ranges = 'service.beta.kubernetes.io/load-balancer-source-ranges'
+  it('ignores Services of other classes and types', () => {
     const services = [
       service('other', { spec: { loadBalancerClass: 'example.com/lb' } }),
       service('inner', { spec: { type: 'ClusterIP' } }),
-      service('open', { annotations: { [ranges]: '10.0.0.0/8' } }),
+      service('open'),
     ]
-    const found = new NodeBalancer().update({ services, nodes: [node('n1')], endpointSlices: [] })
-    expect([...found.services]).toEqual([
-      [
-        'default/open',
-        expect.objectContaining({
-          addresses: ['10.0.0.1'],
-          reason: expect.objectContaining({
-            message: expect.stringContaining('spec.loadBalancerSourceRanges'),
-          }),
-        }),
-      ],
-    ])
+    expect(balance(services, [node('n1')])).toEqual({ open: '10.0.0.1' })
+  })
+})
+
+describe('the annotation load-balancer-source-ranges', () => {
+  const annotated = (ranges: string, spec = {}): Service =>
+    service('a', {
+      annotations: { 'service.beta.kubernetes.io/load-balancer-source-ranges': ranges },
+      spec,
+      has: ['10.0.0.1'],
+    })
+  const refusal = expect.stringMatching(/^kube-proxy ignores .* into spec.loadBalancerSourceRanges$/)
+
+  it.each(['10.0.0.0/8', '10.0.0.0/8, ::/0', 'office'])(
+    'withdraws the IPs and frees the ports: "%s"',
+    ranges => {
+      expect(balance([annotated(ranges), service('b')], [node('n1')])).toEqual({ a: refusal, b: '10.0.0.1' })
+    },
+  )
+
+  it('withdraws the IPs if it restricts one family of a dual-stack Service', () => {
+    const dualStack = annotated('0.0.0.0/0,fd00::/8', { ipFamilies: ['IPv4', 'IPv6'] })
+    expect(balance([dualStack], [node('n1')])).toEqual({ a: refusal })
+  })
+
+  it.each(['', ' ', '0.0.0.0/0', '0.0.0.0/0, ::/0', '10.0.0.0/8, 0.0.0.0/0'])(
+    'changes nothing if it admits every client: "%s"',
+    ranges => {
+      expect(balance([annotated(ranges)], [node('n1')])).toEqual({ a: '10.0.0.1' })
+    },
+  )
+
+  it('changes nothing if the spec has ranges', () => {
+    const copied = annotated('10.0.0.0/8', { loadBalancerSourceRanges: ['10.0.0.0/8'] })
+    expect(balance([copied], [node('n1')])).toEqual({ a: '10.0.0.1' })
   })
 })

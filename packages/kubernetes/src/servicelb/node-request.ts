@@ -4,6 +4,7 @@ import { NodeProxySelection, nodeProxyType } from './node-proxy.ts'
 import { NodeSelection, type SelectedNodes } from './node-selection.ts'
 import type { TakenPort } from './port-reservations.ts'
 import { addressesOf } from './published-addresses.ts'
+import { sourceRangesRefusal } from './source-ranges.ts'
 
 /** A Service and its candidate nodes. */
 export interface ServiceCandidates {
@@ -90,6 +91,8 @@ export class NodeRequests {
   }
 
   #usable(service: Service, { nodes, reason }: SelectedNodes, published: ReadonlySet<Node>): SelectedNodes {
+    const refusal = sourceRangesRefusal(service)
+    if (refusal !== undefined) return { nodes: [], reason: refusal }
     const ready = this.#ready.get(nodes) ?? nodes.filter(isReady)
     this.#ready.set(nodes, ready)
     // If no node is ready, the API server may merely have lost contact with all nodes: keep the published

@@ -96,6 +96,12 @@ describe('ObjectStore', () => {
     ])
   })
 
+  it('keeps the source ranges of a Service that also has them in the annotation', () => {
+    const annotations = { 'service.beta.kubernetes.io/load-balancer-source-ranges': '10.0.0.0/8' }
+    const spec = { loadBalancerSourceRanges: ['10.0.0.0/8'] }
+    expect(filled(service('a', { metadata: { annotations }, spec })).items()).toMatchObject([{ spec }])
+  })
+
   it('keeps the identity of an object while the fields that Carillon reads are unchanged', () => {
     const store = filled(service('a'), service('b'))
     const before = store.items()

@@ -29,7 +29,7 @@ const readDomains: ReadonlySet<string> = new Set([
 ])
 
 /** Matched by its full name, because Kubernetes has many other annotations in this domain. */
-const sourceRanges = 'service.beta.kubernetes.io/load-balancer-source-ranges'
+export const sourceRangesAnnotation = 'service.beta.kubernetes.io/load-balancer-source-ranges'
 
 const none: Readonly<Record<string, string>> = Object.freeze({})
 
@@ -48,7 +48,7 @@ function pick(
 }
 
 const isRead = (key: string): boolean =>
-  readDomains.has(key.slice(0, key.indexOf('/'))) || key === sourceRanges
+  readDomains.has(key.slice(0, key.indexOf('/'))) || key === sourceRangesAnnotation
 
 /** Node ports differ from one Service to the next, so that their lists could not be shared. */
 const withoutNodePort = ({ nodePort: _, ...port }: ServicePort): ServicePort => port
@@ -179,14 +179,12 @@ export class Transformer {
   }
 
   #spec(service: Service): ServiceSpec {
-    const {
-      loadBalancerSourceRanges: _r,
-      sessionAffinity: _a,
-      sessionAffinityConfig: _c,
-      ...rest
-    } = service.spec
+    const { loadBalancerSourceRanges, sessionAffinity: _a, sessionAffinityConfig: _c, ...rest } = service.spec
     // Source ranges and session affinity are usually enforced by kube-proxy.
     const spec = this.#hasClients ? { ...service.spec } : rest
+    // ServiceLB refuses a Service whose ranges are only in the annotation.
+    if (loadBalancerSourceRanges && sourceRangesAnnotation in service.metadata.annotations)
+      Object.assign(spec, { loadBalancerSourceRanges })
     const { type, ipFamilies, ipFamilyPolicy, ports } = spec
     return Object.assign(spec, {
       type: this.#text(type),
