@@ -1,5 +1,6 @@
 import type { DirectReturnStatus, EgressStatus, SpeakerStatus } from '@carillon/core'
 import type { Link } from '@carillon/runtime'
+import { hasEbpfDataPlane } from '@carillon/runtime/unstable'
 import { abbreviate } from './announcement-lines.ts'
 
 type Links = readonly Pick<Link, 'name'>[]
@@ -13,11 +14,8 @@ export const ebpfEffects = {
   directReturn:
     "DSR does not work with Calico's eBPF data plane, which this node has: a failover breaks all connections",
   egress:
-    "egress IPs do not work with Calico's eBPF data plane, which this node has: outbound connections of the Pods fail; remove the annotation carillon.io/egress",
+    "egress IPs do not work with Calico's eBPF data plane, which this node has: it writes no egress rules; remove the annotation carillon.io/egress",
 } as const
-
-/** Whether the node has Calico's eBPF data plane. */
-export const hasEbpfDataPlane = (links: Links): boolean => links.some(({ name }) => name === 'bpfin.cali')
 
 /** Whether the node has Cilium, which may or may not leave LoadBalancer traffic to kube-proxy. */
 export const hasCilium = (links: Links): boolean => links.some(({ name }) => name === 'cilium_host')
@@ -35,9 +33,9 @@ export function directReturnOn(
 export function egressOn(links: Links, status: readonly EgressStatus[]): readonly EgressStatus[] {
   if (!hasEbpfDataPlane(links)) return status
   return status.map(entry => {
-    // The Pods of a refused Service keep the IPs of their nodes, so their connections work.
+    // A refused Service keeps its own reason.
     const isRefused = entry.pods.length === 0 && entry.because !== undefined
-    return isRefused ? entry : { ...entry, because: ebpfEffects.egress }
+    return isRefused ? entry : { ...entry, pods: [], because: ebpfEffects.egress }
   })
 }
 

@@ -65,7 +65,7 @@ describeLab('the reports of a node with an eBPF data plane', ['kubectl', 'nft', 
       /^Connections DSR does not work with Calico's eBPF .* a failover breaks all connections$/m,
     )
     expect(explained).toMatch(
-      /^Egress +egress IPs do not work with Calico's eBPF .* outbound connections of the Pods fail/m,
+      /^Egress +its Pods use their node IPs as the source IP: egress IPs do not work with Calico's eBPF .* no egress rules/m,
     )
     expect(explained).not.toContain('replaces')
     expect((await output('status')).match(/^warning: default\/mail: .*eBPF/gm)).toHaveLength(2)

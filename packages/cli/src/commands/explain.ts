@@ -6,7 +6,6 @@ import { CarillonError, canonicalAddress, familyOf } from '@carillon/runtime'
 import { describeVip } from '@carillon/runtime/unstable'
 import { abbreviate, announcementLines, groupRoutes } from '../announcement-lines.ts'
 import type { QueryOptions } from '../command-line/flags/queries.ts'
-import { ebpfEffects } from '../ebpf-data-plane.ts'
 import { faultText } from '../faults.ts'
 import { listedReasons } from '../host/reasons.ts'
 import { byOwner } from '../placements.ts'
@@ -140,8 +139,6 @@ function reasonOf(part: ServiceStatus): string {
 
 /** Describes the egress source IPs of a Service's Pods. */
 function egressText({ pods, because }: EgressStatus): string {
-  // The rules exist, but saying that they replace Pod IPs would suggest that the connections work.
-  if (because === ebpfEffects.egress) return because
   const sources = [...new Set(pods.map(({ source }) => source))]
   const leaving =
     pods.length === 0

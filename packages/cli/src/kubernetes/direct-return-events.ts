@@ -4,8 +4,8 @@ import { aboutService } from '@carillon/kubernetes/unstable'
 import { type Service, serviceKey } from '@carillon/model'
 import { serviceOf } from '@carillon/model/unstable'
 import type { Clock } from '@carillon/runtime'
-import { Debounce } from '@carillon/runtime/unstable'
-import { ebpfEffects, hasEbpfDataPlane } from '../ebpf-data-plane.ts'
+import { Debounce, hasEbpfDataPlane } from '@carillon/runtime/unstable'
+import { ebpfEffects } from '../ebpf-data-plane.ts'
 import { eventWriters } from './event-writer.ts'
 
 /** Options of `recordDirectReturnEvents`. */

@@ -1,6 +1,9 @@
+import type { Speaker } from '@carillon/core'
 import type { Snapshot } from '@carillon/model'
+import type { Link } from '@carillon/runtime'
 import { FakeClock, RecordingLogger, RecordingMetrics, settle } from '@carillon/runtime/testing'
 import type { TunnelPeer } from '@carillon/sockets'
+import { EventEmitter } from 'eventemitter3'
 import { beforeEach, describe, expect, it } from 'vitest'
 import { KernelReconciler } from '../reconciler/kernel-reconciler.ts'
 import { nodes, planned, served } from '../test-support/planned.ts'
@@ -118,6 +121,38 @@ describe('Egress', () => {
         return ''
       },
     })
+
+  const ebpf = { name: 'bpfin.cali' } as Link
+  const speakerWith = (links: readonly Link[]) =>
+    ({ events: new EventEmitter(), links }) as unknown as Speaker
+
+  it('writes no rules with an eBPF data plane, and removes those of an earlier process', async () => {
+    const { snapshot, plan } = planned(service('mail', { '10.244.0.5': 'a' }))
+    using egress = start('a', () => snapshot)
+    egress.follow(speakerWith([ebpf]))
+    egress.planned(plan)
+    await clock.advanceAsync(60_000)
+    expect([loaded, closed]).toEqual([[noEgressRules], 1])
+  })
+
+  it('removes its rules when an eBPF data plane appears, and restores them when it is gone', async () => {
+    const { snapshot, plan } = planned(service('mail', { '10.244.0.5': 'a' }))
+    const pods = () => metrics.value('carillon_egress_pods', { service: 'default/mail', ip: '192.168.1.240' })
+    const links: Link[] = []
+    using egress = start('a', () => snapshot)
+    egress.follow(speakerWith(links))
+    egress.planned(plan)
+    await settle()
+    const [rules] = loaded
+
+    links.push(ebpf)
+    await clock.advanceAsync(20_000)
+    expect([loaded, closed, pods()]).toEqual([[rules, noEgressRules], 1, undefined])
+
+    links.pop()
+    await clock.advanceAsync(20_000)
+    expect([loaded, pods()]).toEqual([[rules, noEgressRules, rules], 1])
+  })
 
   it('routes to the holder of the egress IP, and reloads the rules before they expire', async () => {
     const { snapshot, plan: first } = planned(

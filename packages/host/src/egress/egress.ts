@@ -6,9 +6,11 @@ import {
   canonicalAddress,
   familyOf,
   type Gauge,
+  type Link,
   type Logger,
   type Metrics,
 } from '@carillon/runtime'
+import { hasEbpfDataPlane } from '@carillon/runtime/unstable'
 import type { MarkedTable, Tunnel, TunnelOptions } from '@carillon/sockets'
 import { tunnelMask } from '@carillon/sockets/unstable'
 import { EventEmitter } from 'eventemitter3'
@@ -18,7 +20,7 @@ import { type RunNft, runNft } from '../nft/run-nft.ts'
 import { addressesOf, peerEndpoints, tunnelOverhead } from '../peer-endpoints.ts'
 import type { KernelReconciler } from '../reconciler/kernel-reconciler.ts'
 import type { RefusalOptions } from '../refusals/kernel-refusal.ts'
-import { type EgressPods, type EgressState, egressPods } from './egress-pods.ts'
+import { type EgressPod, type EgressPods, type EgressState, egressPods } from './egress-pods.ts'
 import {
   closedTunnel,
   egressPresenceCheck,
@@ -70,6 +72,7 @@ export class Egress implements Disposable {
   readonly events: EventEmitter<EgressEvents> = new EventEmitter()
   readonly #options: EgressOptions
   readonly #load: RunNft
+  #links = (): readonly Link[] => []
   #tunnel: Tunnel | undefined
   /** This node's tunnel address. */
   #address: string | undefined
@@ -107,8 +110,9 @@ export class Egress implements Disposable {
     )
   }
 
-  /** Subscribes to a speaker's plans. */
-  follow(speaker: Pick<Speaker, 'events'>): void {
+  /** Subscribes to a speaker's plans. While its links show Calico's eBPF data plane, this node has no egress rules. */
+  follow(speaker: Pick<Speaker, 'events'> & Partial<Pick<Speaker, 'links'>>): void {
+    this.#links = () => speaker.links ?? []
     speaker.events.on('plan:changed', plan => this.planned(plan))
   }
 
@@ -118,10 +122,15 @@ export class Egress implements Disposable {
     void this.#task.update()
   }
 
+  /** The Pods for which this node writes rules. With an eBPF data plane, rules would break all their outbound connections. */
+  #activePods(): readonly EgressPod[] {
+    return hasEbpfDataPlane(this.#links()) ? [] : this.#wanted.pods
+  }
+
   #updateGauge(): void {
     const counts = new Map<string, number>()
     const labels = new Map<string, { readonly service: string; readonly ip: string }>()
-    for (const { service, source: ip, node, owner } of this.#wanted.pods) {
+    for (const { service, source: ip, node, owner } of this.#activePods()) {
       if (node !== this.#options.node || owner === undefined) continue
       const key = `${service} ${ip}`
       labels.set(key, { service, ip })
@@ -167,7 +176,9 @@ export class Egress implements Disposable {
   #done(): void {
     this.#cancel?.()
     if (this.#closed) return
-    if (this.#loaded) this.#cancel = this.#options.clock.after(refreshMs, () => void this.#refresh())
+    // Without rules, the refresh notices that an eBPF data plane is gone.
+    if (this.#loaded || this.#wanted.pods.length > 0)
+      this.#cancel = this.#options.clock.after(refreshMs, () => void this.#refresh())
     const cause = this.#task.lastingError?.message
     const addresses = (): readonly string[] => [...new Set(this.#wanted.pods.map(({ source }) => source))]
     this.#options.reportRefusals?.(
@@ -179,12 +190,13 @@ export class Egress implements Disposable {
   /** Reloads the rules even if they are unchanged. */
   #refresh(): Promise<void> {
     this.#needsReload = true
+    this.#updateGauge()
     return this.#task.update()
   }
 
   async #apply(): Promise<void> {
     const { node, snapshot, except } = this.#options
-    const { pods } = this.#wanted
+    const pods = this.#activePods()
     if (pods.length === 0 && this.#loaded === '') return
     const { nodes } = snapshot()
     const addresses = addressesOf(nodes)
@@ -216,6 +228,7 @@ export class Egress implements Disposable {
       await this.#tunnel[Symbol.asyncDispose]()
       this.#tunnel = undefined
       this.#loaded = ''
+      this.#silentSince.clear()
       return
     }
     /** Peers that need a tunnel: holders of local Pods' egress IPs, and nodes whose Pods use an egress IP of this node. */
