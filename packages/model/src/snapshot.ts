@@ -38,6 +38,8 @@ export interface Snapshot {
   readonly passwords?: ReadonlyMap<string, string>
   /** Addresses that are configured on node interfaces, or are common to all hosts of the nodes' subnets. */
   readonly usedAddresses?: UsedAddresses
+  /** The default gateways of the nodes. Only the controller reads them: they never stop an announcement. */
+  readonly defaultGateways?: UsedAddresses
   /** The IPv6 prefixes that nodes have, for pools that name an interface. */
   readonly prefixes?: Prefixes
   /** The subset of `prefixes` that routers have withdrawn or replaced. */
@@ -49,7 +51,7 @@ export interface Snapshot {
 /** The lists of resources in a snapshot. */
 export type SnapshotList = Exclude<
   keyof Snapshot,
-  'problems' | 'passwords' | 'usedAddresses' | 'prefixes' | 'expiredPrefixes' | 'leases'
+  'problems' | 'passwords' | 'usedAddresses' | 'defaultGateways' | 'prefixes' | 'expiredPrefixes' | 'leases'
 >
 
 /** A snapshot without any object. */

@@ -30,7 +30,7 @@ export async function startSpeaker(
   const source = keep(new KubernetesSource({ ...common, ...(translation && { translation }) }))
   const parts = { node, source, network, clock, random, log, metrics, version: '0' }
   const one = keep(new Speaker({ ...parts, assignments: 'adopt', announcers: [arp(), bgp()] }))
-  keep(new SpeakerReporter({ ...common, speaker: one, source })).start()
+  keep(new SpeakerReporter({ ...common, speaker: one, source, network })).start()
   await one.start()
   return one
 }

@@ -144,7 +144,15 @@ export async function speaker(options: SpeakerOptions): Promise<number> {
   const recordings: Disposable[] = []
   const context = { clock: systemClock, log, stopped }
   starting = startInPod(access, options.podName, context, async pod => {
-    reporter = new SpeakerReporter({ ...common, ...pod, speaker: localSpeaker, source, log, metrics })
+    reporter = new SpeakerReporter({
+      ...common,
+      ...pod,
+      speaker: localSpeaker,
+      source,
+      network,
+      log,
+      metrics,
+    })
     reporter.start()
     if (egress || direct) {
       const recorder = new EventRecorder({

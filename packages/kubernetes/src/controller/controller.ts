@@ -13,6 +13,7 @@ import {
   type Service,
   type Snapshot,
   serviceKey,
+  type UsedAddresses,
 } from '@carillon/model'
 import { nodeAddresses } from '@carillon/model/unstable'
 import {
@@ -46,6 +47,7 @@ import { Leadership } from './leadership.ts'
 import { releasedAddresses } from './released-addresses.ts'
 import { ReplacedPools } from './replaced-pools.ts'
 import { type PublishedStatus, StatusPublisher } from './status-publisher.ts'
+import { unassignableAddresses } from './unassignable-addresses.ts'
 
 /** Options of a `Controller`. */
 export interface ControllerOptions extends ClassOptions {
@@ -145,6 +147,7 @@ export class Controller implements AsyncDisposable {
   readonly #dhcp = new DhcpAddresses()
   #allocator: Allocator | undefined
   /** Set while this controller is the leader. */
+  #unassignable: UsedAddresses | undefined
   #ipamAddresses: IpamAddresses | undefined
   #nodeAddresses: NodeAddresses | undefined
   #closed = false
@@ -344,7 +347,7 @@ export class Controller implements AsyncDisposable {
 
   #allocate(snapshot: Snapshot): void {
     const config = this.#parse(snapshot)
-    const { services, namespaces, pools, nodes, usedAddresses, prefixes, expiredPrefixes } = snapshot
+    const { services, namespaces, pools, nodes, prefixes, expiredPrefixes } = snapshot
     // Standby controllers track released IPs too, including IPs that another writer removed: the leader may
     // fail before it restores an IP or stores it in the Lease.
     for (const [key, addresses] of releasedAddresses(this.#lastServices, services))
@@ -353,6 +356,8 @@ export class Controller implements AsyncDisposable {
     if (!this.#allocator || !this.#options.election.leading) return
     if (this.#replacedPools.shouldWait(config.pools, services)) return
     this.#nodeAddresses = nodeAddresses(nodes, [], this.#nodeAddresses)
+    const usedAddresses = unassignableAddresses(snapshot, this.#unassignable)
+    this.#unassignable = usedAddresses
     const allocation = this.#allocator.update({
       services,
       namespaces,

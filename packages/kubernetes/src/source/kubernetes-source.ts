@@ -379,6 +379,7 @@ export class KubernetesSource implements Source {
     const { nodes = [] } = lists as Partial<Snapshot>
     const reports = store && {
       usedAddresses: store.used(),
+      defaultGateways: store.gateways(),
       ...store.prefixes(nodes),
       leases: store.leases(),
     }

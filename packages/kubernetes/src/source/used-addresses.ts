@@ -1,5 +1,5 @@
 import type { Node, ReportedLease, UsedAddresses } from '@carillon/model'
-import { familyOf, formatAddress, maskAddress, tryParseAddress } from '@carillon/runtime'
+import { canonicalAddress, familyOf, formatAddress, maskAddress, tryParseAddress } from '@carillon/runtime'
 import type { KubeObject } from '../client/object.ts'
 import { dhcpLeasesCondition, readLeases } from './dhcp-lease-reports.ts'
 import { ObjectList } from './object-list.ts'
@@ -8,10 +8,18 @@ import { prefixesCondition, type ReportedPrefixes, reportedPrefixes } from './re
 /** The ConfigurationState condition in which a speaker reports the IPs in use on its node. */
 export const usedAddressesCondition = 'carillon.io/UsedAddresses'
 
+/**
+ * The condition in which a speaker reports its node's default gateways. They are not among the used IPs, because
+ * speakers do not announce a used IP that another load balancer assigned.
+ */
+export const defaultGatewaysCondition = 'carillon.io/DefaultGateways'
+
 /** The relevant fields of a speaker's ConfigurationState. */
 interface Report extends KubeObject {
   /** `192.0.2.1/24, fd00:1::1/64` */
   readonly addresses: string
+  /** `192.0.2.254, fe80::1` */
+  readonly gateways?: string
   /** `eth0 2001:db8:1::/64` */
   readonly prefixes?: string
   /** As `readLeases` reads them. */
@@ -31,12 +39,14 @@ function reportOf({ metadata, status }: KubeObject): Report | undefined {
     conditions.find(({ type }) => type === name)?.message
   const [addresses, prefixes] = [messageOf(usedAddressesCondition), messageOf(prefixesCondition)]
   const leases = messageOf(dhcpLeasesCondition)
+  const gateways = messageOf(defaultGatewaysCondition)
   const { name = '', namespace = '' } = metadata
   return addresses === undefined || !name.startsWith(prefix)
     ? undefined
     : {
         metadata: { name, namespace },
         addresses,
+        ...(gateways !== undefined && { gateways }),
         ...(prefixes !== undefined && { prefixes }),
         ...(leases !== undefined && { leases }),
       }
@@ -78,10 +88,22 @@ export function usedOnNodes(reports: readonly Report[]): UsedAddresses {
   return used
 }
 
-/** Stores the speakers' reports, and derives the used IPs, DHCP leases and prefixes of a snapshot. */
+function gatewaysOfNodes(reports: readonly Report[]): UsedAddresses {
+  const gateways = new Map<string, string>()
+  for (const report of reports)
+    for (const text of report.gateways?.split(', ') ?? []) {
+      const address = canonicalAddress(text)
+      if (address !== undefined) gateways.set(address, `the default gateway of node ${nodeOf(report)}`)
+    }
+  return gateways
+}
+
+/** Stores the speakers' reports, and derives the used IPs, default gateways, DHCP leases and prefixes of a snapshot. */
 export class AddressReports extends ObjectList {
   #reports: readonly KubeObject[] | undefined
   #used: UsedAddresses = new Map()
+  #gatewayReports: readonly KubeObject[] | undefined
+  #gateways: UsedAddresses = new Map()
   #prefixes: ReportedPrefixes | undefined
   #dhcpLeaseReports: readonly KubeObject[] | undefined
   #leases: readonly ReportedLease[] = []
@@ -96,6 +118,14 @@ export class AddressReports extends ObjectList {
     if (reports !== this.#reports) this.#used = usedOnNodes(reports as readonly Report[])
     this.#reports = reports
     return this.#used
+  }
+
+  /** The default gateways of the nodes; the same object while nothing has changed. */
+  gateways(): UsedAddresses {
+    const reports = this.items() as readonly Report[]
+    if (reports !== this.#gatewayReports) this.#gateways = gatewaysOfNodes(reports)
+    this.#gatewayReports = reports
+    return this.#gateways
   }
 
   /** The DHCP leases for Services; the same array while nothing has changed. */

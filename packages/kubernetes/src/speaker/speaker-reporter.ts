@@ -1,7 +1,7 @@
 import type { Speaker, SpeakerEvent } from '@carillon/core'
 import type { Interfaces, Plan, Service } from '@carillon/model'
 import { prefixAnnotation } from '@carillon/model/unstable'
-import type { Clock, Logger, Metrics } from '@carillon/runtime'
+import type { Clock, Logger, Metrics, Network } from '@carillon/runtime'
 import { msUntilAligned, sameList } from '@carillon/runtime/unstable'
 import type { Client } from '../client/client.ts'
 import type { OwnerReference } from '../client/object.ts'
@@ -36,6 +36,8 @@ export interface SpeakerReporterOptions {
   readonly random: () => number
   readonly log?: Logger
   readonly metrics?: Metrics
+  /** Reads the node's default gateways. @default none are reported */
+  readonly network?: Pick<Network, 'gateways'>
   /** Owner of the status objects, usually the speaker's Pod. */
   readonly owner?: OwnerReference
 }
@@ -43,11 +45,16 @@ export interface SpeakerReporterOptions {
 /** Changes are batched for this long, in milliseconds: announcing has priority, and only the latest plan needs to be reported. */
 const batchMs = 50
 
-/** Poll interval for the state of BGP sessions in milliseconds: not every change has an event. */
+/** Poll interval for BGP sessions and default gateways in milliseconds: not every change has an event. */
 const pollMs = 5000
 
 const unionOf = (a: Interfaces, b: Interfaces): Interfaces =>
   a === 'all' || b === 'all' ? 'all' : [...new Set([...a, ...b])].sort()
+
+function defaultGateways({ network }: SpeakerReporterOptions): readonly string[] {
+  const gateways = ([4, 6] as const).flatMap(family => network?.gateways?.(family) ?? [])
+  return [...new Set(gateways.map(({ address }) => address))].sort()
+}
 
 /**
  * Publishes a speaker's state to Kubernetes: a ServiceL2Status or ServiceBGPStatus per announced Service, a
@@ -66,6 +73,7 @@ export class SpeakerReporter implements AsyncDisposable {
   readonly #mistakes: MistakeEvents
   readonly #assigned: Readonly<Record<'layer2' | 'bgp', AssignmentReporter>>
   readonly #used: AddressesInUse
+  #gateways: readonly string[]
   #announcementsChanged = true
   #leases: readonly string[] = []
   readonly #lists = new AnnouncedLists()
@@ -93,6 +101,7 @@ export class SpeakerReporter implements AsyncDisposable {
     this.#recorder = new EventRecorder({ ...common, component: 'metallb-speaker', host: node })
     this.#mistakes = new MistakeEvents(node, this.#recorder)
     this.#used = new AddressesInUse(clock)
+    this.#gateways = defaultGateways(options)
     this.#assigned = { layer2: this.#assignments('layer2'), bgp: this.#assignments('bgp') }
     this.#faults = new FaultEvents({
       node,
@@ -116,7 +125,7 @@ export class SpeakerReporter implements AsyncDisposable {
   }
 
   /**
-   * Publishes the IPs in use on this node, and waits for the reports of the other speakers. Call it before
+   * Publishes this node's IPs and default gateways, and waits for the reports of the other speakers. Call it before
    * the speaker announces any IP.
    */
   introduce(): Promise<void> {
@@ -261,6 +270,7 @@ export class SpeakerReporter implements AsyncDisposable {
     const named = new Set(pools.map(({ metadata }) => metadata.annotations[prefixAnnotation]?.trim()))
     this.#state.reportNetwork({
       usedAddresses: this.#used.update(speaker.links, services),
+      defaultGateways: this.#gateways,
       prefixes: new Map([...speaker.prefixes].filter(([name]) => named.has(name))),
       prefixStates: speaker.prefixStates,
       leases: this.#leases,
@@ -287,6 +297,7 @@ export class SpeakerReporter implements AsyncDisposable {
     const { clock, speaker, source } = this.#options
     this.#cancelPoll = clock.after(msUntilAligned(pollMs, clock.now()), () => {
       this.#reportSessions()
+      this.#gateways = defaultGateways(this.#options)
       if (speaker.plan) {
         this.#reportState()
         this.#mistakes.update(speaker.plan, source.current())

@@ -4,7 +4,7 @@ import type { Clock } from '@carillon/runtime'
 import { resourceTypes } from '../client/resource-type.ts'
 import { dhcpLeasesCondition } from '../source/dhcp-lease-reports.ts'
 import { prefixesCondition, writePrefixes } from '../source/reported-prefixes.ts'
-import { usedAddressesCondition } from '../source/used-addresses.ts'
+import { defaultGatewaysCondition, usedAddressesCondition } from '../source/used-addresses.ts'
 import { timestamp } from '../timestamp.ts'
 import { labelValue } from './labels.ts'
 import { StatusObjects, type StatusObjectsOptions } from './status-objects.ts'
@@ -46,6 +46,8 @@ const maxAddresses = 100
 export interface NodeNetwork {
   /** The IPs on the node's interfaces, except Service IPs: `192.0.2.1/24`. */
   readonly usedAddresses: readonly string[]
+  /** The gateways of the node's default routes. @default none */
+  readonly defaultGateways?: readonly string[]
   /** The IPv6 prefixes of the interfaces that pools name. */
   readonly prefixes: Prefixes
   /** Which of them are advertised or expired. @default unknown */
@@ -59,7 +61,7 @@ const unknownNetwork: NodeNetwork = { usedAddresses: [], prefixes: new Map() }
 /** The API server allows this many characters. */
 const maxMessage = 32_768
 
-/** Joins as many leases as fit in a condition message. Other speakers lease the rest. */
+/** Joins as many texts as fit in a condition message. Other speakers take the leases that do not fit. */
 function listed(texts: readonly string[]): string {
   const all = texts.join(', ')
   return all.length <= maxMessage ? all : all.slice(0, all.lastIndexOf(', ', maxMessage))
@@ -68,12 +70,14 @@ function listed(texts: readonly string[]): string {
 /** The type and message of each condition that reports the node's network state. */
 const reports = ({
   usedAddresses,
+  defaultGateways = [],
   prefixes,
   prefixStates,
   leases = [],
 }: NodeNetwork): readonly (readonly [string, string])[] =>
   [
     [usedAddressesCondition, usedAddresses.slice(0, maxAddresses).join(', ')] as const,
+    [defaultGatewaysCondition, listed(defaultGateways)] as const,
     [prefixesCondition, writePrefixes(prefixes, prefixStates)] as const,
     [dhcpLeasesCondition, listed(leases)] as const,
   ].filter(([, message]) => message !== '')

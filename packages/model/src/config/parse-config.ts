@@ -76,6 +76,7 @@ export class ConfigParser {
       secrets: lastSecrets,
       passwords,
       usedAddresses: _usedAddresses,
+      defaultGateways: _defaultGateways,
       prefixes: _prefixes,
       expiredPrefixes: _expiredPrefixes,
       leases: _leases,
