@@ -57,7 +57,16 @@ export async function run(): Promise<BenchResult[]> {
   const keyFile = writeKeyFile(folder)
   const [embedded, program] = await Promise.all([
     idle(embedding(url, keyFile)),
-    idle(['packages/cli/bin/carillon.js', 'run', '--address', vip, '--gossip-key-file', keyFile]),
+    idle([
+      'packages/cli/bin/carillon.js',
+      'run',
+      '--address',
+      vip,
+      '--gossip-join',
+      '127.0.0.1',
+      '--gossip-key-file',
+      keyFile,
+    ]),
   ]).finally(() => rmSync(folder, { recursive: true }))
   const memory = (name: string, key: 'rss' | 'anonymous'): BenchResult[] => [
     { name, unit: 'MB', value: embedded[key] },

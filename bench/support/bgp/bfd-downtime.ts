@@ -24,7 +24,7 @@ kind: BGPPeer
 metadata: { name: router }
 spec: { myASN: 65002, peerASN: 65001, peerAddress: ${router}, bfdProfile: fast, connectTime: 1s }
 ---
-{ apiVersion: v1, kind: Service, metadata: { name: echo }, spec: { type: LoadBalancer, ports: [{ port: 7000, protocol: UDP }] } }
+{ apiVersion: v1, kind: Service, metadata: { name: echo }, spec: { type: LoadBalancer, loadBalancerIP: ${vip}, ports: [{ port: 7000, protocol: UDP }] } }
 `
 
 const session = (as: number, peer: string, peerAs: number): string => `protocol bgp {
@@ -62,7 +62,13 @@ export async function bfdDowntimes(
     'protocol kernel { merge paths; ipv4 { export all; }; }',
     ...sessions,
   )
-  const run = [execPath, bin, 'run', `--manifests=${file('cluster.yaml', manifests(intervalMs))}`]
+  const run = [
+    execPath,
+    bin,
+    'run',
+    '--accept=none',
+    `--manifests=${file('cluster.yaml', manifests(intervalMs))}`,
+  ]
   for (const node of segment.nodes) {
     await segment.net.serve(node.name, [vip])
     segment.spawn(node.name, [...answers, 'serve', node.name])

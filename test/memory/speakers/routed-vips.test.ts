@@ -136,3 +136,19 @@ it('warns once about each setting that BGP ignores', async () => {
     'sticky: has no effect: BGP announces the VIP from every healthy node, so it has no owner',
   ])
 })
+
+it.each([
+  [{ bgp: false }, 1],
+  [{}, 0],
+] as const)(
+  'warns once about a check of the VIP itself, unless BGP announces it: %j',
+  async (entry, count) => {
+    const site = await rack([], { names: ['a'] })
+    const list = () => [{ address: vip, healthCheck: `tcp://${vip}:1`, ...entry }]
+    site.on('a').speaker.setAddresses(list())
+    site.on('a').speaker.setAddresses(list())
+
+    const warnings = site.log.lines.filter(({ message }) => message.includes(`a check of the VIP ${vip}`))
+    expect(warnings).toHaveLength(count)
+  },
+)

@@ -51,7 +51,7 @@ describeLab('graceful restart on a systemd host', [...routerPrograms, 'nsenter']
       spec,
     })
     const manifests = [
-      metallb('IPAddressPool', 'pool', { addresses: [prefix] }),
+      metallb('IPAddressPool', 'pool', { addresses: [prefix], autoAssign: true }),
       metallb('BGPAdvertisement', 'all', {}),
       ...kinds.map(kind =>
         metallb('BGPPeer', kind, {

@@ -20,7 +20,7 @@ const pool = `---
 apiVersion: metallb.io/v1beta1
 kind: IPAddressPool
 metadata: { name: home, annotations: { carillon.io/prefix-of: eth0 } }
-spec: { addresses: ['::1:0/112'] }
+spec: { addresses: ['::1:0/112'], autoAssign: true }
 `
 const ipv6Service = (name: string): string =>
   service(name, { spec: { ports: [{ port, protocol: 'TCP' }], ipFamilies: ['IPv6'] } })

@@ -23,7 +23,7 @@ const manifests = (excluded?: string): string =>
         apiVersion: 'metallb.io/v1beta1',
         kind: 'IPAddressPool',
         metadata: { name: 'lan' },
-        spec: { addresses: ['10.64.0.0/16'] },
+        spec: { addresses: ['10.64.0.0/16'], autoAssign: true },
       },
       { apiVersion: 'metallb.io/v1beta1', kind: 'L2Advertisement', metadata: { name: 'all' } },
       ...nodes.map(name => ({

@@ -146,7 +146,7 @@ describe('a reload', () => {
 
   it('cannot add a key, not even with the first VIP', async () => {
     const reload = await start('')
-    for (const more of ['', '\naddresses: [192.0.2.1]'])
+    for (const more of ['', '\naddresses: [198.51.100.240]'])
       expect(await reload(`keyFile: ${key}${more}`)).toMatch(/all hosts need a restart.*not reloaded/s)
     expect(await reload('')).toContain('configuration reloaded')
   })
@@ -158,13 +158,13 @@ describe('a reload', () => {
     expect(await reload(lines)).toContain('configuration reloaded')
     rmSync(join(folder, 'lost'))
     expect(await reload(lines)).toContain('configuration reloaded')
-    expect(await reload(`${lines}\naddresses: [192.0.2.1]`)).toMatch(/keyFile: .*not reloaded/s)
+    expect(await reload(`${lines}\naddresses: [198.51.100.240]`)).toMatch(/keyFile: .*not reloaded/s)
   })
 
   it('with a refused key keeps the node running', async () => {
     const reload = await start(`keyFile: ${key}`)
     for (const line of ['keyFile:', `keyFile: ${template}`, 'keyFile: /nowhere/gossip.key'])
-      expect(await reload(`${line}\naddresses: [192.0.2.1]`)).toMatch(/keyFile: .*not reloaded/s)
+      expect(await reload(`${line}\naddresses: [198.51.100.240]`)).toMatch(/keyFile: .*not reloaded/s)
     expect(await reload(`keyFile: ${key}`)).toContain('configuration reloaded')
   })
 })

@@ -19,7 +19,7 @@ export const pool = (
   addresses: readonly string[],
   spec: object = {},
   labels: object = {},
-): Manifest => metallb('IPAddressPool', name, { addresses, ...spec }, { labels })
+): Manifest => metallb('IPAddressPool', name, { addresses, autoAssign: true, ...spec }, { labels })
 
 /** A pool with `serviceAllocation` rules. */
 export const pinned = (

@@ -68,7 +68,16 @@ it.each([
     writeFileSync(manifests, asYaml(objects))
 
     const http = `127.0.0.1:${await freePort()}`
-    const flags = ['--manifests', manifests, '--http', http, '--gossip-bind', `127.0.0.1:${await freePort()}`]
+    const flags = [
+      '--manifests',
+      manifests,
+      '--accept',
+      'none',
+      '--http',
+      http,
+      '--gossip-bind',
+      `127.0.0.1:${await freePort()}`,
+    ]
     const speaker = spawn(process.execPath, [join(installed, 'cli/bin/carillon.js'), 'run', ...flags], {
       env: { ...process.env, STATE_DIRECTORY: folder },
     })

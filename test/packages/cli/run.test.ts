@@ -11,6 +11,7 @@ const files: Readonly<Record<string, readonly (readonly Manifest[])[]>> = {
     [pool('a', ['10.0.0.0/30'])],
     [pool('a', ['10.0.0.0/31']), pinned('b', ['10.0.1.0/31', 'fc00::/126'], { priority: 1 })],
     [pool('a', ['10.0.0.0/30'], { avoidBuggyIPs: true })],
+    [pool('a', ['10.0.0.0/30'], { autoAssign: undefined })],
     [pool('a', ['nonsense'])],
     [],
   ],
@@ -91,6 +92,7 @@ it('the status of a running speaker matches carillon plan after any sequence of 
         random: seededRandom(1),
         version: '1.0.0',
         standalone: true,
+        needsRequestedAddresses: true,
       })
       await speaker.start()
       await clock.advanceAsync(100)

@@ -19,6 +19,7 @@ metadata:
   annotations:
     example.com/note: "${note}"
 spec:
+  autoAssign: true
   addresses:
     - 10.0.${third}.10-10.0.${third}.20
 `,
@@ -77,7 +78,7 @@ it('standalone mode accepts enum values in any case, and AS numbers in asdot not
 apiVersion: metallb.io/v1beta1
 kind: IPAddressPool
 metadata: { name: lan }
-spec: { addresses: [192.0.2.0/24] }
+spec: { addresses: [192.0.2.0/24], autoAssign: true }
 ---
 apiVersion: metallb.io/v1beta1
 kind: BGPAdvertisement

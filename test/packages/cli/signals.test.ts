@@ -52,7 +52,7 @@ const inCluster = ['--kubeconfig', kubeconfig, '--namespace', 'default']
 
 /** The flags of each daemon that serves HTTP. */
 const daemons: Readonly<Record<string, () => Promise<readonly string[]>>> = {
-  run: async () => ['--manifests', manifests, '--gossip-bind', await endpoint()],
+  run: async () => ['--manifests', manifests, '--accept', 'none', '--gossip-bind', await endpoint()],
   speaker: async () => [...inCluster, '--node-name', 'node-a'],
   controller: async () => [...inCluster, '--webhook-mode', 'disabled'],
   servicelb: async () => inCluster,
@@ -152,7 +152,16 @@ it('signals do not interrupt a shutdown', async () => {
     for (const signal of ${JSON.stringify(harmless)}) process.kill(process.pid, signal)
     setTimeout(() => {}, 500)
   })`
-  const flags = ['--manifests', manifests, '--http', 'off', '--gossip-bind', await endpoint()]
+  const flags = [
+    '--manifests',
+    manifests,
+    '--accept',
+    'none',
+    '--http',
+    'off',
+    '--gossip-bind',
+    await endpoint(),
+  ]
   const daemon = new Program([
     '--import',
     `data:text/javascript,${encodeURIComponent(script)}`,

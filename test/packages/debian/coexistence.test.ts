@@ -19,7 +19,7 @@ const addressOf = (name: Name): string => `192.168.1.${names.indexOf(name) + 1}`
 const manifests = `apiVersion: metallb.io/v1beta1
 kind: IPAddressPool
 metadata: { name: first }
-spec: { addresses: [${vip}/32] }
+spec: { addresses: [${vip}/32], autoAssign: true }
 ---
 apiVersion: metallb.io/v1beta1
 kind: L2Advertisement

@@ -12,6 +12,9 @@ const append = (path: string, ...lines: readonly string[]): string =>
   `printf '%s\\n' ${lines.map(line => `'${line}'`).join(' ')} >> ${path}`
 const inUnit = (...lines: readonly string[]): string => append(`${dropIns}/own.conf`, '[Service]', ...lines)
 const removeKey = `sed -i /keyFile/d ${file}`
+const manifests = '/etc/carillon/web.yaml'
+const withServices = `sed -n '/^#apiVersion/,$s/^#//p' /usr/share/carillon/defaults/manifests/example.yaml > ${manifests}
+  sed -i 's,^addresses.*,manifests: [${manifests}],' ${file}`
 const insecure = 'CARILLON_GOSSIP_INSECURE=1'
 
 // No edit below is followed by "systemctl daemon-reload".
@@ -51,6 +54,17 @@ describeLab('the check before an upgrade of the Debian package', ['dpkg-deb', 'n
     ['a blank keyFile', `sed -i 's/^keyFile.*/keyFile:/' ${file}`, insecure],
     ['a placeholder as the key', `echo '{{ carillon_gossip_key }}' > ${keyFile}`, insecure],
     ['a key that only root can read', `chmod 600 ${keyFile}`, keyFile],
+    ['a VIP without peers', `sed -i /^peers/d ${file}`, 'without peers'],
+    [
+      'a Service without a requested IP',
+      `${withServices} && sed -i /loadBalancerIPs/d ${manifests}`,
+      'loadBalancerIPs: 192.168.1.240',
+    ],
+    [
+      'Services, but no CAP_NET_ADMIN',
+      `${withServices} && rm /etc/carillon/service.conf`,
+      'set accept to none',
+    ],
     ['a misspelled field', append(file, 'stickey: true'), 'stickey'],
     ['an unknown flag', inUnit('Environment=CARILLON_OPTIONS=--stickey'), '--stickey'],
     ['a missing file of manifests', append(file, 'manifests: [/etc/missing.yaml]'), '/etc/missing.yaml'],

@@ -15,7 +15,7 @@ const where = join(readersProject, 'pages')
 const files = {
   'gossip.key': `${Buffer.alloc(32, 7).toString('base64')}\n`,
   'manifests/cluster.yaml': `
-{ apiVersion: metallb.io/v1beta1, kind: IPAddressPool, metadata: { name: first }, spec: { addresses: [192.168.1.240/28] } }
+{ apiVersion: metallb.io/v1beta1, kind: IPAddressPool, metadata: { name: first }, spec: { addresses: [192.168.1.240/28], autoAssign: true } }
 ---
 { apiVersion: metallb.io/v1beta1, kind: L2Advertisement, metadata: { name: all } }
 ---

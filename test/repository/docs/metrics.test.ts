@@ -142,7 +142,17 @@ beforeAll(async () => {
   writeFileSync(manifests, objects.map(object => `---\n${JSON.stringify(object)}\n`).join(''))
 
   const gossip = `127.0.0.1:${await freePort()}`
-  const run = await start('run', '--manifests', manifests, '--node', 'node-a', '--gossip-bind', gossip)
+  const run = await start(
+    'run',
+    '--manifests',
+    manifests,
+    '--accept',
+    'none',
+    '--node',
+    'node-a',
+    '--gossip-bind',
+    gossip,
+  )
   const cluster = ['--kubeconfig', kubeconfig, '--namespace', namespace]
   const ml = ['--ml-bindaddr', '127.0.0.1', '--ml-bindport', String(await freePort())]
   const found = ['--node-name', 'node-a', '--ml-labels', 'component=speaker']

@@ -1,10 +1,11 @@
-/** The manifest of an IPAddressPool. */
+/** The manifest of an IPAddressPool that assigns automatic IPs, also on hosts. */
 export const pool = (name: string, ...addresses: readonly string[]): string => `---
 apiVersion: metallb.io/v1beta1
 kind: IPAddressPool
 metadata: { name: ${name} }
 spec:
   addresses: ${JSON.stringify(addresses)}
+  autoAssign: true
 `
 
 export const l2 = (name: string, spec: Readonly<Record<string, unknown>> = {}): string => `---

@@ -1,4 +1,5 @@
 import { collect, type PlanDocument, parseResource, type Snapshot } from '@carillon/model'
+import { withWrittenAutoAssign } from '@carillon/model/unstable'
 import { describe, expect, it } from 'vitest'
 import { Printer } from '../terminal.ts'
 import { planOf } from './plan.ts'
@@ -25,7 +26,9 @@ const service = (ips: readonly string[], spec: object = {}): object => ({
 
 const snapshotOf = (objects: readonly object[]): Snapshot =>
   collect(
-    objects.flatMap(object => parseResource(object)?.resource ?? []),
+    objects
+      .flatMap(object => parseResource(object)?.resource ?? [])
+      .map(resource => (resource.kind === 'IPAddressPool' ? withWrittenAutoAssign(resource) : resource)),
     [],
   )
 

@@ -118,15 +118,15 @@ it.each(['>', '|', '>+'])('reads a URL or a name in the block scalar %s without 
 })
 
 it.each([
-  [`${vip}    healthCheck: tcp://192.0.2.1:80`, 'addresses[0].healthCheck[0]', '192.0.2.1'],
+  [`${vip}    healthCheck: /bin/nc -z 192.0.2.1 80`, 'addresses[0].healthCheck[0]', '192.0.2.1'],
   [`${vip}healthCheck: [/bin/true, /bin/dig @192.0.2.1]`, 'healthCheck[1]', '192.0.2.1'],
-  [`addresses: fd00::1\nhealthCheck: fd00::1=http://[fd00:0::1]/`, 'healthCheck[0]', 'fd00::1'],
+  [`addresses: fd00::1\nhealthCheck: fd00::1=/bin/curl http://[fd00:0::1]/`, 'healthCheck[0]', 'fd00::1'],
   [
-    `${vip}    syncGroup: g\n  - { address: 192.0.2.2, syncGroup: g, healthCheck: 'http://192.0.2.1/' }`,
+    `${vip}    syncGroup: g\n  - { address: 192.0.2.2, syncGroup: g, healthCheck: '/bin/curl http://192.0.2.1/' }`,
     'addresses[1].healthCheck[0]',
     '192.0.2.1',
   ],
-])('warns about the check of a layer 2 VIP itself in %j', (text, field, address) => {
+])('warns about a command that checks a layer 2 VIP itself in %j', (text, field, address) => {
   const message = expect.stringContaining(`a check of the VIP ${address} tests its owner`)
   expect(parse(text)).toMatchObject({ settings: {}, problems: [{ severity: 'warning', field, message }] })
 })
@@ -211,7 +211,7 @@ const router = 'bgp: { asn: 1, peers: [{ address: 10.0.0.9, asn: 2 }] }'
 it.each([
   [`${vip}    layer2: false\n    onMove: /bin/true`, ['4 addresses[0].onMove: has no effect']],
   [`${vip}    layer2: false\nsticky: true`, ['4 sticky: has no effect']],
-  [`${vip}    preferredNodes: [a]`, ['3 addresses[0].preferredNodes: applies only to ARP and NDP']],
+  [`${vip}    preferredNodes: [a]\n    bgp: true`, []],
   [`${vip}    preferredNodes: [a]\n    layer2: {}\nsticky: true`, []],
   [`${vip}    preferredNodes: [a]\n    bgp: false`, []],
   [

@@ -146,8 +146,8 @@ export class Controller implements AsyncDisposable {
   readonly #leadership: Leadership
   readonly #dhcp = new DhcpAddresses()
   #allocator: Allocator | undefined
-  /** Set while this controller is the leader. */
   #unassignable: UsedAddresses | undefined
+  /** Set while this controller is the leader. */
   #ipamAddresses: IpamAddresses | undefined
   #nodeAddresses: NodeAddresses | undefined
   #closed = false

@@ -1,14 +1,12 @@
 import type { Service, Snapshot, UsedAddresses } from '@carillon/model'
 import { isFromPool } from '@carillon/model/unstable'
 import { canonicalAddress } from '@carillon/runtime'
+import { sameMap } from '@carillon/runtime/unstable'
 
 const assignedElsewhere = (service: Service): readonly string[] =>
   isFromPool(service)
     ? []
     : service.status.loadBalancer.ingress.flatMap(({ ip }) => canonicalAddress(ip) ?? [])
-
-const isSame = (a: UsedAddresses, b: UsedAddresses): boolean =>
-  a.size === b.size && [...a].every(([address, user]) => b.get(address) === user)
 
 /**
  * The addresses that no further Service gets: those in use on the nodes, and the nodes' default gateways.
@@ -24,5 +22,5 @@ export function unassignableAddresses(
   const toAdopt = new Set(services.flatMap(assignedElsewhere))
   const gateways = [...defaultGateways].filter(([address]) => !toAdopt.has(address))
   const addresses = new Map([...gateways, ...(usedAddresses ?? [])])
-  return previous && isSame(previous, addresses) ? previous : addresses
+  return previous && sameMap(previous, addresses) ? previous : addresses
 }

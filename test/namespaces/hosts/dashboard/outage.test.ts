@@ -38,7 +38,7 @@ describeLab('the dashboard during an API server outage', ['chromium'], () => {
         apiVersion: 'metallb.io/v1beta1',
         kind: 'IPAddressPool',
         metadata: { ...own, name: 'lan' },
-        spec: { addresses: ['10.77.0.0/24'] },
+        spec: { addresses: ['10.77.0.0/24'], autoAssign: true },
       },
       {
         apiVersion: 'metallb.io/v1beta1',

@@ -8,7 +8,7 @@ const peer = { gracefulRestart: true }
 
 /** `accept: forward` needs a Service with ports. */
 const manifests = `
-{ apiVersion: metallb.io/v1beta1, kind: IPAddressPool, metadata: { name: web }, spec: { addresses: [${site.vip}/32] } }
+{ apiVersion: metallb.io/v1beta1, kind: IPAddressPool, metadata: { name: web }, spec: { addresses: [${site.vip}/32], autoAssign: true } }
 ---
 { apiVersion: metallb.io/v1beta1, kind: BGPAdvertisement, metadata: { name: web } }
 ---
