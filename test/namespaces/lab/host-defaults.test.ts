@@ -13,17 +13,30 @@ const polling = { timeout: 30_000 }
 const get = async (lab: SpeakerLab): Promise<string> =>
   (await lab.client('curl', '-s', '--max-time', '1', `http://${vip}/`)).stdout.trim()
 
+const withDefaults = (lab: SpeakerLab): string[] => [
+  process.execPath,
+  bin,
+  'run',
+  '--node',
+  node,
+  '--manifests',
+  lab.folder,
+  ...lab.keyFlags,
+]
+
 /** The command of a speaker that lacks CAP_NET_ADMIN. */
 const unprivileged = (lab: SpeakerLab, ...flags: readonly string[]): string[] => [
-  ...['setpriv', '--bounding-set', '-net_admin', process.execPath, bin],
-  ...['run', '--node', node, '--manifests', lab.folder, ...lab.keyFlags, ...flags],
+  ...['setpriv', '--bounding-set', '-net_admin'],
+  ...withDefaults(lab),
+  ...flags,
 ]
 
 describeLab('the defaults of a host', ['arping', 'curl', 'setpriv'], () => {
   it('accept the traffic of Services, also of the first that appears while the host runs', async () => {
     await using lab = await SpeakerLab.build('default-accept', { nodes: [node], manifests: '' })
     await serveWeb(lab.net, node)
-    await lab.start([node])
+    lab.launch(node, withDefaults(lab))
+    await expect.poll(() => lab.status(node), polling).toBeDefined()
     const { stdout } = await lab.net.exec(node, 'sysctl', ['-n', 'net.ipv4.conf.all.arp_ignore'])
     expect(stdout.trim()).toBe('0')
 
@@ -31,7 +44,7 @@ describeLab('the defaults of a host', ['arping', 'curl', 'setpriv'], () => {
     await expect.poll(() => get(lab), polling).toBe(node)
 
     expect(await lab.stop(node)).toBe(0)
-    await lab.start([node])
+    lab.launch(node, withDefaults(lab))
     await expect.poll(() => get(lab), polling).toBe(node)
   })
 

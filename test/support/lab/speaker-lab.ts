@@ -69,7 +69,8 @@ export class SpeakerLab extends Lab {
 
   /**
    * Starts `carillon run` on a node, or on several that join each other, and waits until each is ready. The speakers use
-   * the lab's gossip key, unless `args` name another.
+   * the lab's gossip key, unless `args` name another. Without `--accept`, they only announce the Services of the manifests, as the
+   * DaemonSet does, because most labs have no server behind those.
    */
   async start(
     nodes: readonly string[] = this.nodes,
@@ -79,9 +80,9 @@ export class SpeakerLab extends Lab {
     const key = isKeyless || args.includes('--gossip-key-file') ? [] : this.keyFlags
     if (isKeyless) options.env = insecureEnv(options.env)
     for (const node of nodes) {
-      const others = args.includes('--gossip-join') ? [] : nodes.filter(other => other !== node)
-      const joining = others.flatMap(other => ['--gossip-join', this.address(other)])
-      const flags = ['--node', node, '--manifests', this.folder, ...this.gossipFlags, ...joining, ...args]
+      const joining = this.#peersOf(node, nodes, args).flatMap(peer => ['--gossip-join', this.address(peer)])
+      const common = ['--node', node, '--manifests', this.folder, ...this.gossipFlags, ...joining]
+      const flags = [...common, ...(this.#onlyAnnounces(args, options) ? ['--accept', 'none'] : []), ...args]
       this.launch(node, [process.execPath, this.program, 'run', ...key, ...flags], options)
     }
     for (const node of nodes) {
@@ -90,6 +91,19 @@ export class SpeakerLab extends Lab {
       })
     }
     if (nodes.length > 1) await this.waitForCluster(nodes)
+  }
+
+  #peersOf(node: string, nodes: readonly string[], args: readonly string[]): readonly string[] {
+    if (args.includes('--gossip-join')) return []
+    // A single host with `--address` lists itself.
+    if (nodes.length === 1 && args.includes('--address')) return nodes
+    return nodes.filter(other => other !== node)
+  }
+
+  /** Older releases only announce the Services of manifests by default, and do not know `--accept none`. */
+  #onlyAnnounces(args: readonly string[], { env }: StartOptions): boolean {
+    const isStated = args.some(arg => /^--(?:accept|address|config)\b/.test(arg)) || env?.CARILLON_ACCEPT
+    return this.program === bin && !isStated
   }
 
   address(node: string): string {

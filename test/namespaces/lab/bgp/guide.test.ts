@@ -21,7 +21,8 @@ metadata: { name: tor, namespace: metallb-system }
 type: kubernetes.io/basic-auth
 stringData: { password: ${password} }
 `
-    const manifests = block('Configure Kubernetes', 'yaml') + secret + service('web')
+    const manifests =
+      block('Configure Kubernetes', 'yaml') + secret + service('web', { addresses: ['192.0.2.0'] })
     await using lab = await SpeakerLab.build('bgp-guide', { nodes, manifests })
     await using routers = await Routers.in(lab.net)
     // `text` is the whole configuration. The neighbour only makes the harness start bfdd.
