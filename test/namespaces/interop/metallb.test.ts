@@ -47,7 +47,7 @@ describeInterop('mixed cluster during a migration from MetalLB', () => {
         '--gossip-join',
         withPort(lab.address('node-c')),
       ]
-      const how = ['--gossip-key-file', keyFile]
+      const how = ['--gossip-key-file', keyFile, '--accept', 'none']
       const child = lab.net.spawn(name, process.execPath, [bin, 'run', ...args, ...at, ...how])
       return { child, exit: new Promise(resolve => child.once('exit', resolve)) }
     })

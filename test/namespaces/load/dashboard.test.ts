@@ -67,7 +67,16 @@ describeLab('the dashboard of ten nodes with a thousand addresses', ['chromium']
     folder = await mkdtemp(join(tmpdir(), 'carillon-test-'))
     await edit(manifests())
     const gossip = ['--gossip-profile', 'lan', ...(await loneGossip())]
-    speaker = await LoneSpeaker.start('run', '--node', 'node-001', '--manifests', folder, ...gossip)
+    speaker = await LoneSpeaker.start(
+      'run',
+      '--node',
+      'node-001',
+      '--manifests',
+      folder,
+      '--accept',
+      'none',
+      ...gossip,
+    )
     const at = gossip.at(-1) ?? ''
     const port = Number(at.split(':')[1])
     const member = (name: string, i: number): Promise<Gossip> =>

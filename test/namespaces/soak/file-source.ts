@@ -27,6 +27,8 @@ export class FileSource implements SoakSource {
       node,
       '--manifests',
       join(process.disk.path, 'manifests'),
+      '--accept',
+      'none',
       ...this.#lab.keyFlags,
       ...peers,
     ]

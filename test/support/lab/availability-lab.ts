@@ -108,6 +108,7 @@ export class AvailabilityLab extends Lab {
       bin,
       'run',
       ...words,
+      ...['--accept', 'none'],
       ...this.keyFlags,
       ...peers,
     ])
