@@ -48,6 +48,19 @@ describeLab('the defaults of a host', ['arping', 'curl', 'setpriv'], () => {
     await expect.poll(() => get(lab), polling).toBe(node)
   })
 
+  it('refuse a new Service without a requested IP, in the log too, and keep serving the others', async () => {
+    const manifests = web.replace('autoAssign: true', '')
+    await using lab = await SpeakerLab.build('default-request', { nodes: [node], manifests })
+    await serveWeb(lab.net, node)
+    lab.launch(node, withDefaults(lab))
+    await expect.poll(() => get(lab), polling).toBe(node)
+
+    await lab.edit(manifests + service('admin'))
+    await expect.poll(() => lab.log(node), polling).toMatch(/default\/admin.*loadBalancerIPs: 10.77.0.101/)
+    expect(await lab.arping('10.77.0.101')).toEqual([])
+    expect(await get(lab)).toBe(node)
+  })
+
   it('need CAP_NET_ADMIN only for Services, and not with "--accept none"', async () => {
     await using lab = await SpeakerLab.build('default-rights', { nodes: [node], manifests: '' })
     lab.launch(node, unprivileged(lab))

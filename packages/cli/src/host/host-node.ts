@@ -28,6 +28,7 @@ import { HostShutdown } from '../shutdown/host-shutdown.ts'
 import { version } from '../version.ts'
 import { FirstServices, withAcceptAdvice } from './first-services.ts'
 import { hostMessages } from './messages.ts'
+import { logRefusedServices } from './refused-service-log.ts'
 import type { RunSettings } from './run-settings.ts'
 import { RunningSettings } from './running-settings.ts'
 import { nameOf } from './settings.ts'
@@ -174,6 +175,7 @@ async function announce(
     .catch(closing(source))
   const { speaker, cluster, direct } = local
   members = () => cluster?.members() ?? []
+  logRefusedServices(speaker, log)
   const timeline = Timeline.of(speaker)
   let feed: Feed
   let voters: Awaited<ReturnType<typeof joinVoters>> | undefined
