@@ -14,7 +14,7 @@ import { type RouterKind, routerPrograms } from '../../support/peers/routers/rou
 const unit = readFileSync(new URL('../../../deploy/debian/carillon.service', import.meta.url), 'utf8')
   .replace(
     /^ExecStart=.*/m,
-    `ExecStart=${process.execPath} /srv/checkout/packages/cli/bin/carillon.js run --manifests /srv/manifests.json --gossip-key-file /srv/gossip.key --http off`,
+    `ExecStart=${process.execPath} /srv/checkout/packages/cli/bin/carillon.js run --manifests /srv/manifests.json --gossip-key-file /srv/gossip.key --accept none --http off`,
   )
   .replace(/^User=.*/m, 'User=nobody')
   .replace(/^Group=.*/m, 'Group=nogroup')

@@ -65,9 +65,12 @@ describeLab('the defaults of a host', ['arping', 'curl', 'setpriv'], () => {
     await using lab = await SpeakerLab.build('default-rights', { nodes: [node], manifests: '' })
     lab.launch(node, unprivileged(lab))
     await expect.poll(() => lab.status(node), polling).toBeDefined()
+    await lab.edit(web)
+    await expect
+      .poll(async () => (await lab.carillon(node, 'status')).stdout, polling)
+      .toContain('CAP_NET_ADMIN')
     expect(await lab.stop(node)).toBe(0)
 
-    await lab.edit(web)
     const [program = '', ...args] = unprivileged(lab)
     const refused = await lab.net.exec(node, program, args)
     expect(refused).toMatchObject({

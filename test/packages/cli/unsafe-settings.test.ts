@@ -145,6 +145,12 @@ describe('on hosts, a Service', () => {
     expect(await planned(manifests)).toEqual(['web 198.51.100.240 AddressNotRequested'])
   })
 
+  it("is told no IP of a peer, or of the file's VIPs", async () => {
+    const manifests = write('manifests.yaml', pool(), service('web'))
+    const lines = ['peers: [198.51.100.240]', 'addresses: [198.51.100.241]', `manifests: [${manifests}]`]
+    expect((await carillon('validate', config(...lines))).out).toContain('loadBalancerIPs: 198.51.100.242"')
+  })
+
   it('is an error of validate that has the IP to paste', async () => {
     const manifests = write('manifests.yaml', pool(), service('admin'), service('web'))
     const refusal = expect.stringMatching(/error: .*web.*"metallb.io\/loadBalancerIPs: 198.51.100.241"/)

@@ -69,10 +69,6 @@ export function planOf(
   return lost.length === 0 ? document : { ...document, lost }
 }
 
-/** The plan of hosts without Kubernetes, without the reasons for each node. */
-export const hostPlanOf = (snapshot: Snapshot, lbClass: string | undefined): PlanDocument =>
-  planOf(snapshot, { standalone: true, ignoreExcludeLb: false, brief: true, ...definedFields({ lbClass }) })
-
 /** The IPs in `status.loadBalancer` that Services would lose, sorted by namespace and name. */
 function lostBy(
   { services: assignments }: Allocation,

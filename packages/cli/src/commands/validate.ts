@@ -6,12 +6,12 @@ import { CarillonError } from '@carillon/runtime'
 import { definedFields } from '@carillon/runtime/unstable'
 import type { ValidateOptions } from '../command-line/flags/plan.ts'
 import { type Config, configProblem, isConfigFile, parseConfig, readConfig } from '../config/read-config.ts'
-import { manifestsOf, refusedServices } from '../host/host-manifests.ts'
+import { refusedServices, refusedServicesOf, withPeers } from '../host/host-manifests.ts'
 import { hostProblems } from '../host/host-problems.ts'
 import type { PartialSettings } from '../host/settings.ts'
 import { type Printer, paint } from '../terminal.ts'
 import { readManifests } from './manifests.ts'
-import { hostPlanOf, planOf } from './plan.ts'
+import { planOf } from './plan.ts'
 import { isUnannounced, type MissingKinds, missingKinds, showServices, withoutNodes } from './plan-table.ts'
 import { problemLines } from './problems.ts'
 
@@ -27,7 +27,7 @@ export async function validate(given: ValidateOptions, terminal: Printer): Promi
       `${paint(terminal, 'yellow', 'warning')}: ${path} is a configuration file: validate it on its own`,
     )
   const { snapshot, files } = await readManifests(options, terminal, read)
-  const examined = examine(snapshot, options.alive)
+  const examined = withPeers(examine(snapshot, options.alive), options.gossipJoin)
   const planned = planOf(snapshot, { ...options, brief: !options.json }, examined)
   const problems = locate(
     [
@@ -66,8 +66,7 @@ async function flagProblems(options: ValidateOptions): Promise<readonly Problem[
 async function manifestRefusals({ settings }: Config): Promise<readonly Problem[]> {
   if (!settings || settings.values.manifests.length === 0) return []
   try {
-    const { snapshot, files } = await manifestsOf(settings)
-    return locate(refusedServices(hostPlanOf(snapshot, settings.values.lbClass)), files)
+    return await refusedServicesOf(settings)
   } catch (error) {
     if (!(error instanceof CarillonError)) throw error
     return [configProblem('warning', 'manifests', `the Services have not been checked: ${error.message}`)]

@@ -1,7 +1,14 @@
+import { manifestsOnDisk } from '@carillon/core'
+import { locate } from '@carillon/core/internal'
 import type { PlanDocument, Problem } from '@carillon/model'
+import { type Examined, examine, hostOf } from '@carillon/model/unstable'
+import { canonicalAddress } from '@carillon/runtime'
+import { definedFields } from '@carillon/runtime/unstable'
 import { type Manifests, readManifests } from '../commands/manifests.ts'
+import { planOf } from '../commands/plan.ts'
 import { Printer } from '../terminal.ts'
 import type { HostSettings } from './settings.ts'
+import { objectsOf } from './source.ts'
 
 /** The Debian package always names a directory of manifests, so an empty one deserves no warning. */
 const silent = new Printer({ print() {}, warn() {}, colour: false })
@@ -17,3 +24,26 @@ export const refusedServices = ({ services }: PlanDocument): readonly Problem[] 
     const { message } = reason
     return { severity: 'error', kind: 'Service', namespace, name, field: '', message, code: 'badValue' }
   })
+
+/**
+ * The refused Services of a host, with the IPs that its speaker would assign: not those of its other VIPs, or of its peers.
+ * Throws `SOURCE_UNREADABLE`.
+ */
+export async function refusedServicesOf(settings: HostSettings): Promise<readonly Problem[]> {
+  const { manifests, recursive, lbClass } = settings.values
+  const files = await manifestsOnDisk(manifests, { recursive }).read()
+  const generated = { path: 'addresses', text: '', objects: objectsOf(settings) }
+  const { snapshot } = await readManifests({ manifests, standalone: true }, silent, [...files, generated])
+  const choices = { standalone: true, ignoreExcludeLb: false, brief: true, ...definedFields({ lbClass }) }
+  return locate(
+    refusedServices(planOf(snapshot, choices, withPeers(examine(snapshot), settings.values.gossipJoin))),
+    files,
+  )
+}
+
+/** Speakers assign no member's IP. */
+export function withPeers(examined: Examined, peers: readonly string[] = []): Examined {
+  const addresses = peers.flatMap(peer => canonicalAddress(hostOf(peer)) ?? [])
+  const ofPeers = addresses.map(address => [address, address] as const)
+  return { ...examined, nodeAddresses: new Map([...ofPeers, ...examined.nodeAddresses]) }
+}

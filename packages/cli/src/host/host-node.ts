@@ -26,7 +26,7 @@ import { PasswordTranslation } from '../manifests/password-translation.ts'
 import { openElbManifests } from '../openelb/openelb-manifests.ts'
 import { HostShutdown } from '../shutdown/host-shutdown.ts'
 import { version } from '../version.ts'
-import { FirstServices, withAcceptAdvice } from './first-services.ts'
+import { hasServices, withAcceptAdvice } from './default-accept.ts'
 import { hostMessages } from './messages.ts'
 import { logRefusedServices } from './refused-service-log.ts'
 import type { RunSettings } from './run-settings.ts'
@@ -41,8 +41,6 @@ export interface HostNode {
   readonly started: RunSettings
   /** `started`, or what the last reload has applied. */
   readonly settings: RunSettings
-  /** Resolves when the manifests get their first Services, which only a new node can accept. */
-  readonly firstServices: Promise<void> | undefined
   /** Rejects if the node cannot continue, as when its name is taken. */
   readonly failed: Promise<never> | undefined
   /** The longest time that the release hooks add to `close`. */
@@ -107,7 +105,7 @@ async function announce(
   { log, metrics, network }: AnnouncerContext & { readonly metrics: ReturnType<typeof prometheusMetrics> },
   { health, dhcp, quorumLeases, problems, dispose }: HostParts,
 ): Promise<HostNode> {
-  const { node, values, http, announced, gossip, passwords, isWitness, hooks, quorum } = settings
+  const { node, values, http, announced, gossip, passwords, isWitness, accept, hooks, quorum } = settings
   const running = new RunningSettings(settings, health, dhcp, quorumLeases)
   // Check before leasing or announcing anything, in case a speaker is already running.
   if (http) await (await import('../http/port.ts')).checkPort(http, nameOf(settings, 'http'))
@@ -123,12 +121,9 @@ async function announce(
   const onDisk = manifestsOnDisk(values.manifests, { recursive: values.recursive })
   const origin = settings.origins.vips === 'flag' ? '--address' : 'addresses'
   const files = settings.hasObjects ? withObjects(onDisk, origin, running) : onDisk
-  const firstServices = settings.acceptNeedsServices ? new FirstServices() : undefined
   const translations = [openElbManifests(), ...passwordsOf(passwords), problems]
-  if (firstServices) translations.push(firstServices)
   const source = new ManifestSource({ files, clock: systemClock, translations })
-  if (firstServices) await source.start().catch(closing(source))
-  const accept = firstServices?.areAwaited ? undefined : settings.accept
+  const isDeferred = settings.acceptNeedsServices && !hasServices(await source.start().catch(closing(source)))
   // The DSR tunnels have fixed device names, so only the speaker on the default port uses them.
   const isDirect = accept === 'forward' && gossip.bind.port === usualGossipPort
   const host = new HostShutdown(node, () => source.current())
@@ -141,6 +136,7 @@ async function announce(
     ...(accept && {
       accept: {
         how: accept,
+        isDeferred,
         checksEndpoints: values.checkPorts === 'on',
         pinned: () => running.routedVips,
         leased: quorumLeases.addresses,
@@ -170,7 +166,7 @@ async function announce(
     isHostStopping: () => host.begun(),
   })
     .catch((error: unknown) => {
-      throw firstServices ? withAcceptAdvice(error, settings) : error
+      throw settings.acceptNeedsServices ? withAcceptAdvice(error, settings) : error
     })
     .catch(closing(source))
   const { speaker, cluster, direct } = local
@@ -237,7 +233,6 @@ async function announce(
     get settings() {
       return running.settings
     },
-    firstServices: firstServices?.appeared,
     failed: cluster?.failed,
     get releaseTimeoutMs() {
       return local.hooks.releaseTimeoutMs

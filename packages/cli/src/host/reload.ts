@@ -77,7 +77,6 @@ export class ReloadedNode {
   #fail = (_: unknown): void => {}
   /** Undefined before the start, and after a failed one. */
   #node: HostNode | undefined
-  #isStopping = false
   /** The start and the reloads run one after the other. */
   #steps: Promise<unknown> = Promise.resolve()
 
@@ -99,19 +98,8 @@ export class ReloadedNode {
   }
 
   async #open(settings: RunSettings, log: Logger): Promise<void> {
-    const node = await openHostNode(settings, this.#problems, log)
-    this.#node = node
-    node.failed?.catch(this.#fail)
-    void node.firstServices?.then(() => this.#acceptServices(node, log))
-  }
-
-  #acceptServices(node: HostNode, log: Logger): void {
-    this.#steps = this.#steps.then(async () => {
-      if (this.#node !== node || this.#isStopping) return
-      log.info({}, 'the manifests have their first Services: starting again, to accept their traffic')
-      // A failure rejects `failed`.
-      await this.#reopen(node, node.settings, log).catch(() => {})
-    })
+    this.#node = await openHostNode(settings, this.#problems, log)
+    this.#node.failed?.catch(this.#fail)
   }
 
   reload(read: () => Promise<Config>, log: Logger): void {
@@ -178,7 +166,6 @@ export class ReloadedNode {
 
   /** Returns the node for its shutdown. Waits only if a reload is replacing it: other reloads can wait for slow checks. */
   async settled(): Promise<HostNode | undefined> {
-    this.#isStopping = true
     if (!this.#node) await this.#steps
     return this.#node
   }

@@ -44,7 +44,7 @@ function* missingPeers(settings: HostSettings): Iterable<Mistake> {
   if (values.gossipJoin?.length || values.vrrp) return
   const vip = vips.find(({ layer2 }) => layer2 !== 'off')
   if (!vip) return
-  const message = `without peers, every host would announce ${vip.address}: list the hosts in ${nameOf(settings, 'gossipJoin')}; a single host lists 127.0.0.1`
+  const message = `without peers, every host would announce ${vip.address}: list the hosts in ${nameOf(settings, 'gossipJoin')}; a single host lists itself, or 127.0.0.1`
   yield { field: addressField(vip), message }
 }
 

@@ -1,15 +1,13 @@
-import { locate } from '@carillon/core/internal'
 import type { Problem } from '@carillon/model'
 import type { FlagOrigins } from '../command-line/command.ts'
 import { nameOf } from '../command-line/flags/flag.ts'
 import type { RunOptions } from '../command-line/flags/run.ts'
-import { hostPlanOf } from '../commands/plan.ts'
 import { problemLines } from '../commands/problems.ts'
 import { fieldOfFlag } from '../config/flag-fields.ts'
 import { configProblem } from '../config/read-config.ts'
 import { effectiveCapabilities } from '../doctor/probe/proc.ts'
-import { acceptNoneAdvice, hasServices } from '../host/first-services.ts'
-import { manifestsOf, refusedServices } from '../host/host-manifests.ts'
+import { acceptNoneAdvice, hasServices } from '../host/default-accept.ts'
+import { manifestsOf, refusedServicesOf } from '../host/host-manifests.ts'
 import { hostProblems } from '../host/host-problems.ts'
 import { readHostConfig } from '../host/read-host-config.ts'
 import { type RunSettings, runSettings } from '../host/run-settings.ts'
@@ -32,9 +30,9 @@ const netAdminBit = 1n << 12n
 
 /** Why the Services of the manifests would lose their VIPs. */
 async function serviceRefusals(settings: RunSettings): Promise<readonly Problem[]> {
-  const { snapshot, files } = await manifestsOf(settings)
-  const refusals = locate(refusedServices(hostPlanOf(snapshot, settings.values.lbClass)), files)
-  if (!settings.acceptNeedsServices || !hasServices(snapshot)) return refusals
+  const refusals = await refusedServicesOf(settings)
+  if (!settings.acceptNeedsServices) return refusals
+  if (!hasServices((await manifestsOf(settings)).snapshot)) return refusals
   const capabilities = (await effectiveCapabilities()) ?? netAdminBit
   if (capabilities & netAdminBit) return refusals
   const message = `the default, local, needs AmbientCapabilities=CAP_NET_ADMIN in /etc/carillon/service.conf; ${acceptNoneAdvice(settings)}`

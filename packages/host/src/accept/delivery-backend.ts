@@ -24,7 +24,7 @@ export interface DeliveryBackend extends AsyncDisposable {
   /** See `Delivery`. */
   readonly acceptanceId?: number | undefined
   /** See `Delivery`. */
-  readonly unprotected?: ReadonlySet<string>
+  readonly unprotected?: ReadonlySet<string> | undefined
   /** Rejects if this process lacks the required privileges. */
   start(): Promise<void>
   /**
@@ -40,7 +40,7 @@ export interface DeliveryBackend extends AsyncDisposable {
   /** Stops accepting those of these addresses that this host has handed over, and whose next owner has announced them. */
   endHandovers?(addresses: readonly string[], isAnnounced: (address: string) => boolean): void
   /** The current resources, if `planned` reads them. Endpoints can change while the plan stays the same. */
-  readonly snapshot?: Snapshot
+  readonly snapshot?: Snapshot | undefined
   /**
    * Called for each new plan or `snapshot`, for backends that need more than this host's VIPs. Resolves once the plan is
    * applied or has failed.

@@ -5,6 +5,7 @@ import { tcpProbe } from '../health/probe.ts'
 import { runNft } from '../nft/run-nft.ts'
 import type { KernelReconciler } from '../reconciler/kernel-reconciler.ts'
 import { openKernelReconciler } from '../reconciler/open-kernel-reconciler.ts'
+import { DeferredBackend } from './deferred-backend.ts'
 import type { DeliveryBackend } from './delivery-backend.ts'
 import { ForwardBackend } from './forward/forward.ts'
 import { lockHostState } from './host-lock.ts'
@@ -43,7 +44,10 @@ export interface LocalDeliveryOptions {
 
 /** Options of `openKernelDelivery`. */
 export type KernelDeliveryOptions = LocalDeliveryOptions &
-  Pick<LoopbackOptions, 'openInThread' | 'openFence' | 'pinned' | 'leased' | 'stallTimeoutMs'>
+  Pick<LoopbackOptions, 'openInThread' | 'openFence' | 'pinned' | 'leased' | 'stallTimeoutMs'> & {
+    /** With `local`: this host stays unchanged, and needs no privileges, until a plan has a VIP. */
+    readonly isDeferred?: boolean
+  }
 
 function createBackend({
   how,
@@ -92,11 +96,24 @@ export function openLocalDelivery(options: LocalDeliveryOptions): Promise<LocalD
 
 /** `openLocalDelivery` with its internal options. */
 export async function openKernelDelivery(options: KernelDeliveryOptions): Promise<LocalDelivery> {
-  const lock = await lockHostState(options.gossipPort)
-  try {
-    const backend = createBackend(options)
-    await backend.start()
+  if (!options.isDeferred) {
+    const { backend, lock } = await startLocked(options.gossipPort, () => createBackend(options))
     return new LocalDelivery(backend, lock)
+  }
+  const backend = createBackend(options)
+  const start = async (): Promise<Disposable> => (await startLocked(options.gossipPort, () => backend)).lock
+  return new LocalDelivery(new DeferredBackend(backend, start))
+}
+
+async function startLocked(
+  gossipPort: number,
+  create: () => DeliveryBackend,
+): Promise<{ readonly backend: DeliveryBackend; readonly lock: Disposable }> {
+  const lock = await lockHostState(gossipPort)
+  try {
+    const backend = create()
+    await backend.start()
+    return { backend, lock }
   } catch (error) {
     lock[Symbol.dispose]()
     throw error

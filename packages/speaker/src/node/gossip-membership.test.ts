@@ -177,3 +177,14 @@ it.each([
   await pass(200)
   expect(hasStarted).toBe(true)
 })
+
+it.each([
+  ['127.0.0.1', []],
+  ['127.0.0.1:7946', []],
+  ['127.0.0.1:7947', ['127.0.0.1:7947']],
+])('counts the seed %s as a peer only if it cannot be this node', async (seed, peers) => {
+  const { prepare, start } = lab()
+  const single = await prepare('a', { join: [seed] })
+  await start(single)
+  expect(await single.seeds()).toEqual(peers)
+})

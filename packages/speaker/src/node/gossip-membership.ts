@@ -262,7 +262,7 @@ export class GossipMembership implements Membership, ClusterChannel, AsyncDispos
       this.#joinRetries = joinRetriesMs.map(ms =>
         this.#clock.after(ms, () => this.hasPeers || this.join(found)),
       )
-    const own = [gossip.local.address, formatEndpoint(gossip.local)]
+    const own = ownSeeds(gossip.local)
     this.#seeds = [...join, ...found].filter(target => !own.includes(target))
     this.#isSeeking = this.#seeds.length > 0 && !this.hasPeers
     if (this.#isSeeking) await this.#waitForPeer()
@@ -436,4 +436,10 @@ export class GossipMembership implements Membership, ClusterChannel, AsyncDispos
     await Promise.allSettled([this.#keyFile?.[Symbol.asyncDispose](), this.#gossip?.[Symbol.asyncDispose]()])
     this.events.removeAllListeners()
   }
+}
+
+/** The ways in which a seed names this node itself. Only a node on another loopback address can have a peer at 127.0.0.1 and its own port. */
+function ownSeeds({ address, port }: Endpoint): readonly string[] {
+  const addresses = address.startsWith('127.') ? [address] : [address, '127.0.0.1']
+  return addresses.flatMap(each => [each, formatEndpoint({ address: each, port })])
 }

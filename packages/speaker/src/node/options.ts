@@ -46,7 +46,10 @@ export interface NodeOptions
    */
   readonly accept?: Pick<KernelDeliveryOptions, 'how'> &
     Partial<
-      Pick<KernelDeliveryOptions, 'checksEndpoints' | 'lifetimeSeconds' | 'gossipPort' | 'pinned' | 'leased'>
+      Pick<
+        KernelDeliveryOptions,
+        'checksEndpoints' | 'lifetimeSeconds' | 'gossipPort' | 'pinned' | 'leased' | 'isDeferred'
+      >
     > & {
       readonly openFence?: (report: ReportRefusals) => KernelDeliveryOptions['openFence']
     }
