@@ -21,6 +21,8 @@ function randomFile(seed: number): string {
   const pick = <T>(...list: readonly T[]): T => list[Math.floor(random() * list.length)] as T
   const addresses = Array.from({ length: 2 + Math.floor(6 * random()) }, (_, i) => ({
     address: pick(`10.77.0.${200 - 15 * i}`, `10.77.0.${100 + i}/24`, `fd77::${i + 1}:1`),
+    // With a router in the file, most of these entries must state `bgp`.
+    bgp: true,
     ...some({
       layer2: pick({}, { interfaces: ['eth1', 'eth0'] }),
       bgp: pick<unknown>(false, true, { communities: ['65000:1'] }, { localPref: 5, peers: 'tor' }),

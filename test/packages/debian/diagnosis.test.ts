@@ -11,7 +11,9 @@ describeLab('doctor and status on a host with the Debian package', ['dpkg-deb', 
   const net = new LabNet('diag')
   let host: SystemdHost
   const restartWith = (file: string) =>
-    host.run(`echo 'keyFile: ${keyFile}\n${file}' > /etc/carillon/carillon.yaml; systemctl restart carillon`)
+    host.run(
+      `echo 'keyFile: ${keyFile}\npeers: [192.168.1.1]\n${file}' > /etc/carillon/carillon.yaml; systemctl restart carillon`,
+    )
 
   beforeAll(async () => {
     const [deb] = await debianPackages()
