@@ -1,20 +1,14 @@
-import { sortedIndexOf } from '@carillon/runtime/unstable'
 import { type FieldPath, reportDuplicates } from '../../resources/field-path.ts'
 import type { LabelSelector } from '../../resources/types.generated.ts'
 import { missing } from '../missing.ts'
 import type { PlainPool } from '../pools/parse-pools.ts'
 import { compileSelectors } from '../selector.ts'
+import type { PoolIndex } from './pool-index.ts'
 
 /** How an advertisement selects pools. */
 export interface Selection {
   readonly ipAddressPools?: readonly string[] | undefined
   readonly ipAddressPoolSelectors?: readonly LabelSelector[] | undefined
-}
-
-/** @param pools in name order */
-function poolNamed(pools: readonly PlainPool[], name: string): PlainPool | undefined {
-  const pool = pools[sortedIndexOf(pools, one => one.name, name)]
-  return pool?.name === name ? pool : undefined
 }
 
 /**
@@ -23,7 +17,7 @@ function poolNamed(pools: readonly PlainPool[], name: string): PlainPool | undef
  */
 export function selectPools(
   spec: Selection,
-  pools: readonly PlainPool[],
+  pools: PoolIndex,
   isKnown: (pool: string) => boolean,
   path: FieldPath,
 ): readonly PlainPool[] {
@@ -38,16 +32,13 @@ export function selectPools(
           `${missing(
             'IPAddressPool',
             name,
-            pools.map(pool => pool.name),
+            pools.all.map(pool => pool.name),
           )}: create it, or name one that exists`,
           'missingObject',
         )
   const selectors = compileSelectors(spec.ipAddressPoolSelectors, path.at('ipAddressPoolSelectors'), 'part')
-  if (names.length === 0 && selectors.length === 0) return pools
-  const named = new Set(names)
-  // A cluster may have a pool and an advertisement for each tenant, so a scan of all pools would be quadratic.
-  if (selectors.length === 0) return [...named].sort().flatMap(name => poolNamed(pools, name) ?? [])
-  return pools.filter(
-    pool => named.has(pool.name) || selectors.some(selector => selector.matches(pool.labels)),
-  )
+  if (names.length === 0 && selectors.length === 0) return pools.all
+  const matching = selectors.flatMap(selector => pools.matching(selector))
+  const selected = new Set([...names, ...matching.map(({ name }) => name)])
+  return [...selected].sort().flatMap(name => pools.named(name) ?? [])
 }

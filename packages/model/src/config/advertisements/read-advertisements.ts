@@ -13,6 +13,7 @@ import {
 } from './parse-bgp-advertisement.ts'
 import { parseCommunityAliases } from './parse-communities.ts'
 import { parseL2Advertisement } from './parse-l2-advertisement.ts'
+import { PoolIndex } from './pool-index.ts'
 import { type Selection, selectPools } from './pool-selection.ts'
 
 /** An advertisement with its pool selection. */
@@ -39,7 +40,7 @@ export interface ParsedAdvertisements {
 
 function withPools<Ad>(
   { value: { ad, spec }, ...object }: ParsedObject<Selecting<Ad>>,
-  pools: readonly PlainPool[],
+  pools: PoolIndex,
 ): WithPools<Ad> {
   // Problems of the selection were already reported, so discard them.
   return { ...object, value: ad, pools: selectPools(spec, pools, () => true, new FieldPath([], '', '')) }
@@ -80,6 +81,7 @@ export function readAdvertisements(
   past: LastValidAdvertisements,
 ): ParsedAdvertisements {
   const { snapshot, pathOf: path, nodes } = reading
+  const index = new PoolIndex(pools)
   const poolNames = new Set(snapshot.pools.map(({ metadata }) => metadata.name))
   // If a pool failed to parse, a dangling reference may be a follow-up error, and is not reported.
   const isKnownPool = (name: string): boolean => poolNames.has(name) || reading.mayExist('IPAddressPool')
@@ -89,7 +91,7 @@ export function readAdvertisements(
     path,
     (resource, whole) => {
       const at = whole.at('spec')
-      selectPools(resource.spec, pools, isKnownPool, at)
+      selectPools(resource.spec, index, isKnownPool, at)
       return { ad: parseL2Advertisement(resource, at), spec: resource.spec }
     },
   )
@@ -105,12 +107,12 @@ export function readAdvertisements(
     path,
     (resource, whole) => {
       const at = whole.at('spec')
-      selectPools(resource.spec, pools, isKnownPool, at)
+      selectPools(resource.spec, index, isKnownPool, at)
       return { ad: parseBgpAdvertisement(resource, references, whole), spec: resource.spec }
     },
   )
-  const l2Ads = l2.objects.filter(({ isActive: counts }) => counts).map(object => withPools(object, pools))
-  const bgpAds = bgp.objects.map(object => withPools(object, pools))
+  const l2Ads = l2.objects.filter(({ isActive: counts }) => counts).map(object => withPools(object, index))
+  const bgpAds = bgp.objects.map(object => withPools(object, index))
   const [l2ByPool, bgpByPool] = [byPool(l2Ads), byPool(bgpAds)]
   const reported = new Set<string>()
   const announced = pools.map((pool): Pool => {
