@@ -3,14 +3,14 @@ import { splitSelector } from '@carillon/host/unstable'
 import { isLabelValue } from '@carillon/model/unstable'
 import { canonicalAddress, tryParseAddress } from '@carillon/runtime'
 import { nearest, redactUrl } from '@carillon/runtime/unstable'
-import { configErrors } from '@carillon/speaker/unstable'
 import { fieldOfFlag, flagFields, type SettingKey } from '../config/flag-fields.ts'
 import { attempt, type Mistake, suggestion } from '../config/mistake.ts'
 import { looksLikeList } from '../config/shape.ts'
+import { BgpAttributeCheck } from './bgp-attribute-check.ts'
 import { vipChecksOf, vipHooksOf } from './checks-and-hooks.ts'
 import { runSettings } from './run-settings.ts'
 import type { HostSettings, HostVip, Values } from './settings.ts'
-import { objectsOf, servicesOf, syncGroupsOf } from './source.ts'
+import { servicesOf, syncGroupsOf } from './source.ts'
 import { isFromDhcp } from './vip-text.ts'
 
 type Refuse = (field: string, message: string) => void
@@ -100,22 +100,6 @@ function checkGroupPreference(members: readonly HostVip[], mistakes: Mistake[]):
   }
 }
 
-/** The rules of MetalLB's resources apply to the BGP attributes of a VIP too. */
-function checkAttributes(
-  vip: HostVip,
-  { routers = [], routerObjects = [] }: HostSettings,
-  refuse: Refuse,
-): void {
-  if (routers.length === 0 || Object.keys(vip.bgp ?? {}).length === 0 || isFromDhcp(vip.address)) return
-  const names = routers.map(({ name }) => name)
-  const unknown = vip.bgp?.peers?.find(name => !names.includes(name))
-  const onAllHosts = { ...vip, nodes: undefined, preferredNodes: undefined }
-  const [error] = configErrors(objectsOf({ vips: [onAllHosts], routerObjects }))
-  if (unknown !== undefined)
-    refuse('bgp.peers', `no router is named ${unknown}${suggestion(nearest(unknown, names))}`)
-  else if (error) refuse(`bgp.${error.field.replace(/^spec\./, '')}`, error.message)
-}
-
 /** The IPs that belong to a host or a router, each with the field that has it. */
 function takenAddresses(settings: HostSettings): ReadonlyMap<string, string> {
   const taken = new Map<string, string>()
@@ -131,6 +115,7 @@ function takenAddresses(settings: HostSettings): ReadonlyMap<string, string> {
 
 function checkVips(vips: readonly HostVip[], settings: HostSettings, mistakes: Mistake[]): void {
   const taken = takenAddresses(settings)
+  const attributes = new BgpAttributeCheck(settings)
   const firstFields = new Map<string, string | undefined>()
   for (const vip of vips) {
     const { address, field } = vip
@@ -144,7 +129,7 @@ function checkVips(vips: readonly HostVip[], settings: HostSettings, mistakes: M
       attempt(mistakes, () => vipHooksOf(vip, 'onRelease'))
     }
     checkHostNames(vip, mistakes)
-    checkAttributes(vip, settings, refuse)
+    attributes.check(vip, refuse)
     const obstacle = vip.onInterface ? whyNotOnInterface(vip, settings) : undefined
     if (obstacle) refuse('onInterface', obstacle)
     if (firstFields.has(address)) refuse('address', `${address} is in ${firstFields.get(address)} too`)
