@@ -17,6 +17,18 @@ export class CarillonError extends Error {
   }
 }
 
+/** A registered symbol, because an announcer may come from another copy of this package. Its name must not change. */
+const brand = Symbol.for('carillon.error')
+
+/** `instanceof CarillonError` holds for the errors of every copy. Subclasses inherit this function, and keep the usual test. */
+function hasInstance(this: unknown, value: unknown): boolean {
+  if (this !== CarillonError) return Function.prototype[Symbol.hasInstance].call(this, value)
+  return typeof value === 'object' && value !== null && brand in value
+}
+
+Object.defineProperty(CarillonError.prototype, brand, { value: true })
+Object.defineProperty(CarillonError, Symbol.hasInstance, { value: hasInstance })
+
 /** The error codes of core with their meanings. */
 export const codes = {
   SHORT_READ: 'the packet ended before its last field',
