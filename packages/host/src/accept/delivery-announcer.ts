@@ -18,6 +18,8 @@ interface DeliveryContext {
   readonly close: () => Promise<void>
   /** The VIPs that a BGP route covers. */
   readonly addressesOfPrefix: (route: Advertisement) => readonly string[]
+  /** The Services that have a VIP. */
+  readonly servicesOf: (vip: string) => readonly string[]
 }
 
 /** Collects the VIPs that the host must accept for one protocol, and reports the backend's state of each as an announcement. */
@@ -30,6 +32,8 @@ export class DeliveryAnnouncer implements ClosableAnnouncer, StatusLookup {
   readonly #context: DeliveryContext
   #desired: readonly Advertisement[] = []
   readonly #byAddress = new Map<string, Advertisement>()
+  /** The BGP routes of each Service. The backend reports in many batches, so a scan of all routes would be quadratic. */
+  readonly #routesByService = new Map<string, Set<Advertisement>>()
   #closed = false
 
   constructor(name: string, speakers: Announcer['speakers'], context: DeliveryContext) {
@@ -46,7 +50,26 @@ export class DeliveryAnnouncer implements ClosableAnnouncer, StatusLookup {
     this.#desired = [...desired]
     for (const { address } of removed) this.#byAddress.delete(address)
     for (const advertisement of added) this.#byAddress.set(advertisement.address, advertisement)
+    if (this.speakers === 'each') this.#indexRoutes(removed, added)
     this.#context.update()
+  }
+
+  #indexRoutes(removed: readonly Advertisement[], added: readonly Advertisement[]): void {
+    const index = this.#routesByService
+    for (const route of removed)
+      for (const service of route.services) {
+        index.get(service)?.delete(route)
+        if (index.get(service)?.size === 0) index.delete(service)
+      }
+    for (const route of added)
+      for (const service of route.services) index.set(service, (index.get(service) ?? new Set()).add(route))
+  }
+
+  /** The BGP routes that cover one of these VIPs. */
+  #routesOf(vips: ReadonlySet<string>): readonly Advertisement[] {
+    const services = [...vips].flatMap(this.#context.servicesOf)
+    const routes = new Set(services.flatMap(service => [...(this.#routesByService.get(service) ?? [])]))
+    return [...routes].filter(route => this.#vipsOf(route).some(vip => vips.has(vip)))
   }
 
   /** The VIPs of all advertisements. */
@@ -89,9 +112,7 @@ export class DeliveryAnnouncer implements ClosableAnnouncer, StatusLookup {
   report(changed: ReadonlySet<string>): void {
     if (this.#closed) return
     const affected =
-      this.speakers === 'one'
-        ? Array.from(changed, vip => this.#byAddress.get(vip))
-        : this.#desired.filter(route => this.#vipsOf(route).some(vip => changed.has(vip)))
+      this.speakers === 'one' ? Array.from(changed, vip => this.#byAddress.get(vip)) : this.#routesOf(changed)
     for (const advertisement of affected)
       if (advertisement) this.events.emit('announcement:changed', this.#statusFor(advertisement))
   }

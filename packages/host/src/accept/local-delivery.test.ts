@@ -17,6 +17,7 @@ it('reports new rules for 1,000 addresses once per route, with one lookup per Se
   const services = new Map(addresses.map(address => [address, { addresses: [address] }]))
   let looks = 0
   const plan = {
+    addresses: new Map(addresses.map(address => [address, { services: [address] }])),
     services: {
       get: (key: string) => {
         looks++

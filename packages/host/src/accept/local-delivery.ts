@@ -36,6 +36,8 @@ export class LocalDelivery implements Delivery {
   #checked: ReadonlySet<string> = new Set()
   /** The part of `#checked` whose check may have tested another host. Each controller ends the wait for the kernel. */
   readonly #untested = new Map<string, AbortController>()
+  /** The callers of `settled`, by address. Thousands of hooks may wait, so each must not check every change. */
+  readonly #settling = new Map<string, Set<() => void>>()
 
   /** @param lock released after the backend has closed */
   constructor(backend: DeliveryBackend, lock?: Disposable) {
@@ -49,7 +51,15 @@ export class LocalDelivery implements Delivery {
         lock?.[Symbol.dispose]()
       }
     }
-    const context = { backend, update, close, addressesOfPrefix: this.#addressesOfPrefix.bind(this) }
+    const servicesOf = (vip: string): readonly string[] =>
+      this.#speaker?.plan?.addresses.get(vip)?.services ?? []
+    const context = {
+      backend,
+      update,
+      close,
+      servicesOf,
+      addressesOfPrefix: this.#addressesOfPrefix.bind(this),
+    }
     this.#layer2 = new DeliveryAnnouncer('accept', 'one', context)
     this.#bgp = new DeliveryAnnouncer('accept-bgp', 'each', context)
     this.#announcers = [this.#layer2, this.#bgp]
@@ -58,6 +68,7 @@ export class LocalDelivery implements Delivery {
     backend.onChange = addresses => {
       const changed = new Set(addresses)
       for (const announcer of this.#announcers) announcer.report(changed)
+      for (const address of changed) for (const check of this.#settling.get(address) ?? []) check()
       this.events.emit('acceptance:changed')
     }
   }
@@ -161,14 +172,16 @@ export class LocalDelivery implements Delivery {
   /** Unstable. Resolves once the kernel accepts an address or has refused it, or on abort. */
   settled(address: string, signal: AbortSignal): Promise<void> {
     return new Promise(resolve => {
+      const checks = this.#settling.get(address) ?? new Set()
       const check = (): void => {
         const isPending = !this.isSetUp(address) && this.#backend.stateOf(address) === 'pending'
         if (isPending && !signal.aborted) return
-        this.events.off('acceptance:changed', check)
+        checks.delete(check)
+        if (checks.size === 0) this.#settling.delete(address)
         signal.removeEventListener('abort', check)
         resolve()
       }
-      this.events.on('acceptance:changed', check)
+      this.#settling.set(address, checks.add(check))
       signal.addEventListener('abort', check)
       check()
     })

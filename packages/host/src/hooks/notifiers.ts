@@ -1,4 +1,5 @@
 import { accessSync, constants } from 'node:fs'
+import { setImmediate } from 'node:timers/promises'
 import { CarillonError, type Clock, systemClock } from '@carillon/runtime'
 import { basicAuthorization, definedFields, redactUrl, redactUrlsIn } from '@carillon/runtime/unstable'
 import { programOf, runShell } from '../subprocess.ts'
@@ -89,9 +90,23 @@ async function post(url: string, body: string, signal: AbortSignal): Promise<Res
 }
 
 /** Passes the move in environment variables, never in the command line, to prevent shell injection. */
+let lastTurn: Promise<void> = Promise.resolve()
+
+/**
+ * Resolves for one caller in each turn of the event loop. A process starts synchronously, so the hooks of thousands of entries would
+ * otherwise block the main thread for minutes, and each would inherit the pipes of all earlier ones.
+ */
+function ownTurn(): Promise<void> {
+  const turn = lastTurn
+  lastTurn = turn.then(() => setImmediate())
+  return turn
+}
+
 const run =
   (command: string): Notifier =>
   async (event, signal) => {
+    await ownTurn()
+    signal.throwIfAborted()
     const { address, addresses = [address], service, from, to } = event
     const env = {
       ...process.env,
