@@ -74,6 +74,7 @@ method and the settings.
 | \`kubernetes\`, \`api-load\` | 10,000 Services, and the load on the API server with 5,000 Nodes |
 | \`routed\`, \`false-ranks\` | a routed VIP beside BIRD, and \`rankRoutes\` on busy hosts |
 | \`gateway\` | a firewall pair with NAT and one public IP, beside keepalived |
+| \`growth\` | the CPU time of each command for each feature of a host's files, with up to 10,000 entries |
 | \`pgbench\` | a leased VIP under full load |
 | \`simulation\` | gossip among 1,000 simulated members |`,
 }
