@@ -12,6 +12,7 @@ const missing = 'a colon with a space after it, or a comma, is missing'
 const needsQuotes = 'text that begins with this character needs quotes'
 /** The error for a comment in the style of JavaScript. */
 export const noSlashComments = 'JSON and YAML have no // or /* comments: remove it'
+const noFence = 'this is a Markdown code fence: remove the line'
 const unfit = 'unexpected text at this position'
 
 /** Returns the offset of the first non-space character in the line that contains `at`. */
@@ -50,11 +51,24 @@ function misplaced(text: string, at: number): YamlError {
 /** A Unicode space where YAML needs an ASCII space: in the indentation, or after a list dash or the colon of a key. */
 const unicodeSpace = /^ *(?:- +)*(?:-|[\w./"'-]+:)?(?=[\u00a0\u2000-\u200b\u202f\u3000])/
 
-/** Finds a Unicode space or a `//` comment in the line of the error or the line before, where it is the likely cause. */
+const fence = /^(?:```|~~~)/
+
+/** Finds a `//` comment or a Markdown fence before the content. The parser may fail only many lines later. */
+function strayOpening(text: string): YamlError | undefined {
+  const offset = text.search(/[^\s#](?<=^[ \t]*.)/m)
+  if (offset < 0) return undefined
+  const opening = text.slice(offset, offset + 3)
+  if (fence.test(opening)) return { offset, why: noFence }
+  if (/^\/[/*]/.test(opening)) return { offset, why: noSlashComments }
+  return undefined
+}
+
+/** Finds a Unicode space, a Markdown fence or a `//` comment in the line of the error or the line before, where it is the likely cause. */
 function strayText(text: string, at: number): YamlError | undefined {
   const own = text.lastIndexOf('\n', at - 1) + 1
   for (const start of [text.lastIndexOf('\n', own - 2) + 1, own]) {
     const [line = ''] = text.slice(start).split('\n', 1)
+    if (fence.test(line)) return { offset: start, why: noFence }
     const space = unicodeSpace.exec(line)?.[0].length
     if (space !== undefined) {
       const code = line.charCodeAt(space).toString(16).toUpperCase().padStart(4, '0')
@@ -71,6 +85,8 @@ function strayText(text: string, at: number): YamlError | undefined {
 
 /** Rewords a js-yaml error. The original message quotes the source, which may contain a password. */
 export function yamlErrorOf({ reason, mark }: YAMLException, text: string): YamlError {
+  const opening = strayOpening(text)
+  if (opening) return opening
   const at = mark?.position ?? 0
   if (/^tab characters/.test(reason)) return { offset: at, why: 'it is indented with a tab: use spaces' }
   if (/maxDepth/.test(reason)) return { offset: at, why: `it nests deeper than ${maxDepth} levels` }
