@@ -217,3 +217,17 @@ it('distinguishes a witness from a drained node', () => {
   follow({ ...able, drained: true }, [], config({}))
   expect(report.isWitness('a')).toBe(true)
 })
+
+it.each([
+  [
+    'the kernel refuses addresses',
+    'a process that has dropped its privileges, as with setuid, lacks CAP_NET_ADMIN',
+  ],
+  ['the health check returned false', 'check the backend on that node: its health check is failing'],
+])('the advice for "%s" names the cause', (why, advice) => {
+  const { follow, report } = setup()
+  const range = '10.0.0.1-10.0.0.1'
+  follow({ ...able, lost: new Set([range]), unserved: new Map([[range, why]]) })
+  const reasons = report.reasonsFor('a', { name: 'a', address: '', liveness: 'alive' })
+  expect(reasons.map(reason => reason.advice)).toEqual([expect.stringContaining(advice)])
+})

@@ -76,6 +76,13 @@ function adviceFor(why: string): string {
     : `run that speaker as root, or grant it ${capability}: AmbientCapabilities in systemd, securityContext.capabilities.add in a pod`
 }
 
+/** A node publishes a refusal of its kernel as the reason of a failing check, although it may have no health check. */
+function unhealthyAdvice(why: string): string {
+  if (why.startsWith('the kernel refuses '))
+    return "the speaker log on that node has the kernel's error; a process that has dropped its privileges, as with setuid, lacks CAP_NET_ADMIN"
+  return 'check the backend on that node: its health check is failing'
+}
+
 /** Describes why an interface is unusable. */
 function describeInterface(name: string, links: readonly Link[] | undefined): string {
   const link = links?.find(candidate => candidate.name === name)
@@ -119,7 +126,7 @@ function* conditionReasons({
       addresses,
       healthCheck: why,
       message: `${effect} ${formatRange(addresses, plan)}${why && `: ${why}`}`,
-      advice: 'check the backend on that node: its health check is failing',
+      advice: unhealthyAdvice(why),
     }
   }
   if (everyAddress.some(prefix => deprioritized?.has(prefix))) {
