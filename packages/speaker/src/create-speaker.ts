@@ -17,6 +17,7 @@ import {
   type HostOptions,
   hasLoopback,
   hostOptionNames,
+  isSimulated,
   protocolsOf,
 } from './environment.ts'
 import { GatedSource } from './gated-source.ts'
@@ -188,7 +189,12 @@ export async function createSpeaker<Data = unknown>(
     barred: () => health.barred,
   })
   const own = announcersOf(node.speaker, environment)
-  const list = addresses && new AddressList({ ...protocolsOf(own), ranksRoutes: options.rankRoutes === true })
+  const protocols = {
+    ...protocolsOf(own),
+    ranksRoutes: options.rankRoutes === true,
+    isSimulated: isSimulated(environment),
+  }
+  const list = addresses && new AddressList(protocols)
   const embedded = new EmbeddedSpeaker({
     node,
     clock,

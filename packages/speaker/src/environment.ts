@@ -87,6 +87,9 @@ export function expectDuration(name: string, ms: number | undefined, minMs: numb
 export const hasLoopback = ({ network }: HostOptions): boolean =>
   !network || platformOf(network) !== undefined
 
+/** Whether the host exists only in a test, so that nothing may connect from the real host in its name. */
+export const isSimulated = ({ network }: Environment): boolean => network.isSimulated === true
+
 /** These return an announcer, and are easily passed in its place. */
 const builders: readonly unknown[] = [arp, ndp, bgp]
 

@@ -20,6 +20,7 @@ import {
   type HostOptions,
   hasLoopback,
   hostOptionNames,
+  isSimulated,
   protocolsOf,
 } from './environment.ts'
 import { openGuestNode } from './guest-node.ts'
@@ -119,7 +120,8 @@ export async function holdAddress(address: string, options: HoldAddressOptions =
   }
   const announcers = announcersOf(speaker, environment)
   try {
-    const addresses = addressesOf(target, options, protocolsOf(announcers))
+    const protocols = { ...protocolsOf(announcers), isSimulated: isSimulated(environment) }
+    const addresses = addressesOf(target, options, protocols)
     const entries = new Map(addresses.map(entry => [entry.key, entry]))
     const update = (): void =>
       void source.setList({ entries: monitor?.failure === undefined ? entries : new Map() })

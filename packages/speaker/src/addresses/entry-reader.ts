@@ -47,6 +47,8 @@ export interface Entry {
 export type Protocols = Readonly<Record<Protocol, readonly Family[]>> & {
   /** The speaker has `rankRoutes`. */
   readonly ranksRoutes?: boolean
+  /** The speaker runs on a simulated machine. */
+  readonly isSimulated?: boolean
 }
 
 export type FieldError = Omit<InvalidAddress, 'key'>
@@ -120,7 +122,7 @@ export class EntryReader {
 
   /** Returns `known` if the entry is unchanged, apart from its health check. */
   read(key: string, raw: RawEntry, known?: Entry): Entry | FieldError {
-    const policies = shapeError(raw) ?? this.#policiesOf(raw)
+    const policies = shapeError(raw) ?? simulationError(raw, this.#protocols) ?? this.#policiesOf(raw)
     if ('field' in policies) return policies
     const { data, healthCheck, strictHealthCheck: isStrict = false } = raw
     const nodes = raw.nodes && [...new Set(raw.nodes)].sort()
@@ -284,6 +286,12 @@ function shapeError(entry: RawEntry): FieldError | undefined {
     if (error) return error
   }
   return undefined
+}
+
+function simulationError({ healthCheck }: RawEntry, { isSimulated }: Protocols): FieldError | undefined {
+  if (!isSimulated || typeof healthCheck !== 'string') return undefined
+  const message = 'a URL would connect from the real host: on a simulated machine, use a function'
+  return { field: 'healthCheck', message }
 }
 
 function unknownFieldError(field: string, object: object, known: readonly string[]): FieldError | undefined {
