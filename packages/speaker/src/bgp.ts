@@ -21,11 +21,21 @@ export interface BgpDefinition {
   readonly resources: readonly object[]
 }
 
-const definitions = new WeakMap<AnnouncerFactory, BgpDefinition>()
+/** A registered symbol, because the announcer may come from another copy of this package. Its name must not change. */
+const definitionKey = Symbol.for('carillon.bgpDefinition')
 
 /** Undefined unless `bgp` has created the announcer. */
 export const definitionOf = (announcer: AnnouncerFactory): BgpDefinition | undefined =>
-  definitions.get(announcer)
+  Reflect.get(announcer, definitionKey)
+
+/**
+ * Recreates an announcer of `bgp` with this copy of the engine, and returns any other announcer unchanged. Another copy
+ * would recognize neither the speaker's clock as the system clock, nor the errors of its sockets.
+ */
+export function withOwnBgp(announcer: AnnouncerFactory): AnnouncerFactory {
+  const definition = definitionOf(announcer)
+  return definition ? factoryOf(definition) : announcer
+}
 
 /** The BGPPeers and BFDProfiles of the announcers that `bgp` has created. */
 export const peerResourcesOf = (announcers: readonly AnnouncerFactory[]): readonly object[] =>
@@ -58,13 +68,16 @@ export function bgp(options: BgpAnnouncerOptions = {}): BuiltInFactory {
     neighbors: 'peers',
   })
   const { asn, peers = [], ...rest } = options
-  const resources = routerResources(asn, peers)
+  return factoryOf({ options: { asn, ...rest }, resources: routerResources(asn, peers) })
+}
+
+function factoryOf(definition: BgpDefinition): BuiltInFactory {
+  const { asn: _, ...rest } = definition.options
   const inThisThread = bgpAnnouncer(rest)
   // BFD runs in a thread of its own, so that its sessions survive a busy main thread. That thread cannot use an injected clock.
   const create: AnnouncerFactory<ClosableAnnouncer> = context =>
     context.clock === systemClock
       ? bgpAnnouncer({ ...rest, bfdNetwork: { module: import.meta.resolve('@carillon/sockets') } })(context)
       : inThisThread(context)
-  definitions.set(create, { options: { asn, ...rest }, resources })
-  return create
+  return Object.defineProperty(create, definitionKey, { value: definition })
 }

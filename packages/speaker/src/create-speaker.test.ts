@@ -262,12 +262,21 @@ describe('invalid addresses', () => {
 })
 
 describe('start and options', () => {
+  const definition = { name: 'provider', claim() {} }
+
   it.each([
     [{ seeds: [] }, 'did you mean "peers"'],
     [{ stiky: true }, 'did you mean "sticky"'],
     [{ peers: '10.0.0.2' }, 'peers must be a list'],
     [{ bind: 7946 }, 'bind must be an endpoint'],
     [{ announcers: [arp] }, 'such as [arp(), ndp()]'],
+    [{ announcers: [arp(), () => arp()] }, 'announcers[1] was not called'],
+    [{ announcers: [definition] }, 'announcers[0] is only a definition: pass defineAnnouncer(definition)'],
+    [{ announcers: [() => definition] }, 'announcers[0] returns only a definition: call it'],
+    [{ announcers: [arp(), undefined] }, 'announcers[1] is undefined'],
+    [{ announcers: ['arp'] }, 'announcers[0] must be the result of a call such as arp()'],
+    [{ announcers: [() => {}] }, 'announcers[0] returns no announcer'],
+    [{ announcers: [() => {}], stallTimeoutMs: 1000 }, 'announcers[0] returns no announcer'],
     [{ key: '' }, 'not empty'],
     [{ key: 'secret', keyFile: 'file' }, 'cannot be combined'],
     [{ stallTimeoutMs: 5 }, 'stallTimeoutMs must be'],

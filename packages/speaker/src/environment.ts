@@ -3,6 +3,7 @@ import { hostname } from 'node:os'
 import { inspect } from 'node:util'
 import { arp, ndp } from '@carillon/arp'
 import type { Speaker } from '@carillon/core'
+import { checkFactory } from '@carillon/core/unstable'
 import type { Announcer, AnnouncerContext, AnnouncerFactory, Protocol } from '@carillon/model'
 import { roleOf } from '@carillon/model/unstable'
 import {
@@ -17,7 +18,7 @@ import {
 import { platformOf, redactUrlsIn, toLogger, toMetrics } from '@carillon/runtime/unstable'
 import { systemNetwork } from '@carillon/sockets'
 import type { Protocols } from './addresses/entry-reader.ts'
-import { bgp } from './bgp.ts'
+import { bgp, withOwnBgp } from './bgp.ts'
 import type { Optional } from './virtual-address.ts'
 
 /** Options that `createSpeaker` and `holdAddress` share. */
@@ -93,6 +94,16 @@ export const isSimulated = ({ network }: Environment): boolean => network.isSimu
 /** These return an announcer, and are easily passed in its place. */
 const builders: readonly unknown[] = [arp, ndp, bgp]
 
+function checkAnnouncers(announcers: readonly AnnouncerFactory[]): void {
+  const isList = Array.isArray(announcers) && announcers.length > 0
+  expectOption(isList, 'announcers', 'a list such as [arp(), ndp()]', announcers)
+  for (const [index, factory] of announcers.entries()) {
+    checkFactory(factory, index)
+    if (builders.includes(factory))
+      throw new TypeError(`announcers[${index}] was not called: pass a list such as [arp(), ndp()]`)
+  }
+}
+
 /** Validates the options and applies their defaults. */
 export function environmentOf(options: HostOptions): Environment {
   const {
@@ -105,11 +116,7 @@ export function environmentOf(options: HostOptions): Environment {
   } = options
   const { network = systemNetwork(), clock = systemClock, random = Math.random } = options
   expectOption(typeof name === 'string' && name !== '', 'name', "a string such as 'node-a'", name)
-  const areFactories =
-    Array.isArray(announcers) &&
-    announcers.length > 0 &&
-    announcers.every(item => typeof item === 'function' && !builders.includes(item))
-  expectOption(areFactories, 'announcers', 'a list such as [arp(), ndp()]', announcers)
+  checkAnnouncers(announcers)
   expectOption(typeof accept === 'boolean', 'accept', 'true or false', accept)
   expectOption(healthCheckIntervalMs >= 10, 'healthCheckIntervalMs', 'at least 10', healthCheckIntervalMs)
   const stallTimeoutMs =
@@ -118,7 +125,7 @@ export function environmentOf(options: HostOptions): Environment {
   return {
     node: name,
     stallTimeoutMs,
-    announcers,
+    announcers: announcers.map(withOwnBgp),
     healthCheckIntervalMs,
     network,
     clock,

@@ -1,3 +1,4 @@
+import { createAnnouncer } from '@carillon/core/unstable'
 import { guardAgainstStalls } from '@carillon/runtime/unstable'
 import type { Environment } from './environment.ts'
 import { libraryMessages } from './messages.ts'
@@ -19,6 +20,10 @@ export async function openGuestNode(options: NodeOptions & Environment): Promise
   try {
     const node = await openNode({
       ...options,
+      // Stall detection reads each announcer before the engine can check it.
+      announcers: options.announcers.map(
+        (factory, index) => context => createAnnouncer(factory, index, context),
+      ),
       messages: options.messages ?? libraryMessages(source.addressList !== undefined, standalone),
       // The state of a key needs the owner's report.
       maxReportingMembers: Number.POSITIVE_INFINITY,

@@ -2,14 +2,15 @@ import type { AnnouncerFactory } from '@carillon/core'
 import { type AddressEntry, defineAnnouncer } from '@carillon/speaker'
 import { describe, expect, it } from 'vitest'
 import { controllers } from '../../support/memory/controllers.ts'
+import { copyOfPackage } from '../../support/memory/package-copy.ts'
 
 const web = { key: 'web', address: '10.9.1.1', preferredNodes: ['a', 'b'] }
 const failOverAfterMs = 5000
 
 /** An API that keeps routing the IP while it refuses the calls of the nodes in `refused`. */
-function provider(name = 'provider') {
+function provider(name = 'provider', define = defineAnnouncer) {
   const api = { routedTo: '', refused: '', refusals: 0 }
-  const announcer = defineAnnouncer({
+  const announcer = define({
     name,
     refreshMs: 2000,
     claim(_, { node }) {
@@ -41,6 +42,15 @@ describe('with failOverAfterMs', () => {
     api.refused = ''
     await site.run(31_000)
     expect([states('web'), api.routedTo, events]).toEqual([['Announced a'], 'a', []])
+  })
+
+  it('the owner also keeps serving with an announcer from another copy of the engine', async () => {
+    const copy = await copyOfPackage<typeof import('@carillon/core')>('core')
+    const api = provider('provider', copy.defineAnnouncer)
+    const { site, states, events } = await clusterWith([api])
+    api.refused = 'abc'
+    await site.run(180_000, () => expect(site.node('a').machine.accepts(web.address)).toBe(true), 500)
+    expect([states('web'), events]).toEqual([['AnnouncementFailed a'], []])
   })
 
   it('a node with a wrong token yields a VIP that it acquires', async () => {

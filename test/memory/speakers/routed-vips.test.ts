@@ -8,6 +8,7 @@ import {
   ndp,
 } from '@carillon/speaker'
 import { describe, expect, it } from 'vitest'
+import { copyOfPackage } from '../../support/memory/package-copy.ts'
 import { embedded } from '../../support/simulator/site/programs.ts'
 import { Router, routerAs } from '../../support/simulator/site/router.ts'
 import { Site } from '../../support/simulator/site/site.ts'
@@ -19,19 +20,20 @@ interface Setup {
   readonly routers?: number
   readonly peer?: Partial<BgpPeerOptions>
   readonly options?: CreateSpeakerOptions
+  readonly createBgp?: typeof bgp
   /** The nodes whose check fails at first. */
   readonly sick?: readonly string[]
 }
 
 async function rack(
   entries: readonly Partial<AddressEntry>[],
-  { names = ['a', 'b'], routers: count = 1, peer, options, sick: initial }: Setup = {},
+  { names = ['a', 'b'], routers: count = 1, peer, options, sick: initial, createBgp = bgp }: Setup = {},
 ) {
   const sick = new Set(initial)
   const log = new RecordingLogger()
   const site = new Site(1, async environment => {
     const peers = routers.map(({ address }) => ({ address, asn: routerAs, ...peer }))
-    const announcers = [arp(), ndp(), bgp({ asn: 65001, peers })]
+    const announcers = [arp(), ndp(), createBgp({ asn: 65001, peers })]
     const instance = await embedded(environment, { announcers, log, ...options })
     const healthCheck = () => !sick.has(environment.name)
     instance.speaker.setAddresses(entries.map(entry => ({ address: vip, healthCheck, ...entry })))
@@ -137,18 +139,8 @@ it('warns once about each setting that BGP ignores', async () => {
   ])
 })
 
-it.each([
-  [{ bgp: false }, 1],
-  [{}, 0],
-] as const)(
-  'warns once about a check of the VIP itself, unless BGP announces it: %j',
-  async (entry, count) => {
-    const site = await rack([], { names: ['a'] })
-    const list = () => [{ address: vip, healthCheck: `tcp://${vip}:1`, ...entry }]
-    site.on('a').speaker.setAddresses(list())
-    site.on('a').speaker.setAddresses(list())
-
-    const warnings = site.log.lines.filter(({ message }) => message.includes(`a check of the VIP ${vip}`))
-    expect(warnings).toHaveLength(count)
-  },
-)
+it('bgp() from another copy of the engine keeps its peers', async () => {
+  const copy = await copyOfPackage<typeof import('@carillon/speaker')>('speaker')
+  const site = await rack([{ layer2: false }], { names: ['a'], createBgp: copy.bgp })
+  expect(site.routedVia()).toEqual(['a'])
+})

@@ -1,10 +1,7 @@
-import { cpSync, mkdtempSync, rmSync, symlinkSync } from 'node:fs'
-import { tmpdir } from 'node:os'
-import { join } from 'node:path'
-import { fileURLToPath } from 'node:url'
 import { arp, type CreateSpeakerOptions, defineAnnouncer } from '@carillon/speaker'
-import { expect, it, onTestFinished } from 'vitest'
+import { expect, it } from 'vitest'
 import { controllers } from '../../support/memory/controllers.ts'
+import { copyOfPackage } from '../../support/memory/package-copy.ts'
 
 const web = { key: 'web', address: '10.9.1.1', preferredNodes: ['a', 'b'] }
 const definition = { name: 'provider', claim: () => {} }
@@ -33,18 +30,8 @@ it.each<[string, string, CreateSpeakerOptions]>([
   expect(await stateAfterRestart(options)).toEqual([`Announced ${owner}`])
 })
 
-async function copyOfCore(): Promise<typeof import('@carillon/core')> {
-  const core = fileURLToPath(new URL('../../../packages/core', import.meta.url))
-  const folder = mkdtempSync(join(tmpdir(), 'carillon-core-'))
-  onTestFinished(() => rmSync(folder, { recursive: true }))
-  for (const name of ['package.json', 'dist'])
-    cpSync(join(core, name), join(folder, name), { recursive: true })
-  symlinkSync(join(core, 'node_modules'), join(folder, 'node_modules'))
-  return import(join(folder, 'dist/index.js'))
-}
-
 it('an announcer from another copy of the engine makes a speaker sticky', async () => {
-  const copy = await copyOfCore()
+  const copy = await copyOfPackage<typeof import('@carillon/core')>('core')
   expect(copy.defineAnnouncer).not.toBe(defineAnnouncer)
   expect(await stateAfterRestart({ announcers: [copy.defineAnnouncer(definition)] })).toEqual(['Announced b'])
 })

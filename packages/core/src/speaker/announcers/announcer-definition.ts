@@ -1,6 +1,5 @@
 import type {
   Advertisement,
-  AnnouncementStatus,
   Announcer,
   AnnouncerRole,
   BuiltInFactory,
@@ -94,12 +93,6 @@ export interface PostponesRelease {
 
 export const postponesRelease = (announcer: Announcer): announcer is Announcer & PostponesRelease =>
   'releaseDue' in announcer
-
-/**
- * The `failed` statuses that report only a periodic repeat of a successful claim. The provider still routes
- * such an address to this node, so the failure causes no failover. The flag is no part of the stable status.
- */
-export const failedRepeats: WeakSet<AnnouncementStatus> = new WeakSet()
 
 const isDuration = (value: unknown): boolean => typeof value === 'number' && value > 0 && value < 2 ** 31
 const isFunction = (value: unknown): boolean => typeof value === 'function'

@@ -18,6 +18,7 @@ import type { SpeakerEvent } from '../speaker-event.ts'
 import { AcceptanceGate } from './acceptance-gate.ts'
 import { addressesBehind, withoutHostPrefix } from './announcement.ts'
 import { AnnouncerRunner } from './announcer-runner.ts'
+import { createAnnouncer } from './create-announcer.ts'
 import { Handovers, type PeerReports } from './handovers.ts'
 import { HeldVips } from './held-vips.ts'
 import { LastResortGate } from './last-resort-gate.ts'
@@ -72,7 +73,7 @@ const isExcluded = (facts: NodeFacts | undefined): boolean =>
 function createAll(factories: readonly AnnouncerFactory[], context: AnnouncerContext): readonly Announcer[] {
   const created: Announcer[] = []
   try {
-    for (const factory of factories) created.push(factory(context))
+    for (const [index, factory] of factories.entries()) created.push(createAnnouncer(factory, index, context))
     return created
   } catch (error) {
     void Promise.allSettled(created.map(async announcer => announcer[Symbol.asyncDispose]()))

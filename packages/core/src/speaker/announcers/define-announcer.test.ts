@@ -3,8 +3,9 @@ import { FakeClock, MemoryNetwork, settle } from '@carillon/runtime/testing'
 import { describe, expect, it } from 'vitest'
 import { type AnnouncerUnderTest, announcerContract } from '../../testing/announcer-contract.ts'
 import { announcerContext } from './announcer-context.ts'
-import { type AnnouncerDefinition, type ClaimContext, failedRepeats } from './announcer-definition.ts'
+import type { AnnouncerDefinition, ClaimContext } from './announcer-definition.ts'
 import { defineAnnouncer } from './define-announcer.ts'
+import { isFailedRepeat } from './failed-repeat-mark.ts'
 
 const ip = (n: number, services = ['default/web']): Advertisement => ({
   address: `10.0.0.${n}`,
@@ -108,7 +109,7 @@ describe('a failed repeat of a successful claim', () => {
     await under.finish()
     await under.clock.advanceAsync(2000)
     const flags: boolean[] = []
-    under.announcer.events.on('announcement:changed', status => flags.push(failedRepeats.has(status)))
+    under.announcer.events.on('announcement:changed', status => flags.push(isFailedRepeat(status)))
     return { ...under, flags }
   }
 
@@ -134,7 +135,7 @@ describe('a failed repeat of a successful claim', () => {
     await finish(error)
     announcer.announce([ip(1), ip(2)])
     await finish(error)
-    expect(announcer.status().map(status => failedRepeats.has(status))).toEqual([true, false])
+    expect(announcer.status().map(status => isFailedRepeat(status))).toEqual([true, false])
   })
 
   describe.each<[string, (announcer: Announcer) => void]>([

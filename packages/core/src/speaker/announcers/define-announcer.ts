@@ -23,9 +23,9 @@ import {
   checkDefinition,
   type DefinedFactory,
   defaultCallTimeoutMs,
-  failedRepeats,
   type PostponesRelease,
 } from './announcer-definition.ts'
+import { isFailedRepeat, markFailedRepeat } from './failed-repeat-mark.ts'
 import { markSingleOwner } from './single-owner-mark.ts'
 
 const firstRefreshMs = 2000
@@ -238,7 +238,7 @@ class DefinedAnnouncer implements StandaloneAnnouncer, PostponesRelease {
     for (const entry of this.#desired) {
       const isRestarted = entry.claims === 0
       // The flag belongs to the status object, so a copy lacks it.
-      if (isRestarted && failedRepeats.has(entry.status)) this.#setStatus(entry, { ...entry.status })
+      if (isRestarted && isFailedRepeat(entry.status)) this.#setStatus(entry, { ...entry.status })
     }
   }
 
@@ -316,7 +316,7 @@ class DefinedAnnouncer implements StandaloneAnnouncer, PostponesRelease {
     if (kind === 'release' && (entry.isStale || !this.#desired.has(entry))) return
     const message = `${this.name} cannot ${kind} ${address}: ${redactUrlsIn(cause instanceof Error ? cause.message : String(cause))}`
     const status = failed(address, new CarillonError('CLAIM_FAILED', message, { address }, { cause }))
-    if (entry.claims > 0) failedRepeats.add(status)
+    if (entry.claims > 0) markFailedRepeat(status)
     this.#setStatus(entry, status)
   }
 
@@ -354,7 +354,7 @@ function replaceAdvertisement(entry: Entry, advertisement: Advertisement): boole
 }
 
 function sameStatus(a: AnnouncementStatus, b: AnnouncementStatus): boolean {
-  if (failedRepeats.has(a) !== failedRepeats.has(b)) return false
+  if (isFailedRepeat(a) !== isFailedRepeat(b)) return false
   return a.state === b.state && a.error?.message === b.error?.message
 }
 

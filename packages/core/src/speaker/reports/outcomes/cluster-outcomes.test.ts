@@ -3,7 +3,7 @@ import type { Membership } from '@carillon/runtime'
 import { FakeClock } from '@carillon/runtime/testing'
 import { EventEmitter } from 'eventemitter3'
 import { expect, it } from 'vitest'
-import { failedRepeats } from '../../announcers/announcer-definition.ts'
+import { markFailedRepeat } from '../../announcers/failed-repeat-mark.ts'
 import { ClusterOutcomes } from './cluster-outcomes.ts'
 import { withoutFailedRepeats } from './local-outcome.ts'
 
@@ -41,6 +41,6 @@ it('keeps the flag of a failed repeat out of the JSON of an outcome, and out of 
   expect([before.counted, before.sent.at(-1)]).toEqual(['failed', expect.stringContaining('failed')])
 
   status = { ...status }
-  failedRepeats.add(status)
+  markFailedRepeat(status)
   expect(await read()).toEqual({ ...before, counted: 'announced' })
 })

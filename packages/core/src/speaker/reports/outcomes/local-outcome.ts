@@ -1,6 +1,6 @@
 import type { PeerRoute, Plan, Protocol, ServicePlan } from '@carillon/model'
 import type { Announcement } from '../../announcers/announcement.ts'
-import { failedRepeats } from '../../announcers/announcer-definition.ts'
+import { isFailedRepeat } from '../../announcers/failed-repeat-mark.ts'
 import { announced, type Outcome, severity } from './outcome.ts'
 
 /** What this node does for an address: the worst result of any announcer. */
@@ -13,7 +13,7 @@ export interface LocalOutcome extends Outcome {
 const outcomesWithoutRepeats = new WeakMap<LocalOutcome, Outcome>()
 
 /**
- * The outcome if each of the `failedRepeats` had succeeded: the worst result of the other announcers. It
+ * The outcome if each failed repeat had succeeded: the worst result of the other announcers. It
  * decides on a failover, and is neither shown nor sent to peers.
  */
 export function withoutFailedRepeats(outcome: LocalOutcome | undefined): Outcome | undefined {
@@ -109,9 +109,9 @@ export function localOutcomeReader({
         keys = keys === noKeys ? acquired : [...new Set([...keys, ...acquired])]
       keepWorse(worst, protocol, outcome, isOwn)
 
-      const isFailedRepeat = failedRepeats.has(found.status)
-      if (isFailedRepeat) hasFailedRepeat = true
-      keepWorse(worstWithoutRepeats, protocol, isFailedRepeat ? announced : outcome, isOwn)
+      const isRepeat = isFailedRepeat(found.status)
+      if (isRepeat) hasFailedRepeat = true
+      keepWorse(worstWithoutRepeats, protocol, isRepeat ? announced : outcome, isOwn)
     }
 
     for (const found of layer2) {
