@@ -7,6 +7,7 @@
 export { dhcpLeaseStatus } from './dhcp/dhcp-lease-status.ts'
 export { isMemberMac, mayBeNodeMac } from './dhcp/peer-macs.ts'
 export { type Outgoing, PeerDelivery } from './peer-delivery.ts'
+export { screenedFilesOnDisk } from './source/disk.ts'
 export { informersOf } from './source/informer-revisions.ts'
 export { ManifestReader } from './source/manifest.ts'
 export type { CompiledList, ListContext, SourceList } from './source/source.ts'

@@ -1,7 +1,7 @@
 import { existsSync, statSync } from 'node:fs'
-import { type ManifestFile, manifestsOnDisk } from '@carillon/core'
+import type { ManifestFile } from '@carillon/core'
 import { readDocument } from '@carillon/core/internal'
-import { documentsIn, placeOfField } from '@carillon/core/unstable'
+import { documentsIn, placeOfField, screenedFilesOnDisk } from '@carillon/core/unstable'
 import type { ManifestPlace, Problem } from '@carillon/model'
 import { CarillonError } from '@carillon/runtime'
 import { nearest } from '@carillon/runtime/unstable'
@@ -26,7 +26,7 @@ export interface Config {
   readonly placeOf?: (field: string) => ManifestPlace
 }
 
-const maxLength = 4 * 2 ** 20
+const maxBytes = 4 * 2 ** 20
 const noFlags: PartialSettings = { values: {} }
 
 export const configProblem = (severity: Problem['severity'], field: string, message: string): Problem => ({
@@ -43,12 +43,26 @@ export const hasErrors = (problems: readonly Problem[]): boolean =>
 
 const refused = (...problems: readonly Problem[]): Config => ({ document: {}, problems })
 
+const tooLarge = (path: string): Problem =>
+  configProblem('error', '', `${path} is larger than ${maxBytes / 2 ** 20} MiB`)
+
+/** Stands for a configuration file that is too large to be read. */
+const oversized = ({ path }: ManifestFile): ManifestFile => ({ path, text: '', problem: tooLarge(path) })
+
+const oversizedIfConfig = (head: ManifestFile): ManifestFile | undefined =>
+  isConfigFile(head) ? oversized(head) : undefined
+
+/** Reads manifests and configuration files, but only the head of a configuration file that is too large. Throws `SOURCE_UNREADABLE`. */
+export const readFiles = (paths: readonly string[], recursive = false): Promise<readonly ManifestFile[]> =>
+  screenedFilesOnDisk(paths, { recursive, screen: { maxBytes, substitute: oversizedIfConfig } }).read()
+
 /** Whether a file is meant as a configuration file: a Kubernetes object has a `kind`. */
 export function isConfigFile(file: ManifestFile): boolean {
-  const whole = file.lossyText ?? file.text
+  if (file.problem?.kind === 'Configuration') return true
+  const head = (file.lossyText ?? file.text).slice(0, maxBytes)
   // Text that was pasted from another document may be indented as a whole.
-  const [, indentation = ''] = /^( *)[^\s#-]/m.exec(whole) ?? []
-  const text = whole.replaceAll(new RegExp(`^${indentation}`, 'gm'), '')
+  const [, indentation = ''] = /^( *)[^\s#-]/m.exec(head) ?? []
+  const text = head.replaceAll(new RegExp(`^${indentation}`, 'gm'), '')
   if (/^\s*(?:- )?["']?(?:apiVersion|kind)["']?\s*:/m.test(text) || text.includes('"kind"')) return false
   const keys = Array.from(
     text.matchAll(/(?:^|^\s*\{\s*|^\s+(?="))["']?([\w-]+)["']?\s*:/gm),
@@ -60,8 +74,8 @@ export function isConfigFile(file: ManifestFile): boolean {
 /** Reads the text of a configuration file, as editors save it. Throws `USAGE` for a mistake in a flag. */
 export function parseConfig(file: ManifestFile, flags: PartialSettings = noFlags): Config {
   if (file.problem) return parseLossy(file, flags) ?? refused(file.problem)
-  if (file.text.length > maxLength)
-    return refused(configProblem('error', '', `${file.path} is larger than 4 MiB`))
+  // The size of a pipe is not known before it is read.
+  if (file.text.length > maxBytes) return refused(tooLarge(file.path))
   const texts = [...documentsIn(file)].map(text => ({ text, ...readDocument(text) }))
   const syntax = texts.flatMap(({ problem }) => problem ?? [])
   if (syntax.length > 0) return refused(...syntax)
@@ -146,7 +160,7 @@ export async function configFilesAmong(paths: readonly string[]): Promise<readon
   for (const path of paths) {
     // A pipe can be read only once.
     if (!existsSync(path) || !statSync(path).isFile()) continue
-    const files = await manifestsOnDisk([path]).read()
+    const files = await screenedFilesOnDisk([path], { screen: { maxBytes, substitute: head => head } }).read()
     if (files.some(isConfigFile)) found.push(path)
   }
   return found
@@ -164,7 +178,7 @@ export async function readConfig(
   const path = given?.replace(/^-(?=.)/, '')
   const isAbsent = path === undefined || (path !== given && !existsSync(path))
   if (isAbsent) return { settings: merge(flags), document: {}, problems: [], files: [] }
-  const files = await manifestsOnDisk([path]).read()
+  const files = await screenedFilesOnDisk([path], { screen: { maxBytes, substitute: oversized } }).read()
   const [file] = files
   if (!file || files.length > 1)
     throw new CarillonError('USAGE', `--config ${path}: expected a file, not a directory`)

@@ -1,3 +1,4 @@
+import type { Buffer } from 'node:buffer'
 import { constants, existsSync } from 'node:fs'
 import { access, lstat, statfs } from 'node:fs/promises'
 import { dirname, join, relative, resolve, sep } from 'node:path'
@@ -5,7 +6,7 @@ import { CarillonError } from '@carillon/runtime'
 import { checkArgument, checkKnownOptions, checkSwitch, whyUnreadable } from '@carillon/runtime/unstable'
 import { fileProblem } from './file-problem.ts'
 import type { ManifestFile, ManifestFiles } from './files.ts'
-import { Inputs, identityOfPath, isStandardInput, nameOfInput, TooLarge } from './input.ts'
+import { Inputs, identityOfPath, isStandardInput, nameOfInput, readHead, TooLarge } from './input.ts'
 import { listManifests } from './list-manifests.ts'
 import { decodeText } from './text/decode.ts'
 import type { TextPlace } from './text/text-place.ts'
@@ -30,6 +31,13 @@ const unusable = (path: string, why: string, place?: TextPlace): ManifestFile =>
   text: '',
   problem: fileProblem(path, 'unreadableFile', why, place && { file: path, ...place }),
 })
+
+function decodedFile(path: string, bytes: Buffer): ManifestFile {
+  const decoded = decodeText(bytes)
+  if ('text' in decoded) return { path, text: decoded.text }
+  const { invalid, ...lossy } = decoded
+  return { ...unusable(path, 'is not valid UTF-8: save it in that encoding', invalid), ...lossy }
+}
 
 /** Whether the directory entry exists, even as a dangling symlink. */
 const isListed = (path: string): Promise<boolean> =>
@@ -61,23 +69,40 @@ export interface DiskOptions {
   readonly recursive?: boolean
 }
 
+/** Decides from the head of a large file whether the rest is read. */
+export interface SizeScreen {
+  /** A regular file with more bytes is screened, and its head has this many. */
+  readonly maxBytes: number
+  /** Returns what stands for the file, or undefined to read all of it. */
+  substitute(head: ManifestFile): ManifestFile | undefined
+}
+
 /** Reads and watches manifest files and folders. "-" is standard input, which is read once. */
 export function manifestsOnDisk(paths: readonly string[], options: DiskOptions = {}): ManifestFiles {
   checkArgument(Array.isArray(paths), 'manifestsOnDisk: paths', 'an array of paths')
   checkKnownOptions('manifestsOnDisk', options, ['recursive'])
   const { recursive = false } = options
   checkSwitch('manifestsOnDisk', 'recursive', recursive)
+  return screenedFilesOnDisk(paths, { recursive })
+}
+
+/** As `manifestsOnDisk`, with a screen for large files. */
+export function screenedFilesOnDisk(
+  paths: readonly string[],
+  { recursive = false, screen }: DiskOptions & { readonly screen?: SizeScreen },
+): ManifestFiles {
   const inputs = new Inputs()
   const watched = paths.filter(path => !isStandardInput(path))
 
   async function readFileAt(path: string): Promise<ManifestFile | undefined> {
     const name = nameOfInput(path)
     try {
+      const head = screen && (await readHead(path, screen.maxBytes))
+      const substitute = head && screen.substitute(decodedFile(name, head))
+      if (substitute) return substitute
       const { bytes, modifiedAt } = await inputs.read(path)
-      const decoded = decodeText(bytes)
-      if ('text' in decoded) return { path: name, text: decoded.text, modifiedAt }
-      const { invalid, ...lossy } = decoded
-      return { ...unusable(name, 'is not valid UTF-8: save it in that encoding', invalid), ...lossy }
+      const file = decodedFile(name, bytes)
+      return file.problem ? file : { ...file, modifiedAt }
     } catch (error) {
       if (error instanceof TooLarge) return unusable(name, error.message)
       // A file may be deleted between listing and reading, which is an error only if it was named explicitly.

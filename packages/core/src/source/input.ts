@@ -37,6 +37,14 @@ async function readStream(stream: NodeJS.ReadableStream): Promise<FileContent> {
   return { bytes: Buffer.concat(chunks), modifiedAt: Date.now() }
 }
 
+/** The first `length` bytes of a regular file that has more. Undefined for any other input. */
+export async function readHead(path: string, length: number): Promise<Buffer | undefined> {
+  if (isStandardInput(path)) return undefined
+  const stats = await stat(path)
+  if (!stats.isFile() || stats.size <= length) return undefined
+  return (await readStream(createReadStream(path, { end: length - 1 }))).bytes
+}
+
 /** Reads files repeatedly. A pipe can be read only once, so its content is cached. */
 export class Inputs {
   readonly #streams = new Map<string, Promise<FileContent>>()
