@@ -7,6 +7,7 @@
 export { nearest, onlyNearest } from '@carillon/runtime/unstable'
 export { type Examined, examine } from './allocation/examine.ts'
 export { externalIpProblems } from './allocation/external-ip-problems.ts'
+export { ipv6LimitMessage, maxLocalIpv6Vips } from './allocation/ipv6-limit.ts'
 export { type LostAddresses, lostAddresses } from './allocation/lost-addresses.ts'
 export { nodeAddressProblems } from './allocation/node-address-problems.ts'
 export { prefixesInUse } from './allocation/prefixes-in-use.ts'

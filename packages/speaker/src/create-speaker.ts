@@ -194,7 +194,7 @@ export async function createSpeaker<Data = unknown>(
     ranksRoutes: options.rankRoutes === true,
     isSimulated: isSimulated(environment),
   }
-  const list = addresses && new AddressList(protocols)
+  const list = addresses && new AddressList(protocols, { acceptsLocally: accept })
   const embedded = new EmbeddedSpeaker({
     node,
     clock,

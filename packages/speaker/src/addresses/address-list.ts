@@ -1,3 +1,4 @@
+import { ipv6LimitMessage, maxLocalIpv6Vips } from '@carillon/model/unstable'
 import { sameMap, VersionedMap } from '@carillon/runtime/unstable'
 import type { InvalidAddress } from '../virtual-address.ts'
 import {
@@ -26,11 +27,15 @@ interface Resolution {
 
 const isError = (result: Entry | FieldError): result is FieldError => 'field' in result
 
+const isIpv6 = (address: string): boolean => address.includes(':')
+
+const addressField = ({ isGroup }: Entry): string => (isGroup ? 'addresses' : 'address')
+
 /**
  * The entries that are active after a series of lists, in which a bad entry affects only itself:
  *
  * - An address stays with the key that uses it. A free address goes to the first entry that requests it.
- * - An entry that is invalid, or requests the address of another key, leaves the last valid entry of its key active.
+ * - An entry that is invalid, requests the address of another key, or exceeds the limit of IPv6 VIPs, leaves the last valid entry of its key active.
  *
  * A key whose entry is active and unchanged keeps its addresses, so only the other keys are resolved again.
  */
@@ -42,13 +47,15 @@ export class AddressList {
   /** The key of each address that several entries request. */
   contested: ReadonlyMap<string, string> = new Map()
   readonly #reader: EntryReader
+  readonly #acceptsLocally: boolean
   readonly #requests = new Map<string, Request>()
   #lists = 0
   #repeatedKeys: InvalidAddress[] = []
   /** The key of each address. */
   readonly #users = new Map<string, string>()
 
-  constructor(protocols: Protocols) {
+  constructor(protocols: Protocols, { acceptsLocally = false }: { readonly acceptsLocally?: boolean } = {}) {
+    this.#acceptsLocally = acceptsLocally
     this.#reader = new EntryReader(protocols)
   }
 
@@ -142,7 +149,8 @@ export class AddressList {
       if (isError(result)) errors.set(key, result)
     }
     let users: ReadonlyMap<string, string> | undefined
-    while (!users) users = this.#assign(keys, unsettled, resolution)
+    do users = this.#assign(keys, unsettled, resolution)
+    while (!users || this.#refusePastLimit(keys, unsettled, errors))
     const changes = new Map(Array.from(unsettled, key => [key, this.#candidate(key, errors)]))
     // `adopt` gives a contested address to a key whose active entry does not have it.
     const released = [
@@ -155,6 +163,38 @@ export class AddressList {
     if (errors.size + this.errors.size > 0) this.errors = errors
     if (!sameMap(contested, this.contested)) this.contested = contested
     this.entries = this.entries.with(changes)
+  }
+
+  /** Records an error for each entry past the limit of IPv6 VIPs. Returns whether there is a new error, which takes another pass. */
+  #refusePastLimit(
+    keys: readonly string[],
+    unsettled: ReadonlySet<string>,
+    errors: Resolution['errors'],
+  ): boolean {
+    if (!this.#acceptsLocally) return false
+    const entries = keys
+      .flatMap(key => this.#candidate(key, errors) ?? [])
+      .filter(({ addresses }) => addresses.some(isIpv6))
+    if (entries.length === 0) return false
+
+    let room = maxLocalIpv6Vips
+    for (const [address, key] of this.#users) if (isIpv6(address) && !unsettled.has(key)) room--
+    const errorsBefore = errors.size
+    for (const entry of this.#inAdmissionOrder(entries)) {
+      const count = entry.addresses.filter(isIpv6).length
+      if (count <= room) room -= count
+      else errors.set(entry.key, { field: addressField(entry), message: ipv6LimitMessage })
+    }
+    return errors.size > errorsBefore
+  }
+
+  /** First the entries whose IPv6 VIPs are all active, then the edits of entries with an IPv6 VIP, and then the others. */
+  #inAdmissionOrder(entries: readonly Entry[]): ReadonlySet<Entry> {
+    const active = entries.filter(({ addresses }) =>
+      addresses.filter(isIpv6).every(address => this.#users.has(address)),
+    )
+    const edited = entries.filter(({ key }) => this.entries.get(key)?.addresses.some(isIpv6))
+    return new Set([...active, ...edited, ...entries])
   }
 
   /** The requested entry of a key or, after an error, its last valid entry. */
@@ -187,7 +227,8 @@ export class AddressList {
         else requesting.add(entry)
     }
     let isFinal = true
-    for (const { key, addresses, isGroup } of requesting) {
+    for (const entry of requesting) {
+      const { key, addresses } = entry
       const taken = addresses.filter(address => (userOf(address) ?? key) !== key)
       const [first] = taken
       if (first === undefined) {
@@ -195,7 +236,7 @@ export class AddressList {
         continue
       }
       errors.set(key, {
-        field: isGroup ? 'addresses' : 'address',
+        field: addressField(entry),
         message: `${first} is already used by ${userOf(first)}`,
       })
       for (const address of taken) contested.set(address, userOf(address) ?? key)
