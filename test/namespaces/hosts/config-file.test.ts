@@ -55,6 +55,21 @@ describeLab('carillon run with a configuration file', ['curl', 'nft'], () => {
     await expect.poll(async () => (await calls('node-b')).at(-1), poll).toBe(`backup ${second}`)
   })
 
+  it('starts and reloads without the VIPs past a limit, and keeps those that it serves', async () => {
+    await using site = await FileHosts.build('limit', ['node-a'])
+    const ipv6 = Array.from({ length: 3001 }, (_, i) => `2001:db8::${i + 1}`)
+    const file = (addresses: readonly string[]) => `addresses: ${JSON.stringify(addresses)}`
+    const status = async () => (await site.lab.carillon('node-a', 'status')).stdout
+    await site.start(file(ipv6))
+    await expect.poll(status, poll).toContain('2001:db8::3001 is refused')
+
+    const [result] = await site.reload(['node-a'], file([...ipv6.toReversed(), vip]))
+    expect(result).toMatch(/^.*addresses\[0\].address: 2001:db8::3001 is refused.*\n$/)
+    await expect.poll(() => site.holders(vip), poll).toEqual(['node-a'])
+    expect(await site.holders('2001:db8::1')).toEqual(['node-a'])
+    expect(await site.holders('2001:db8::3001')).toEqual([])
+  })
+
   it("gives the owner the VIPs' routes, which expire with a killed speaker, as a long list of VIPs does", async () => {
     const many = Array.from({ length: 200 }, (_, i) => `10.78.0.${i + 1}`)
     await using site = await hosts(

@@ -65,6 +65,11 @@ describeLab('the check before an upgrade of the Debian package', ['dpkg-deb', 'n
       `${withServices} && rm /etc/carillon/service.conf`,
       'set accept to none',
     ],
+    [
+      'more IPv6 VIPs than the limit',
+      `sed -i /^addresses/d ${file} && (echo addresses:; seq -f '  - 2001:db8::%g' 3001) >> ${file}`,
+      '2001:db8::3001 is refused',
+    ],
     ['a misspelled field', append(file, 'stickey: true'), 'stickey'],
     ['an unknown flag', inUnit('Environment=CARILLON_OPTIONS=--stickey'), '--stickey'],
     ['a missing file of manifests', append(file, 'manifests: [/etc/missing.yaml]'), '/etc/missing.yaml'],

@@ -15,6 +15,7 @@ import { readHostConfig } from '../host/read-host-config.ts'
 import { ReloadedNode } from '../host/reload.ts'
 import { type RunSettings, runSettings } from '../host/run-settings.ts'
 import { objectsOf, withObjects } from '../host/source.ts'
+import { withinLimits } from '../host/vip-limits.ts'
 import { releaseMemoryAfterWork } from '../idle-memory.ts'
 import { makeLogger } from '../log/log.ts'
 import { openElbManifests } from '../openelb/openelb-manifests.ts'
@@ -35,7 +36,9 @@ export async function run(given: RunOptions, origins: FlagOrigins, terminal: Pri
   // Scripts use these two flags to check a file.
   const isCheck = flags.printConfig || flags.printManifests
   if (!config.settings || (isCheck && hasErrors(config.problems))) return refuse(config.problems)
-  const settings = runSettings(await withPrimaryNames(config.settings))
+  const limited = withinLimits(config.settings, config.placeOf)
+  if (isCheck && limited.refusals.length > 0) return refuse(limited.refusals)
+  const settings = runSettings(await withPrimaryNames(limited.settings))
   if (settings.isWitness && settings.gossip.join.length === 0 && !flags.cleanUp)
     throw new CarillonError('USAGE', `${flags.config} has neither addresses nor peers`)
 

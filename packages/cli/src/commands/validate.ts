@@ -1,13 +1,21 @@
-import { type ManifestFile, manifestsOnDisk } from '@carillon/core'
+import type { ManifestFile } from '@carillon/core'
 import { locate } from '@carillon/core/internal'
 import type { PlanDocument, Problem, ServiceDocument } from '@carillon/model'
 import { examine, unannouncedPools, unroutedPools } from '@carillon/model/unstable'
 import { CarillonError } from '@carillon/runtime'
 import { definedFields } from '@carillon/runtime/unstable'
 import type { ValidateOptions } from '../command-line/flags/plan.ts'
-import { type Config, configProblem, isConfigFile, parseConfig, readConfig } from '../config/read-config.ts'
+import {
+  type Config,
+  configProblem,
+  isConfigFile,
+  parseConfig,
+  readConfig,
+  readFiles,
+} from '../config/read-config.ts'
 import { refusedServices, refusedServicesOf, withPeers } from '../host/host-manifests.ts'
 import { hostProblems } from '../host/host-problems.ts'
+import { ServiceLimit } from '../host/service-limit.ts'
 import type { PartialSettings } from '../host/settings.ts'
 import { type Printer, paint } from '../terminal.ts'
 import { readManifests } from './manifests.ts'
@@ -19,7 +27,7 @@ import { problemLines } from './problems.ts'
 export async function validate(given: ValidateOptions, terminal: Printer): Promise<number> {
   const hasHostFlags = Object.keys(hostFlagsOf(given).values).length > 0
   const options = { ...given, standalone: given.standalone || hasHostFlags }
-  const read = await manifestsOnDisk(options.manifests, { recursive: options.recursive }).read()
+  const read = await readFiles(options.manifests, options.recursive)
   const configs = read.filter(isConfigFile)
   if (configs.length > 0 && configs.length === read.length) return validateConfigs(configs, options, terminal)
   for (const { path } of configs)
@@ -35,6 +43,7 @@ export async function validate(given: ValidateOptions, terminal: Printer): Promi
       ...unannouncedPools(examined.config, examined.problems),
       ...unroutedPools(examined.config),
       ...refusedServices(planned),
+      ...(options.standalone ? new ServiceLimit(options.lbClass).admit(snapshot).refusals : []),
       ...(hasHostFlags ? await flagProblems(options) : []),
     ],
     files,

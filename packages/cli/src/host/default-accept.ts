@@ -1,11 +1,14 @@
 // The Services of manifests are accepted locally by default, which needs CAP_NET_ADMIN. A host without Services must run without it.
 import type { Snapshot } from '@carillon/model'
 import { CarillonError } from '@carillon/runtime'
-import { type HostSettings, nameOf } from './settings.ts'
+import { type HostSettings, nameOf, type Values } from './settings.ts'
 
 /** Whether the manifests have a Service that may get a VIP. */
 export const hasServices = ({ services }: Snapshot): boolean =>
   services.some(({ spec }) => spec.type === 'LoadBalancer')
+
+/** Whether the VIPs of a host become its local addresses. */
+export const acceptsLocally = ({ accept = 'local' }: Values): boolean => accept === 'local'
 
 /** The remedy for a host that cannot accept the traffic of its Services. */
 export const acceptNoneAdvice = (settings: HostSettings): string =>

@@ -7,8 +7,11 @@ import { definedFields } from '@carillon/runtime/unstable'
 import { type Manifests, readManifests } from '../commands/manifests.ts'
 import { planOf } from '../commands/plan.ts'
 import { Printer } from '../terminal.ts'
+import { acceptsLocally } from './default-accept.ts'
+import { ServiceLimit } from './service-limit.ts'
 import type { HostSettings } from './settings.ts'
 import { objectsOf } from './source.ts'
+import { withinLimits } from './vip-limits.ts'
 
 /** The Debian package always names a directory of manifests, so an empty one deserves no warning. */
 const silent = new Printer({ print() {}, warn() {}, colour: false })
@@ -32,13 +35,12 @@ export const refusedServices = ({ services }: PlanDocument): readonly Problem[] 
 export async function refusedServicesOf(settings: HostSettings): Promise<readonly Problem[]> {
   const { manifests, recursive, lbClass } = settings.values
   const files = await manifestsOnDisk(manifests, { recursive }).read()
-  const generated = { path: 'addresses', text: '', objects: objectsOf(settings) }
+  const generated = { path: 'addresses', text: '', objects: objectsOf(withinLimits(settings).settings) }
   const { snapshot } = await readManifests({ manifests, standalone: true }, silent, [...files, generated])
   const choices = { standalone: true, ignoreExcludeLb: false, brief: true, ...definedFields({ lbClass }) }
-  return locate(
-    refusedServices(planOf(snapshot, choices, withPeers(examine(snapshot), settings.values.gossipJoin))),
-    files,
-  )
+  const planned = planOf(snapshot, choices, withPeers(examine(snapshot), settings.values.gossipJoin))
+  const pastLimit = acceptsLocally(settings.values) ? new ServiceLimit(lbClass).admit(snapshot).refusals : []
+  return locate([...refusedServices(planned), ...pastLimit], files)
 }
 
 /** Speakers assign no member's IP. */

@@ -31,6 +31,7 @@ import { hostMessages } from './messages.ts'
 import { logRefusedServices } from './refused-service-log.ts'
 import type { RunSettings } from './run-settings.ts'
 import { RunningSettings } from './running-settings.ts'
+import { ServiceLimit } from './service-limit.ts'
 import { nameOf } from './settings.ts'
 import { withObjects } from './source.ts'
 import { withSubnetHints } from './subnet-hints.ts'
@@ -121,7 +122,8 @@ async function announce(
   const onDisk = manifestsOnDisk(values.manifests, { recursive: values.recursive })
   const origin = settings.origins.vips === 'flag' ? '--address' : 'addresses'
   const files = settings.hasObjects ? withObjects(onDisk, origin, running) : onDisk
-  const translations = [openElbManifests(), ...passwordsOf(passwords), problems]
+  const limits = accept === 'local' ? [new ServiceLimit(values.lbClass)] : []
+  const translations = [openElbManifests(), ...limits, ...passwordsOf(passwords), problems]
   const source = new ManifestSource({ files, clock: systemClock, translations })
   const isDeferred = settings.acceptNeedsServices && !hasServices(await source.start().catch(closing(source)))
   // The DSR tunnels have fixed device names, so only the speaker on the default port uses them.

@@ -11,6 +11,7 @@ import { withPrimaryNames } from './interface-names.ts'
 import { keyProblems } from './key-problems.ts'
 import { type RunSettings, runSettings } from './run-settings.ts'
 import { unsafeSettings } from './unsafe-settings.ts'
+import { withinLimits } from './vip-limits.ts'
 
 /** What the VIPs need from the start of a node. The new VIPs would not work without it. */
 const prerequisitesOf = (settings: RunSettings): Readonly<Record<string, unknown>> => ({
@@ -69,6 +70,21 @@ async function writeResult(problems: readonly Problem[]): Promise<void> {
   await rename(`${path}.new`, path)
 }
 
+/** The outcome of a reload. One that is applied has errors only for the VIPs past a limit. */
+interface Reload {
+  readonly isApplied: boolean
+  readonly problems: readonly Problem[]
+}
+
+const refused = (problems: readonly Problem[]): Reload => ({ isApplied: false, problems })
+
+const refusedFor = (message: string, field = ''): Reload => refused([configProblem('error', field, message)])
+
+const applied = (refusals: readonly Problem[], fieldsForRestart: readonly string[]): Reload => ({
+  isApplied: true,
+  problems: [...refusals, ...fieldsForRestart.map(needsRestartWarning)],
+})
+
 /** Runs the node of this host, and applies the configuration file to it again. */
 export class ReloadedNode {
   /** Rejects if this host cannot continue. */
@@ -104,12 +120,14 @@ export class ReloadedNode {
 
   reload(read: () => Promise<Config>, log: Logger): void {
     this.#steps = this.#steps.then(async () => {
-      const problems = await this.#reload(read, log).catch(({ message }: Error) => [
-        configProblem('error', '', message),
-      ])
+      const { isApplied, problems } = await this.#reload(read, log).catch(({ message }: Error) =>
+        refusedFor(message),
+      )
       this.#problems.set(problems)
       logProblems(problems, log)
-      if (hasErrors(problems)) log.error({}, 'not reloaded: the running configuration stays active')
+      if (!isApplied) log.error({}, 'not reloaded: the running configuration stays active')
+      else if (hasErrors(problems))
+        log.error({}, 'configuration reloaded, except for the entries past a limit')
       else log.info({}, 'configuration reloaded')
       await writeResult(problems).catch(err =>
         log.warn({ err }, 'cannot report the result of the reload to systemd'),
@@ -117,13 +135,13 @@ export class ReloadedNode {
     })
   }
 
-  async #reload(read: () => Promise<Config>, log: Logger): Promise<readonly Problem[]> {
+  async #reload(read: () => Promise<Config>, log: Logger): Promise<Reload> {
     const node = this.#node
-    if (!node) return [configProblem('error', '', 'the speaker is not running')]
+    if (!node) return refusedFor('the speaker is not running')
     const config = await read()
-    const { settings } = config
-    if (!settings || hasErrors(config.problems)) return config.problems
+    if (!config.settings || hasErrors(config.problems)) return refused(config.problems)
 
+    const { settings, refusals } = withinLimits(config.settings, config.placeOf, node.settings.vips)
     const next = runSettings(await withPrimaryNames(settings))
     const obstacle = changedPrerequisite(node.started, next)
     const fields = fieldsForRestart(node.started, next)
@@ -137,18 +155,19 @@ export class ReloadedNode {
       ...(keepsKeys ? [] : await keyProblems(config, true)),
       ...(await unsafeSettings(config, node.settings.vips)),
     ]
-    if (hasErrors(problems)) return problems
-    if (addsKey(node, next)) return [configProblem('error', fieldOfFlag.gossipKeyFile, addedKeyMessage)]
+    if (hasErrors(problems)) return refused(problems)
+    if (addsKey(node, next)) return refusedFor(addedKeyMessage, fieldOfFlag.gossipKeyFile)
     logProblems(problems, log)
 
     if (reopens) {
       await this.#reopen(node, next, log)
       // The logger belongs to the process.
-      return fields.filter(field => field === 'logLevel' || field === 'logFormat').map(needsRestartWarning)
+      const logFields = fields.filter(field => field === 'logLevel' || field === 'logFormat')
+      return applied(refusals, logFields)
     }
-    if (obstacle) return [configProblem('error', '', `only a restart can change ${obstacle}`)]
+    if (obstacle) return refusedFor(`only a restart can change ${obstacle}`)
     await node.apply(next)
-    return fields.map(needsRestartWarning)
+    return applied(refusals, fields)
   }
 
   /** A node without VIPs has no clients to lose, so it starts again with all settings. */

@@ -8,6 +8,7 @@ import { attempt, type Mistake, suggestion } from '../config/mistake.ts'
 import { looksLikeList } from '../config/shape.ts'
 import { BgpAttributeCheck } from './bgp-attribute-check.ts'
 import { vipChecksOf, vipHooksOf } from './checks-and-hooks.ts'
+import { acceptsLocally } from './default-accept.ts'
 import { runSettings } from './run-settings.ts'
 import type { HostSettings, HostVip, Values } from './settings.ts'
 import { servicesOf, syncGroupsOf } from './source.ts'
@@ -18,8 +19,6 @@ type Refuse = (field: string, message: string) => void
 /** A value of the file that no flag overrides. */
 const written = <Key extends SettingKey>(settings: HostSettings, key: Key): Values[Key] | undefined =>
   settings.origins[key] === 'file' ? settings.values[key] : undefined
-
-const acceptsLocally = ({ accept = 'local' }: Values): boolean => accept === 'local'
 
 function checkEntry(vip: HostVip, { quorum, values }: HostSettings, refuse: Refuse): void {
   const { address, layer2, bgp, lease, nodes, preferredNodes } = vip

@@ -50,9 +50,9 @@ export async function checkUpgrade(
 ): Promise<number> {
   if (await isUnconfigured(given, origins)) return 0
   const { config } = await readHostConfig(given, origins)
-  const { problems, stopsStart } = await hostProblems(config, true)
+  const { problems, stopsStart, pastLimit } = await hostProblems(config, true)
   const refusals = [
-    ...(stopsStart ? problems.filter(({ severity }) => severity === 'error') : []),
+    ...(stopsStart ? problems.filter(({ severity }) => severity === 'error') : pastLimit),
     ...(config.settings ? await serviceRefusals(runSettings(config.settings)) : []),
   ]
   if (refusals.length === 0) return 0
