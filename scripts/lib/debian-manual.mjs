@@ -11,7 +11,16 @@ const pagesIn = folder =>
     .filter(name => name.endsWith('.md'))
     .map(name => `${folder}/${name}`)
 
-const references = ['configuration', 'files', 'flags', 'guarantees', 'metrics', 'reason-codes', 'settings']
+const references = [
+  'configuration',
+  'files',
+  'flags',
+  'guarantees',
+  'limits',
+  'metrics',
+  'reason-codes',
+  'settings',
+]
 
 /** The pages that the administrator of a host needs, relative to docs. */
 export const debianPages = [
