@@ -65,7 +65,9 @@ describeLab('carillon run with a configuration file', ['curl', 'nft'], () => {
 
     const [result] = await site.reload(['node-a'], file([...ipv6.toReversed(), vip]))
     expect(result).toMatch(/^.*addresses\[0\].address: 2001:db8::3001 is refused.*\n$/)
-    await expect.poll(() => site.holders(vip), poll).toEqual(['node-a'])
+    // In a long list, an IPv4 VIP is a local route, and no address of lo.
+    const routes = () => site.lab.net.ipIn('node-a', '-4', 'route', 'show', 'table', 'all')
+    await expect.poll(routes, poll).toContain(`local ${vip} `)
     expect(await site.holders('2001:db8::1')).toEqual(['node-a'])
     expect(await site.holders('2001:db8::3001')).toEqual([])
   })
