@@ -1,5 +1,6 @@
 import type { Clock, Datagrams, Logger } from '@carillon/runtime'
 import { noMetrics, silentLogger, systemClock } from '@carillon/runtime'
+import { sourcePinningOf } from '@carillon/runtime/unstable'
 import { failoverTimes } from './detector/failover-times.ts'
 import { FastFailureDetector } from './detector/fast-failure-detector.ts'
 import type { GossipEvents } from './gossip-events.ts'
@@ -82,7 +83,17 @@ export function assemble(
       dialer.pingWithKeys(peer, { type: 'ping', seqNo: 0, node: peer.name, ...noSource }, timeoutMs, keys),
   })
   const wire = wireOf(options, settings, keyNegotiator)
-  const dialer = new Dialer({ network, wire, clock, stretch: ms => lag.stretch(ms), counters, log })
+  const pinning = sourcePinningOf(datagrams)
+  pinning?.pinSource(() => endpointOf(swim.own.address).address)
+  const dialer = new Dialer({
+    network,
+    wire,
+    clock,
+    stretch: ms => lag.stretch(ms),
+    sourceFor: to => pinning?.pinnedSource(to),
+    counters,
+    log,
+  })
   const transport = new NetworkTransport({ datagrams, dialer, counters, wire, udpBufferSize })
   const swim: Swim = new Swim({
     name,

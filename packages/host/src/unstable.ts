@@ -8,9 +8,11 @@ export { acceptInThread } from './accept/accept-thread.ts'
 export { usualGossipPort, usualLifetimeSeconds } from './accept/delivery-backend.ts'
 export { firewallsIn, isOpen, isUnknown } from './accept/forward/firewall.ts'
 export { unreadableMatch } from './accept/forward/iptables-matches.ts'
+export { withHostLock } from './accept/host-lock.ts'
 export { kernelLoopback } from './accept/loopback/kernel-loopback.ts'
 export { LeasedAddresses } from './accept/loopback/leased-addresses.ts'
 export { InterfaceVips } from './accept/on-interface/interface-vips.ts'
+export { StaleReplyFilter } from './accept/on-interface/stale-reply-filter.ts'
 export { type RoutedVip, VipRoutes } from './accept/on-interface/vip-routes.ts'
 export {
   type KernelDeliveryOptions,

@@ -44,6 +44,7 @@ export { platformOf, uptimeMsOf } from './platform.ts'
 export { RegistryMetric, toMetrics } from './registry-metrics.ts'
 export { type RouteRetention, routeConvergenceMs } from './route-retention.ts'
 export { type Sleep, sleep, within } from './sleep.ts'
+export { isVipOn, type SourcePinning, sourcePinningOf, type VipLookup } from './source-pinning.ts'
 export {
   findSettingConflict,
   type SpeakerSetting,

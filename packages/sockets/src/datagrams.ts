@@ -7,7 +7,9 @@ import { encodeHeartbeats, runningHeartbeats } from './heartbeats.ts'
 import { linux } from './linux.ts'
 import { type Native, type NativeSocket, WANT_HOP_LIMIT, WANT_NAME } from './native.ts'
 import { applyOptions, growReceiveBuffer } from './options.ts'
+import { sourceAddress } from './routing/source-address.ts'
 import { openSocket } from './wildcard.ts'
+import { WildcardDatagrams } from './wildcard-datagrams.ts'
 
 const RECEIVE_BUFFER = 4 * 1024 * 1024
 const nothing = new Uint8Array(0)
@@ -18,6 +20,22 @@ export function openDatagrams(
   wanted: Endpoint,
   options: SocketOptions & { readonly reuse?: boolean },
 ): Datagrams {
+  const socket = openUdp(native, wanted, options)
+  const { address, port } = socket.local
+  if (address !== '0.0.0.0' && address !== '::') return socket
+  return new WildcardDatagrams(socket, {
+    sourceAddress: to => sourceAddress(native, to, options),
+    openOn: own => openUdp(native, { address: own, port }, options, socket),
+  })
+}
+
+/** @param wildcard a socket that already has the port */
+function openUdp(
+  native: Native,
+  wanted: Endpoint,
+  options: SocketOptions & { readonly reuse?: boolean },
+  wildcard?: UdpDatagrams,
+): UdpDatagrams {
   const context: ErrorContext = {
     operation: `UDP on ${endpointText(wanted)}`,
     needs: 'CAP_NET_BIND_SERVICE',
@@ -43,7 +61,8 @@ export function openDatagrams(
     // SO_REUSEADDR would let any other process that sets it take over the port unnoticed.
     if (options.reuse) set(linux.SOL_SOCKET, linux.SO_REUSEPORT, 1, 'SO_REUSEPORT')
     growReceiveBuffer(socket, RECEIVE_BUFFER)
-    check(socket.bind(endpoints.nameOf(at)), 'bind', context)
+    const local = endpoints.nameOf(at)
+    check(wildcard ? wildcard.sharePort(socket, local) : socket.bind(local), 'bind', context)
     const name = new Uint8Array(28)
     check(socket.localName(name), 'getsockname', context)
     return new UdpDatagrams(native, socket, endpoints, endpoints.endpointOf(name), context)
@@ -79,6 +98,17 @@ class UdpDatagrams implements Datagrams {
     this.#batchView = new BatchView(native.arena)
     this.#context = context
     this.local = local
+  }
+
+  /** Binds `other` to this socket's port, and returns the result of `bind`. The port is shared only during that call. */
+  sharePort(other: NativeSocket, name: Uint8Array): number {
+    const allowReuse = (value: number): void => {
+      for (const socket of [this.#socket, other]) socket.setInt(linux.SOL_SOCKET, linux.SO_REUSEADDR, value)
+    }
+    allowReuse(1)
+    const result = other.bind(name)
+    allowReuse(0)
+    return result
   }
 
   send(to: Endpoint, bytes: Uint8Array): void {

@@ -1,5 +1,5 @@
 import { networkInterfaces } from 'node:os'
-import { parseAddress } from '@carillon/runtime'
+import { type Family, familyOf, parseAddress } from '@carillon/runtime'
 import { type InterfaceVip, type InterfaceVipKernel, interfaceVipSeconds } from '@carillon/runtime/unstable'
 import type { ErrorContext } from './failure.ts'
 import { markedAddressesOf } from './loopback-addresses.ts'
@@ -7,7 +7,7 @@ import { native } from './native.ts'
 import { interfaceVipMetric } from './netlink/address.ts'
 import { addressRequest } from './netlink/address-request.ts'
 import { changeInBatches } from './netlink/batch.ts'
-import { setReplyFilter } from './reply-filter.ts'
+import { hasReplyFilter, setReplyFilter } from './reply-filter.ts'
 
 const context: ErrorContext = { operation: 'VIP on its interface (rtnetlink)', needs: 'CAP_NET_ADMIN' }
 
@@ -36,12 +36,40 @@ async function setAddress(vip: InterfaceVip, add: boolean, gossipPort: number): 
   if (error && (add || !isMissing)) throw error
 }
 
-/** Removes the addresses that a killed speaker with this gossip port has left on running interfaces, and their reply filter. */
-export async function removeInterfaceVips(gossipPort: number): Promise<void> {
+/** The VIPs on running interfaces that are marked with this gossip port. */
+async function listInterfaceVips(gossipPort: number): Promise<readonly InterfaceVip[]> {
+  const vips: InterfaceVip[] = []
   for (const name of Object.keys(networkInterfaces()))
     for (const { address, metric } of await markedAddressesOf(name))
-      if (metric === interfaceVipMetric + gossipPort)
-        await setAddress({ address, interface: name }, false, gossipPort)
+      if (metric === interfaceVipMetric + gossipPort) vips.push({ address, interface: name })
+  return vips
+}
+
+/** Finds and removes the addresses and reply filters that are marked with one gossip port. */
+export interface StaleFilterKernel {
+  /** The families that have a reply filter. A filter that this process may not read is left out. */
+  filteredFamilies(): Promise<readonly Family[]>
+  /** The families that have a VIP on an interface. */
+  addressFamilies(): Promise<readonly Family[]>
+  /** See `removeInterfaceVips`. */
+  removeAll(): Promise<void>
+}
+
+/** The `StaleFilterKernel` of this host. */
+export const staleFilterKernel = (gossipPort: number): StaleFilterKernel => ({
+  async filteredFamilies() {
+    const found: Family[] = []
+    for (const family of [4, 6] as const)
+      if (await hasReplyFilter(family, gossipPort).catch(() => false)) found.push(family)
+    return found
+  },
+  addressFamilies: async () => (await listInterfaceVips(gossipPort)).map(({ address }) => familyOf(address)),
+  removeAll: () => removeInterfaceVips(gossipPort),
+})
+
+/** Removes the addresses that a killed speaker with this gossip port has left on running interfaces, and their reply filter. */
+export async function removeInterfaceVips(gossipPort: number): Promise<void> {
+  for (const vip of await listInterfaceVips(gossipPort)) await setAddress(vip, false, gossipPort)
   // The kernel may lack nftables, and a filter that cannot be removed expires.
   for (const family of [4, 6] as const) await setReplyFilter([], family, gossipPort).catch(() => {})
 }

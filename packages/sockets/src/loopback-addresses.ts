@@ -50,6 +50,15 @@ export function readMarkedAddress({ body }: NetlinkMessage, link: number): Marke
 /** The addresses of the loopback interface that have a metric. */
 export const loopbackAddresses = (): Promise<readonly MarkedAddress[]> => markedAddressesOf('lo')
 
+/** The lowest metric that marks an address on lo as a speaker's. Each gossip port has 100 metrics. */
+export const loopbackVipMetric = 747_200
+
+/** Whether a speaker, running or killed, has added this address to lo. */
+export async function isLoopbackVip(address: string): Promise<boolean> {
+  const metric = (await loopbackAddresses()).find(marked => marked.address === address)?.metric ?? 0
+  return metric >= loopbackVipMetric && metric < loopbackVipMetric + 100 * 65_536
+}
+
 /**
  * The addresses of an interface that have a metric. A dump that a concurrent change interrupts can skip entries, so
  * it is repeated. If every attempt is interrupted, the result has all addresses that any attempt returned.

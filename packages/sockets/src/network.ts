@@ -7,7 +7,7 @@ import type {
   RouteTable,
   SocketOptions,
 } from '@carillon/runtime'
-import { moduleFile } from '@carillon/runtime/unstable'
+import { moduleFile, type VipLookup } from '@carillon/runtime/unstable'
 import { watchClosedConnections } from './connections/closed-connections.ts'
 import { readConnections } from './connections/connections.ts'
 import { openDatagrams } from './datagrams.ts'
@@ -15,6 +15,7 @@ import { openFrames } from './frames.ts'
 import { openIcmp6, type SystemIcmp6 } from './icmp6.ts'
 import { LinkRemovalWatcher } from './link-removal-watcher.ts'
 import { openLinks } from './links.ts'
+import { isLoopbackVip } from './loopback-addresses.ts'
 import { hasNative, native } from './native.ts'
 import { openPortableDatagrams } from './portable/datagrams.ts'
 import { openPortableLinks, portableSourceAddress } from './portable/links.ts'
@@ -78,7 +79,7 @@ const isPortable = ({
 export function systemNetwork(): SystemNetwork {
   const removals = new LinkRemovalWatcher(() => openLinks(native()))
   const linkWatchers: LinkWatchers = new Set()
-  const network: SystemNetwork = {
+  const network: SystemNetwork & VipLookup = {
     async datagrams(at, options = {}) {
       return isPortable(options) ? openPortableDatagrams(at) : openDatagrams(native(), at, options)
     },
@@ -103,6 +104,7 @@ export function systemNetwork(): SystemNetwork {
     async neighbours() {
       return readNeighbours(native())
     },
+    isVip: isLoopbackVip,
     gateways: defaultGateways,
     forwardsIpv6,
     async connections(remote, { all = false } = {}) {

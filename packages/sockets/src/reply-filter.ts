@@ -48,6 +48,21 @@ interface Filter {
   readonly rules: readonly (readonly nft.Fields[])[]
 }
 
+const tableOf = (gossipPort: number): nft.Table => new nft.Table(`carillon-replies-${gossipPort}`)
+
+const contextOf = (table: nft.Table, family: nft.TableFamily): ErrorContext => ({
+  operation: `nftables table ${family} ${table.name}`,
+  needs: 'CAP_NET_ADMIN',
+})
+
+/** Whether the kernel has the table of a reply filter. Needs no transaction. */
+export async function hasReplyFilter(ipFamily: Family, gossipPort: number): Promise<boolean> {
+  const { family } = protocols[ipFamily]
+  const table = tableOf(gossipPort)
+  const [found] = await readObjects([table.get()] as const, contextOf(table, family), family)
+  return found.length > 0
+}
+
 /**
  * Drops the kernel's ARP or NDP replies for exactly these VIPs of one family. The speaker's frames bypass
  * nftables. Each call reads the table, and writes it only if it differs or is about to expire, which also repairs
@@ -63,8 +78,8 @@ export async function setReplyFilter(
   gossipPort: number,
 ): Promise<void> {
   const { family, hook, isReplyFor } = protocols[ipFamily]
-  const table = new nft.Table(`carillon-replies-${gossipPort}`)
-  const context = { operation: `nftables table ${family} ${table.name}`, needs: 'CAP_NET_ADMIN' } as const
+  const table = tableOf(gossipPort)
+  const context = contextOf(table, family)
 
   if (vips.length === 0) {
     // The flush fails unless the table exists and is a reply filter.

@@ -1,10 +1,17 @@
 import { isDeepStrictEqual } from 'node:util'
 import type { Source } from '@carillon/core'
 import type { Check, HostHealth } from '@carillon/host'
-import { type DhcpAddresses, InterfaceVips, selects, VipRoutes } from '@carillon/host/unstable'
+import {
+  type DhcpAddresses,
+  InterfaceVips,
+  StaleReplyFilter,
+  selects,
+  VipRoutes,
+  withHostLock,
+} from '@carillon/host/unstable'
 import { type Logger, systemClock } from '@carillon/runtime'
 import { sameMap, within } from '@carillon/runtime/unstable'
-import { interfaceVipKernel } from '@carillon/sockets/unstable'
+import { interfaceVipKernel, staleFilterKernel } from '@carillon/sockets/unstable'
 import type { QuorumLeases, SpeakerNode } from '@carillon/speaker/unstable'
 import type { RunSettings } from './run-settings.ts'
 import { hostListsOf } from './settings.ts'
@@ -13,6 +20,7 @@ import { isFromDhcp } from './vip-text.ts'
 
 /** A source that cannot read its other manifests passes on no change. */
 const sourceTimeoutMs = 5000
+const staleFilterTimeoutMs = 1000
 
 interface Followed {
   readonly node: SpeakerNode
@@ -40,6 +48,7 @@ export class RunningSettings implements ChangingObjects {
     | { readonly settings: RunSettings; readonly leases: ReadonlyMap<string, string> | undefined }
     | undefined
   #onInterfaces: InterfaceVips | undefined
+  #staleFilter: StaleReplyFilter | undefined
   #routes: VipRoutes | undefined
   #onFollow = (_: Followed): void => {}
   #changed = (): void => {}
@@ -110,10 +119,11 @@ export class RunningSettings implements ChangingObjects {
   /** Call once the node has started. */
   follow(node: SpeakerNode, source: Source, log: Logger): void {
     const { delivery, speaker } = node
+    const clock = systemClock
+    const gossipPort = this.#settings.gossip.bind.port
+    const kernel = interfaceVipKernel(gossipPort)
     // With `forward`, the VIP is no local address, and so cannot be the source of a route.
     if (delivery && this.#settings.accept === 'local') {
-      const clock = systemClock
-      const kernel = interfaceVipKernel(this.#settings.gossip.bind.port)
       this.#routes = new VipRoutes({
         clock,
         delivery,
@@ -130,6 +140,14 @@ export class RunningSettings implements ChangingObjects {
         onAdded: () => this.#routes?.update(),
       })
     }
+    // The killed process may have had other settings, so every host checks.
+    this.#staleFilter = new StaleReplyFilter({
+      clock,
+      withLock: action => withHostLock(gossipPort, action),
+      kernel: staleFilterKernel(gossipPort),
+      removeUnused: family =>
+        this.#onInterfaces?.removeUnusedFilter(family) ?? kernel.setReplyFilter([], family),
+    })
     this.#setKernelState()
     this.#onFollow({ node, source })
   }
@@ -176,5 +194,8 @@ export class RunningSettings implements ChangingObjects {
   async close(): Promise<void> {
     await this.#onInterfaces?.[Symbol.asyncDispose]()
     await this.#routes?.[Symbol.asyncDispose]()
+    // nftables may wait for another program's transaction, and a filter that stays expires.
+    if (this.#staleFilter)
+      await within(systemClock, staleFilterTimeoutMs, this.#staleFilter[Symbol.asyncDispose]())
   }
 }

@@ -1,6 +1,7 @@
 import { FakeClock, MemoryNetwork, seededRandom } from '@carillon/runtime/testing'
 import { expect, it, vi } from 'vitest'
 import { Gossip } from '../gossip.ts'
+import { advertisedAddress } from './advertised-address.ts'
 
 const both = ['10.0.0.1', 'fd00::1']
 
@@ -27,3 +28,22 @@ it.each([
   expect(datagrams).toHaveBeenCalledExactlyOnceWith({ address: listens, port: 7946 })
   expect(gossip.local).toEqual({ address: advertised, port: 7946 })
 })
+
+it.each([
+  ['in its subnet', '10.0.0.2'],
+  ['behind a router', '10.9.0.2'],
+])(
+  'a member does not advertise the VIP of a killed process, whose route covers a peer %s',
+  async (_, peer) => {
+    const host = new MemoryNetwork({ clock: new FakeClock(), random: seededRandom(1) }).host('a', '10.0.0.1')
+    host.setLink({
+      name: 'eth0',
+      addresses: [{ address: '10.0.0.1', prefixLength: 24, scope: 'global', usable: true }],
+    })
+    const network = Object.assign(host, {
+      sourceAddress: async () => '10.0.0.100',
+      isVip: async (address: string) => address === '10.0.0.100',
+    })
+    expect(await advertisedAddress({ network, join: [peer] }, '0.0.0.0')).toBe('10.0.0.1')
+  },
+)

@@ -1,5 +1,13 @@
 import { type Family, familyOf, formatAddress, type Link, type Network, systemClock } from '@carillon/runtime'
-import { dnsLookup, globalAddress, mainAddress, parseJoinTarget, within } from '@carillon/runtime/unstable'
+import {
+  dnsLookup,
+  globalAddress,
+  isVipOn,
+  localAddressFor,
+  mainAddress,
+  parseJoinTarget,
+  within,
+} from '@carillon/runtime/unstable'
 import type { GossipOptions } from '../gossip-options.ts'
 
 /** Timeout for resolving the join targets, in milliseconds, so that the member starts even if DNS is down. */
@@ -18,7 +26,7 @@ export async function advertisedAddress(options: AdvertisedAddressOptions, bound
   const links = await options.network.links()
   try {
     const all = links.current()
-    const source = await sourceTowardsMembers(options, bound)
+    const source = await sourceTowardsMembers(options, bound, all)
     if (source !== undefined) return stableAddress(source, all)
     const families: readonly Family[] = bound === '::' ? [6, 4] : [4, 6]
     const main = first(families, family => mainAddress(all, family, links.defaultLink?.(family)))
@@ -46,6 +54,7 @@ function first<Item, Found>(
 async function sourceTowardsMembers(
   options: AdvertisedAddressOptions,
   bound: string,
+  links: readonly Link[],
 ): Promise<string | undefined> {
   const { network, join = [] } = options
   const targets = join.map(target => parseJoinTarget(target, 0))
@@ -53,12 +62,12 @@ async function sourceTowardsMembers(
     targets.filter(target => target.named === named).map(({ at }) => at.address)
   const families: readonly Family[] = bound === '::' ? [4, 6] : [4]
   const [given, names] = [hosts(false), hosts(true)]
-  const source = await sourceTowards(network, given, families)
+  const source = await sourceTowards(network, given, families, links)
   if (source !== undefined) return source
   const found = names.length > 0 ? await resolved(names, options) : []
   return (
-    (await sourceTowards(network, found, families)) ??
-    (await sourceTowards(network, [...given, ...found], [6]))
+    (await sourceTowards(network, found, families, links)) ??
+    (await sourceTowards(network, [...given, ...found], [6], links))
   )
 }
 
@@ -66,14 +75,22 @@ async function sourceTowards(
   network: Network,
   addresses: readonly string[],
   families: readonly Family[],
+  links: readonly Link[],
 ): Promise<string | undefined> {
   for (const address of addresses) {
     if (!families.includes(familyOf(address))) continue
-    const source = await network.sourceAddress?.(address).catch(() => undefined)
+    const source = await ownSource(network, address, links)
     // Skip loopback, unspecified and link-local addresses, which peers cannot use.
     if (source !== undefined && !/^(127\.|0\.|fe[89ab]|::1?$)/.test(source)) return source
   }
   return undefined
+}
+
+/** The route of a killed process's VIP may still cover `to`. That VIP is about to expire, and so must not be advertised. */
+async function ownSource(network: Network, to: string, links: readonly Link[]): Promise<string | undefined> {
+  const source = await network.sourceAddress?.(to).catch(() => undefined)
+  if (source === undefined) return undefined
+  return (await isVipOn(network, source)) ? localAddressFor(to, links)?.address : source
 }
 
 /** Resolves `names` and returns the addresses found within `resolveMs`. */

@@ -27,6 +27,8 @@ interface DialerOptions {
   readonly clock: Clock
   /** Extends timeouts while this node is overloaded. */
   readonly stretch?: (ms: number) => number
+  /** The local address for a connection to `to`, if the kernel must not select it. */
+  readonly sourceFor?: (to: string) => string | undefined
   readonly counters: MessageCounters
   readonly log: Logger
 }
@@ -95,10 +97,11 @@ export class Dialer {
   }
 
   async #connect(peer: Endpoint, leftMs: number): Promise<Stream | undefined> {
-    const { network, stretch } = this.#options
+    const { network, stretch, sourceFor } = this.#options
     const timeoutMs = Math.max(1, Math.min(leftMs, stretch?.(handshakeMs) ?? handshakeMs))
+    const address = sourceFor?.(peer.address)
     try {
-      return await network.connect(peer, { timeoutMs })
+      return await network.connect(peer, { timeoutMs, ...(address !== undefined && { from: { address } }) })
     } catch (error) {
       const isRetried = leftMs > timeoutMs && (error as NodeJS.ErrnoException).code === 'ETIMEDOUT'
       return isRetried && !this.#isClosed ? this.#connect(peer, leftMs - timeoutMs) : undefined

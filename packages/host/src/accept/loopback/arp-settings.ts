@@ -1,7 +1,7 @@
 import { existsSync, readdirSync, readFileSync, writeFileSync } from 'node:fs'
 import { CarillonError } from '@carillon/runtime'
 import type { ArpSettings, ArpSettingsFile } from '@carillon/runtime/unstable'
-import { setLinkArp } from '@carillon/sockets/unstable'
+import { loopbackVipMetric, setLinkArp } from '@carillon/sockets/unstable'
 import { usualGossipPort } from '../delivery-backend.ts'
 
 const folder = '/proc/sys/net/ipv4/conf'
@@ -114,15 +114,13 @@ export interface Mark {
 /** The value of `Mark.port` for a gossip port. */
 export const markedPort = (gossipPort: number): number => (gossipPort === usualGossipPort ? 0 : gossipPort)
 
-const baseMetric = 747_200
-
 /** Encodes a mark as 747200 + port × 100 + one digit per setting. The settings thus survive a crash. */
 export const encodeMark = ({ port, before: { ignore, announce } }: Mark): number =>
-  baseMetric + port * 100 + ignore * 10 + announce
+  loopbackVipMetric + port * 100 + ignore * 10 + announce
 
 /** Decodes a metric. Undefined if it is outside Carillon's range. */
 export function decodeMark(metric: number): Mark | undefined {
-  const rest = metric - baseMetric
+  const rest = metric - loopbackVipMetric
   const port = Math.floor(rest / 100)
   if (port < 0 || port > 65_535) return undefined
   return { port, before: { ignore: Math.floor((rest % 100) / 10), announce: rest % 10 } }

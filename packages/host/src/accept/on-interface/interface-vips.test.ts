@@ -75,6 +75,14 @@ it('removes the filter of a family once, while the other family keeps its VIP', 
   expect((await after(200_000)).filter(call => call.startsWith('filter 6'))).toEqual(['filter 6 []'])
 })
 
+it("removes another process's filter only for a family without a VIP", async () => {
+  const { vips, after } = host()
+  vips.set([v4])
+  await after(0)
+  await Promise.all([vips.removeUnusedFilter(4), vips.removeUnusedFilter(6)])
+  expect(await after(0)).toEqual(['filter 4 [203.0.113.2]', 'filter 6 []'])
+})
+
 it('leaves nftables alone without a VIP', async () => {
   const { vips, after } = host()
   vips.set([])

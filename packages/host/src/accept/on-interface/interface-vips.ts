@@ -1,6 +1,6 @@
 import type { Speaker } from '@carillon/core'
 import { watchesSegment } from '@carillon/model/unstable'
-import { type Clock, familyOf, type LinkAddress, type Logger } from '@carillon/runtime'
+import { type Clock, type Family, familyOf, type LinkAddress, type Logger } from '@carillon/runtime'
 import {
   type InterfaceVip,
   type InterfaceVipKernel,
@@ -76,6 +76,11 @@ export class InterfaceVips implements AsyncDisposable {
   set(vips: readonly InterfaceVip[]): void {
     this.#vips = vips
     this.#queuePass()
+  }
+
+  /** See `ReplyFilter.removeUnused`. */
+  removeUnusedFilter(family: Family): Promise<void> {
+    return this.#filter.removeUnused(family)
   }
 
   #queuePass(): void {

@@ -38,6 +38,12 @@ export class ReplyFilter {
     return this.#updates
   }
 
+  /** Removes the table that another process has left, unless a VIP of this family needs it. Never rejects. */
+  removeUnused(family: Family): Promise<void> {
+    this.#families.add(family)
+    return this.set(this.#vips)
+  }
+
   async #update(): Promise<void> {
     this.#isQueued = false
     const vips = this.#vips

@@ -1,5 +1,5 @@
 import { type Clock, formatAddress, type Link, maskAddress, parseAddress } from '@carillon/runtime'
-import { setVipRoute, type VipRoute, vipRouteSeconds } from '@carillon/sockets/unstable'
+import { publishRouteSources, setVipRoute, type VipRoute, vipRouteSeconds } from '@carillon/sockets/unstable'
 import type { KernelRefusal, ReportRefusals } from '../../refusals/kernel-refusal.ts'
 import type { LocalDelivery } from '../local-delivery.ts'
 
@@ -14,6 +14,13 @@ export interface RoutedVip {
   readonly routes?: readonly Omit<VipRoute, 'vip'>[] | undefined
 }
 
+interface RouteKernel {
+  readonly setVipRoute: typeof setVipRoute
+  readonly publishRouteSources: typeof publishRouteSources
+}
+
+const systemKernel: RouteKernel = { setVipRoute, publishRouteSources }
+
 interface VipRoutesOptions {
   readonly clock: Clock
   readonly delivery: Pick<LocalDelivery, 'isSetUp' | 'events'>
@@ -21,6 +28,8 @@ interface VipRoutesOptions {
   readonly awaitsInterface: (address: string) => boolean
   readonly links: () => readonly Link[]
   readonly report: ReportRefusals
+  /** @default the kernel of this host */
+  readonly kernel?: RouteKernel
 }
 
 const subnetOf = (address: string, length: number): string =>
@@ -31,6 +40,10 @@ const refusal = (address: string, cause: string): KernelRefusal => ({
   cause,
   addresses: [address],
 })
+
+/** The kernel refuses a route whose gateway has no route yet, so the routes without a gateway come first. */
+const inKernelOrder = (routes: ReadonlyMap<string, VipRoute>): ReadonlyMap<string, VipRoute> =>
+  new Map([...routes].sort(([, a], [, b]) => Number(a.via !== undefined) - Number(b.via !== undefined)))
 
 /** Keeps the routes of the VIPs that this host accepts. It adds them again periodically, which renews and restores them. */
 export class VipRoutes implements AsyncDisposable {
@@ -85,7 +98,7 @@ export class VipRoutes implements AsyncDisposable {
   async #pass(): Promise<void> {
     this.#isQueued = false
     this.#cancel?.()
-    const { clock, report } = this.#options
+    const { clock, report, kernel = systemKernel } = this.#options
     const refusals: KernelRefusal[] = []
     const wanted = new Map<string, VipRoute>()
     for (const vip of this.#vips.filter(vip => this.#needsRoutes(vip))) {
@@ -98,17 +111,22 @@ export class VipRoutes implements AsyncDisposable {
             `no interface is in the subnet ${subnet}, so it has no route: name the interface of the VIP`,
           ),
         )
-      // The subnet comes first, because the other routes may have their gateway in it.
       const connected = subnet === undefined ? [] : interfaces.map(name => ({ to: subnet, interface: name }))
       for (const route of [...connected, ...routes])
         wanted.set(JSON.stringify([address, route]), { ...route, vip: address })
     }
     // An IPv4 route may have left with its VIP, and an IPv6 route expires anyway.
     for (const [key, route] of [...this.#added].reverse())
-      if (!wanted.has(key)) await setVipRoute(route, false).catch(() => {})
-    this.#added = wanted
-    for (const route of wanted.values())
-      await setVipRoute(route, true).catch((error: Error) => refusals.push(refusal(route.vip, error.message)))
+      if (!wanted.has(key)) await kernel.setVipRoute(route, false).catch(() => {})
+    const hadRoutes = this.#added.size > 0
+    this.#added = inKernelOrder(wanted)
+    for (const route of this.#added.values())
+      await kernel
+        .setVipRoute(route, true)
+        .catch((error: Error) => refusals.push(refusal(route.vip, error.message)))
+    // Gossip must not send from these VIPs.
+    if (hadRoutes || wanted.size > 0)
+      kernel.publishRouteSources(new Set(Array.from(wanted.values(), ({ vip }) => vip)))
     report(refusals)
     if (this.#vips.length > 0) this.#cancel = clock.after((1000 * vipRouteSeconds) / 3, () => this.update())
   }
