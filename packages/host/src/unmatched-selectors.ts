@@ -15,7 +15,7 @@ export function reportUnmatchedSelectors(
   events.on('plan:changed', plan => {
     const messages = new Map<string, string[]>()
     for (const [what, list] of Object.entries(selectors()))
-      for (const selector of list.filter(each => !isMatched(each, plan))) {
+      for (const selector of list.filter(each => !each.isFromDhcp && !isMatched(each, plan))) {
         // A fault belongs to an address.
         const [address = '0.0.0.0'] =
           selector.address === undefined ? plan.addresses.keys() : [selector.address]

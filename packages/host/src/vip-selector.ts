@@ -8,6 +8,8 @@ export interface VipSelector {
   readonly address?: string | undefined
   /** `namespace/name` */
   readonly service?: string | undefined
+  /** The Service stands for a configured VIP from DHCP, and exists only while that VIP has a lease. */
+  readonly isFromDhcp?: boolean | undefined
 }
 
 /** Splits `192.0.2.1=TARGET` or `web=TARGET`. An IP may be written as for `--address`, with a prefix length and an interface. */

@@ -14,6 +14,7 @@ import { definedFields, redactUrl } from '@carillon/runtime/unstable'
 import { conflictError, settingError } from '../setting-error.ts'
 import { type HostSettings, type HostVip, nameOf, type Values } from './settings.ts'
 import { selectorOf } from './source.ts'
+import { isFromDhcp } from './vip-text.ts'
 
 type Refuse = (why: string) => CarillonError
 type HookKey = 'onMove' | 'onRelease'
@@ -22,6 +23,14 @@ const refusing =
   (setting: string, text: string): Refuse =>
   why =>
     settingError(setting, redactUrl(text), why)
+
+/** Splits a top-level check or hook, whose selector may name the Service of a VIP from DHCP. */
+function splitAmong({ vips = [] }: HostSettings, text: string): readonly [VipSelector, string] {
+  const [selector, target] = splitSelector(text)
+  if (selector.service === undefined) return [selector, target]
+  const dhcpSelectors = vips.filter(({ address }) => isFromDhcp(address)).map(selectorOf)
+  return [dhcpSelectors.find(({ service }) => service === selector.service) ?? selector, target]
+}
 
 function parseCheck(
   target: string,
@@ -81,7 +90,7 @@ export function allChecksOf(settings: HostSettings): readonly Check[] {
     )
   return [
     ...(values.check ?? []).flatMap(text => {
-      const [selector, target] = splitSelector(text)
+      const [selector, target] = splitAmong(settings, text)
       return parseCheck(target, selector, values, refusing(nameOf(settings, 'check'), text))
     }),
     ...(values.trackInterface ?? []).map(name =>
@@ -97,7 +106,7 @@ export function allHooksOf(settings: HostSettings): Notifiers {
   const hooksOf = (key: HookKey): readonly ReturnType<typeof hookOf>[] => {
     const setting = nameOf(settings, key)
     const general = (values[key] ?? []).map(text => {
-      const [selector, target] = splitSelector(text)
+      const [selector, target] = splitAmong(settings, text)
       return hookOf(target, { selector, setting }, refusing(setting, text))
     })
     return [...general, ...vips.flatMap(vip => vipHooksOf(vip, key))]

@@ -34,7 +34,9 @@ export function syncGroupsOf(vips: readonly HostVip[]): ReadonlyMap<string, read
 
 /** Selects a VIP for its checks and hooks. The IP of a DHCP lease is not known yet, so that is selected by its Service. */
 export const selectorOf = (vip: HostVip): VipSelector =>
-  isFromDhcp(vip.address) ? { service: servicesOf([vip]).get(vip.address) } : { address: vip.address }
+  isFromDhcp(vip.address)
+    ? { service: servicesOf([vip]).get(vip.address), isFromDhcp: true }
+    : { address: vip.address }
 
 /**
  * Equal VIPs get equal objects, whether they come from flags or from a file.
