@@ -1,7 +1,11 @@
 import type { LeaseStatus, SpeakerStatus } from '@carillon/core'
 import { type Printer, paint } from './terminal.ts'
 
-const textOf = ({ name, address, until, failing }: LeaseStatus): string => {
+const textOf = ({ name, address, until, failing, problem }: LeaseStatus): string => {
+  if (problem !== undefined)
+    return address === null
+      ? `${name} has no lease: ${problem}`
+      : `the lease of ${address} (${name}) is not renewed, and expires at ${until}: ${problem}`
   if (address === null)
     return failing
       ? `no DHCP server offers an address for ${name}; check that a server is running and has free addresses`

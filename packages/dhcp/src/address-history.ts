@@ -6,6 +6,10 @@ export class AddressHistory {
   isClaimed = false
   /** The addresses that a foreign device uses. */
   readonly declined: Set<string> = new Set()
+  /** An address that its server no longer renews. This host neither insists on it, nor follows a peer to it. */
+  revoked: string | undefined
+  /** The leased address, from a NAK for it until the next ACK. */
+  refused: string | undefined
   /** The address that this host used last. */
   #previous: string | undefined
 
@@ -17,6 +21,18 @@ export class AddressHistory {
 
   wasUsedHere(address: string): boolean {
     return address === this.#previous
+  }
+
+  /** A server has acknowledged an address. If that address replaces a refused one, the refusal is final. */
+  onAcknowledged(address: string): void {
+    if (address !== this.refused) this.revoked = this.refused ?? this.revoked
+    if (address === this.revoked) this.revoked = undefined
+    this.refused = undefined
+  }
+
+  /** After the replacement of a revoked address has expired, peers may have leased any address. */
+  onExpired(address: string | undefined): void {
+    if (address !== this.revoked) this.revoked = undefined
   }
 
   onBound(address: string): void {

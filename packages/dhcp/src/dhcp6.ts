@@ -1,6 +1,7 @@
 import { formatAddress, parseAddress, Reader, Writer } from '@carillon/runtime'
 import { sumWords } from '@carillon/runtime/unstable'
 import type { Protocol } from './protocol.ts'
+import { linkLocalOf } from './subnets.ts'
 import { type DhcpMessage, isReply, type MessageType } from './wire/message.ts'
 
 const ipv6 = 0x86dd
@@ -143,12 +144,12 @@ export const dhcp6: Protocol = {
     { code: 0x06, jt: 0, jf: 0, k: 0 },
   ],
   encode: (message, { mac, addresses }) => {
-    const source = addresses.find(({ address, usable }) => usable && address.startsWith('fe80:'))
+    const source = linkLocalOf({ addresses })
     if (!source) return undefined
     const [from, to] = isReply(message.type) ? [serverPort, clientPort] : [clientPort, serverPort]
     const content = encodeMessage(message)
     const length = 8 + content.length
-    const ends = new Writer(32).bytes(parseAddress(source.address)).bytes(group).finish()
+    const ends = new Writer(32).bytes(parseAddress(source)).bytes(group).finish()
     const datagram = new Writer(length).u16(from).u16(to).u16(length).u16(0).bytes(content).finish()
     const checksum = ~sumWords(ends, new Writer(8).u32(length).u32(udp).finish(), datagram) & 0xffff || 0xffff
     datagram.set([checksum >>> 8, checksum & 0xff], 6)

@@ -3,6 +3,7 @@ import { Divergence } from './divergence.ts'
 import type { LeaseClientOptions } from './lease-client-options.ts'
 import { type Granted, grantedBy, LeaseState, longestMs, type Offer } from './lease-state.ts'
 import type { LeasedAddress } from './leased-address.ts'
+import { RefusalBackoff } from './refusal-backoff.ts'
 import { selectAddress } from './select-address.ts'
 import { ServerExchange } from './server-exchange.ts'
 import type { DhcpMessage } from './wire/message.ts'
@@ -18,6 +19,10 @@ interface Negotiation {
   offer?: Offer | undefined
   /** The wanted address has been requested in place of the offered one. */
   hasInsisted?: boolean
+  /** The address that this host has insisted on at any time in the transaction. */
+  insistedOn?: string
+  /** The transaction renews a lease that the server has just granted on insistence. */
+  isVerifying?: boolean
   /** A server has sent a NAK for the wanted address. */
   isRefused?: boolean
   hasTriedOversized?: boolean
@@ -38,6 +43,8 @@ const refusedMs = 5000
 const declinedMs = 10_000
 /** Minimum interval between claims to a peer that holds another address. */
 const leaseClaimIntervalMs = 10_000
+/** A reply that is older than two retransmissions no longer explains a missing lease. */
+const problemMs = 150_000
 /** Jitter of the responses to a peer. */
 const jitterMs = 100
 
@@ -52,6 +59,10 @@ const jitterMs = 100
  *   disagree use `Divergence`.
  * - **A silent server** may have lost its database. REQUEST and DISCOVER alternate, and an offer of another address is
  *   answered with a request for the one in use.
+ * - **An address that was insisted on is renewed at once.** A server that had lost its database renews it. A server with
+ *   a reservation for another address refuses: the address is then revoked, and the offer is accepted.
+ * - **Repeated refusals back off** retries and the claims that peers trigger, but never an exchange that keeps a refused
+ *   lease alive.
  * - **A new address is tentative** until a probe finds it free or a peer claims it. Otherwise it is declined.
  * - **Only the server of a lease can revoke it.** Any server can renew it. Another server can replace it if the interface
  *   has moved from the subnet of the lease to the subnet of the offer.
@@ -62,7 +73,9 @@ export class LeaseClient {
   readonly #history: AddressHistory
   readonly #exchange: ServerExchange
   readonly #divergence = new Divergence()
+  readonly #backoff = new RefusalBackoff()
   #negotiation: Negotiation = {}
+  #problem: { readonly text: string; readonly at: number } | undefined
   #isStopped = false
   #cancelTimer: () => void = () => {}
 
@@ -81,6 +94,16 @@ export class LeaseClient {
     return this.#lease.isFailing
   }
 
+  /** Why the recent replies of servers have not led to a lease. */
+  get problem(): string | undefined {
+    const problem = this.#problem
+    return problem && this.#options.clock.now() - problem.at < problemMs ? problem.text : undefined
+  }
+
+  #setProblem(text: string): void {
+    this.#problem = { text, at: this.#options.clock.now() }
+  }
+
   /** Whether a transaction with a server is open. */
   get awaitsReply(): boolean {
     return this.#exchange.attempts > 0
@@ -90,6 +113,7 @@ export class LeaseClient {
   get #leased(): LeasedAddress | undefined {
     const { clock, last } = this.#options
     if (this.current) return this.current
+    if (last?.address === this.#history.revoked) return undefined
     return last && last.until > clock.date() && !this.#history.declined.has(last.address) ? last : undefined
   }
 
@@ -184,7 +208,11 @@ export class LeaseClient {
    */
   #answerOffer(offer: Offer): boolean {
     const negotiation = this.#negotiation
-    const { wanted, isClaimed } = this.#history
+    const { wanted, isClaimed, revoked } = this.#history
+    if (wanted === revoked) {
+      this.#acceptOffer(offer)
+      return true
+    }
     const isLeased = wanted !== undefined && wanted === this.#leased?.address
     if (negotiation.hasInsisted && (isLeased || isClaimed)) {
       this.#forgetOffer()
@@ -193,6 +221,7 @@ export class LeaseClient {
     }
     if (wanted !== undefined && !negotiation.hasInsisted && (isLeased || !negotiation.isRefused)) {
       negotiation.hasInsisted = true
+      negotiation.insistedOn = wanted
       this.#exchange.send('request', peerWaitMs, wanted, { server: offer.server })
     } else this.#acceptOffer(offer)
     return true
@@ -236,6 +265,7 @@ export class LeaseClient {
     const isBest = offer.address === this.#hint || hasMoved
     if (!isBest && (!isTrusted || negotiation.offer || negotiation.yieldTo !== undefined)) return
     if (!accept(offer.address)) {
+      this.#setProblem(`the DHCP server ${offer.server} offers ${offer.address}, which cannot be used`)
       // No DECLINE: Kea would block the address for a day, also for the lease that uses it.
       this.#exchange.postpone(clock.now() + refusedMs)
     } else if (isBest) this.#acceptOffer(offer)
@@ -259,20 +289,38 @@ export class LeaseClient {
       exchange.send('request', timeouts[0], leased.address, { isOversized: true })
       return
     }
+    const refused = exchange.request?.requestedAddress ?? 'the request'
+    this.#setProblem(`the DHCP server ${server} refuses ${refused}; check its range and reservations`)
     const isFirst = !negotiation.isRefused
     negotiation.isRefused = true
+    this.#backoff.onRefused(clock.now())
+    if (isRevoked) this.#history.refused = leased.address
+    // The third attempt repeats the renewal. By then, the server may have restarted without its database again.
+    if (negotiation.isVerifying && exchange.attempts < 3) this.#history.revoked = this.#lease.address
     this.#lease.shorten(clock.now() + refusedMs)
     if (negotiation.offer) this.#acceptOffer(negotiation.offer)
     else if (isFirst) this.#sendNext()
+    else if (!this.current) exchange.postpone(this.#backoff.endsAt)
   }
 
   #onAck(message: DhcpMessage, offer: Offer): void {
-    const granted = grantedBy(message, offer, this.#exchange.sentAt, this.#options)
+    const { clock, isAnnounced } = this.#options
+    const { request, sentAt } = this.#exchange
+    const granted = grantedBy(message, offer, sentAt, this.#options)
     if (!granted) return
     this.#exchange.onAck()
-    if (offer.address === this.#lease.address || this.#options.isAnnounced?.(offer.address))
-      this.#bind(granted)
-    else void this.#probe({ ...granted, probing: new AbortController() })
+    this.#history.onAcknowledged(offer.address)
+    if (request && isLeaseClaim(request)) this.#backoff.reset()
+
+    const isHeld = offer.address === this.#lease.address
+    const wasInsistedOn = offer.address === this.#negotiation.insistedOn
+    // The renewal of a replacement is a lease claim, which alerts peers that still hold the revoked address.
+    const isReplacement = this.current !== undefined && this.current.address === this.#history.revoked
+    const renewAt = wasInsistedOn || isReplacement ? clock.now() : granted.renewAt
+    if (isHeld || isAnnounced?.(offer.address)) {
+      this.#bind({ ...granted, renewAt })
+      this.#negotiation.isVerifying = wasInsistedOn
+    } else void this.#probe({ ...granted, renewAt, probing: new AbortController() })
   }
 
   // Conflict detection
@@ -306,6 +354,7 @@ export class LeaseClient {
   }
 
   #abandon(address: string): void {
+    this.#setProblem(`another device uses the offered address ${address}`)
     // The pause prevents a loop with a server that repeats an offer. The previous address was this host's own choice.
     const pauseMs = this.#history.wasUsedHere(address) ? peerWaitMs : declinedMs
     this.#history.onDeclined(address, this.#lease.address)
@@ -346,7 +395,10 @@ export class LeaseClient {
       return
     }
     // The claim shows the peer this address, and its reply shows this host whether the address is still valid.
-    const at = type === 'discover' ? soon : Math.max(soon, sentAt + leaseClaimIntervalMs)
+    let at = soon
+    if (type !== 'discover') at = Math.max(at, sentAt + leaseClaimIntervalMs)
+    // The peer already knows this address, and each refused claim would trigger the peer's next claim.
+    if (requestedAddress === ours) at = Math.max(at, this.#backoff.endsAt)
     if (at < sendAt) this.#restart(at)
   }
 
@@ -354,11 +406,14 @@ export class LeaseClient {
   #followPeer(message: DhcpMessage, soon: number): void {
     const { type, requestedAddress: address, server } = message
     if (type !== 'request' || address === undefined) return
+    if (address === this.#history.revoked) return
     if (this.#history.declined.has(address) && !isLeaseClaim(message)) return
 
     const isOther = address !== this.#history.wanted
     this.#history.onPeerRequest(address, isLeaseClaim(message))
-    if (isOther || (this.#negotiation.offer && server !== undefined)) this.#restart(soon)
+    if (isOther) this.#restart(soon)
+    else if (this.#negotiation.offer && server !== undefined)
+      this.#restart(this.current ? soon : Math.max(soon, this.#backoff.endsAt))
   }
 
   #onPeerDecline({ requestedAddress: address }: DhcpMessage): void {
@@ -373,6 +428,7 @@ export class LeaseClient {
   // Changes of the lease
 
   #bind({ held, renewAt }: Granted): void {
+    this.#problem = undefined
     this.#lease.bind(held)
     this.#history.onBound(held.leased.address)
     this.#restart(renewAt)
@@ -392,6 +448,7 @@ export class LeaseClient {
   }
 
   #expire(): void {
+    this.#history.onExpired(this.#lease.address)
     this.#lease.expire()
     if (!this.#negotiation.tentative) {
       this.#exchange.needsOversized = false
@@ -401,4 +458,5 @@ export class LeaseClient {
   }
 }
 
-const isLeaseClaim = ({ type, server }: DhcpMessage): boolean => type === 'request' && server === undefined
+const isLeaseClaim = ({ type, server }: Pick<DhcpMessage, 'type' | 'server'>): boolean =>
+  type === 'request' && server === undefined

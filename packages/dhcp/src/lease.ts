@@ -168,6 +168,11 @@ export class Lease implements AsyncDisposable {
     return this.#client.isFailing
   }
 
+  /** @internal Why the lease is missing or not renewed, unless the cause is a silent server. */
+  get problem(): string | undefined {
+    return this.#segment.problem ?? this.#client.problem
+  }
+
   #send({ isOversized, ...message }: ClientMessage): void {
     const { hostName } = this.#options
     const identifier = isOversized ? this.#identifiers.oversized : this.#identifiers.standard

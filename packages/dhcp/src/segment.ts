@@ -2,7 +2,7 @@ import type { Clock, Frames, Link, Links, Logger, Network } from '@carillon/runt
 import { CarillonError, formatMac } from '@carillon/runtime'
 import type { Protocol } from './protocol.ts'
 import { sharedLimiter } from './rate-limiter.ts'
-import { subnetsOf } from './subnets.ts'
+import { linkLocalOf, subnetsOf } from './subnets.ts'
 import { UnicastReceiver } from './unicast-receiver.ts'
 import type { DhcpMessage } from './wire/message.ts'
 
@@ -41,6 +41,8 @@ export class Segment {
   /** Increases with each opening and closing, so that an outdated opening is recognised. */
   #generation = 0
   #isClosed = false
+  /** Why the socket could not be opened. */
+  #openError: string | undefined
 
   constructor(options: SegmentOptions) {
     this.#options = options
@@ -50,6 +52,15 @@ export class Segment {
   /** The interface, while it is usable. */
   get link(): Link | undefined {
     return this.#link
+  }
+
+  /** Why no message can be sent. */
+  get problem(): string | undefined {
+    const link = this.#link
+    if (!link) return this.#openError
+    if (this.#options.protocol.family === 6 && !linkLocalOf(link))
+      return `${link.name} has no usable IPv6 link-local address, which DHCPv6 needs`
+    return undefined
   }
 
   /** Resolves after the first attempt to open the socket, successful or not. */
@@ -130,6 +141,7 @@ export class Segment {
       const frames = await network.frames(link.index, protocol.etherType, protocol.filter(mac))
       if (generation !== this.#generation) return await frames[Symbol.asyncDispose]()
       this.#frames = frames
+      this.#openError = undefined
       if (protocol.group) frames.joinGroup?.(protocol.group)
       frames.receive(frame => this.#receive(frame))
       frames.closed(() => {
@@ -138,6 +150,7 @@ export class Segment {
     } catch (error) {
       if (generation !== this.#generation) return
       this.#link = undefined
+      this.#openError = error instanceof Error ? error.message : String(error)
       log.warn({ err: error }, 'cannot open the DHCP socket; retrying')
     }
   }

@@ -27,3 +27,7 @@ export function subnetsOf(link: Link, family: Family): string {
   )
   return [...new Set(subnets)].sort().join()
 }
+
+/** The source address of DHCPv6 messages. */
+export const linkLocalOf = ({ addresses }: Pick<Link, 'addresses'>): string | undefined =>
+  addresses.find(({ address, usable }) => usable && address.startsWith('fe80:'))?.address

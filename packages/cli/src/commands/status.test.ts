@@ -125,4 +125,9 @@ it('warns about leases that are missing or not renewed', async () => {
   expect(await shown({ address: null, until: null, failing: true })).toContain(
     'no DHCP server offers an address',
   )
+  const problem = 'eth0 is missing or down'
+  expect(await shown({ address: null, until: null, problem })).toContain(`dhcp:web has no lease: ${problem}`)
+  expect(await shown({ failing: true, problem })).toContain(
+    `the lease of 10.0.0.50 (dhcp:web) is not renewed, and expires at 2026-01-01T01:00:00Z: ${problem}`,
+  )
 })

@@ -4,14 +4,19 @@ import type { LeaseStatus } from '../speaker/reports/status.ts'
 interface DhcpLease {
   readonly current: { readonly address: string; readonly until: Date } | undefined
   readonly isFailing: boolean
+  readonly problem?: string | undefined
   readonly mac: LeaseStatus['mac']
 }
 
 /** The status of a DHCP lease. */
-export const dhcpLeaseStatus = (name: string, { current, isFailing, mac }: DhcpLease): LeaseStatus => ({
+export const dhcpLeaseStatus = (
+  name: string,
+  { current, isFailing, problem, mac }: DhcpLease,
+): LeaseStatus => ({
   name,
   address: current?.address ?? null,
   until: current?.until.toISOString() ?? null,
   failing: isFailing,
+  ...(problem !== undefined && { problem }),
   mac,
 })

@@ -44,7 +44,7 @@ async function lab() {
     await leases.open(context)
     return leases
   }
-  return { clock, server, open }
+  return { clock, host, server, open }
 }
 
 it('restores its leases after a restart, even without a DHCP server', async () => {
@@ -71,6 +71,17 @@ it('restores its leases after a restart, even without a DHCP server', async () =
   await using again = await open()
   await clock.advanceAsync(10_000)
   expect(again.current).toEqual(current)
+})
+
+it('reports why a lease is missing, until it is acquired', async () => {
+  const { clock, host, open } = await lab()
+  host.removeLink('eth0')
+  await using leases = await open()
+  await clock.advanceAsync(10_000)
+  expect(leases.status()[0]?.problem).toBe('no interface for DHCP: eth0 is missing or down')
+  host.setLink({ name: 'eth0' })
+  await clock.advanceAsync(10_000)
+  expect(leases.status()[0]).not.toHaveProperty('problem')
 })
 
 it.each(['', '{', 'null', '{"dhcp:web":null}', '{"dhcp:web":{"address":"10.0.0.300","until":"soon"}}'])(

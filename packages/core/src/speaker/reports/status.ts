@@ -85,6 +85,8 @@ export interface LeaseStatus {
   readonly until: string | null
   /** A response from a DHCP server is overdue. */
   readonly failing: boolean
+  /** Why the lease is missing or not renewed, for people to read. Absent if the only cause is a silent server. */
+  readonly problem?: string
   /** The client MAC address that DHCP servers see. Use it for reservations. */
   readonly mac: string
 }
