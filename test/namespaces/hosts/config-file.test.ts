@@ -68,7 +68,8 @@ describeLab('carillon run with a configuration file', ['curl', 'nft'], () => {
     // In a long list, an IPv4 VIP is a local route, and no address of lo.
     const routes = () => site.lab.net.ipIn('node-a', '-4', 'route', 'show', 'table', 'all')
     await expect.poll(routes, poll).toContain(`local ${vip} `)
-    expect(await site.holders('2001:db8::1')).toEqual(['node-a'])
+    // The kernel takes seconds to add 3,000 addresses.
+    await expect.poll(() => site.holders('2001:db8::3000'), poll).toEqual(['node-a'])
     expect(await site.holders('2001:db8::3001')).toEqual([])
   })
 

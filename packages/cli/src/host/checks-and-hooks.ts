@@ -71,7 +71,11 @@ export function vipChecksOf(vip: HostVip, values: Values): readonly Check[] {
 /** The hooks of one entry. Throws `USAGE`. */
 export const vipHooksOf = (vip: HostVip, key: HookKey): readonly ReturnType<typeof hookOf>[] =>
   (vip[key] ?? []).map((text, i) =>
-    hookOf(text, { selector: selectorOf(vip), setting: key }, refusing(`${vip.field}.${key}[${i}]`, text)),
+    hookOf(
+      text,
+      { selector: selectorOf(vip), setting: key, isPaced: key === 'onMove' },
+      refusing(`${vip.field}.${key}[${i}]`, text),
+    ),
   )
 
 /** The VIPs that this host may hold. A host that only votes has none. */

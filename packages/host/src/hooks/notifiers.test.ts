@@ -2,9 +2,11 @@ import { once } from 'node:events'
 import { createServer } from 'node:http'
 import type { AddressInfo } from 'node:net'
 import { text } from 'node:stream/consumers'
+import { setTimeout } from 'node:timers/promises'
+import { CarillonError } from '@carillon/runtime'
 import { FakeClock } from '@carillon/runtime/testing'
 import { afterAll, beforeAll, expect, it } from 'vitest'
-import { urlHook } from './notifiers.ts'
+import { hookOf, urlHook } from './notifiers.ts'
 
 /** The method and the body of each request for `/final`. */
 const arrivals: string[] = []
@@ -98,3 +100,26 @@ it.each([
   const withCredentials = url.replace('//', '//admin:secret@')
   await expect(call(path.replace('ORIGIN', withCredentials))).rejects.toEqual(new Error(`${url}${failure}`))
 })
+
+it.skipIf(process.platform !== 'linux').each([
+  { isPaced: true, started: 1 },
+  { isPaced: false, started: 5 },
+])(
+  'starts $started of 5 commands in one turn of the event loop with isPaced: $isPaced',
+  async ({ isPaced, started }) => {
+    const event = { address: '192.0.2.1', service: 'default/web', from: 'a', to: 'b' }
+    const hook = hookOf(
+      '/bin/true',
+      { selector: {}, setting: 'onMove', isPaced },
+      why => new CarillonError('USAGE', why),
+    )
+    const processes = () => process.getActiveResourcesInfo().filter(name => name === 'ProcessWrap').length
+    await setTimeout(0)
+    const before = processes()
+
+    const calls = Array.from({ length: 5 }, () => hook(event, new AbortController().signal))
+    await new Promise(resolve => process.nextTick(resolve))
+    expect(processes() - before).toBe(started)
+    await Promise.all(calls)
+  },
+)

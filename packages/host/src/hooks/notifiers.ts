@@ -103,10 +103,12 @@ function ownTurn(): Promise<void> {
 }
 
 const run =
-  (command: string): Notifier =>
+  (command: string, isPaced: boolean): Notifier =>
   async (event, signal) => {
-    await ownTurn()
-    signal.throwIfAborted()
+    if (isPaced) {
+      await ownTurn()
+      signal.throwIfAborted()
+    }
     const { address, addresses = [address], service, from, to } = event
     const env = {
       ...process.env,
@@ -150,16 +152,21 @@ function parseNotifier(flag: string, text: string): Notifier {
   return hookOf(target, { selector, setting: flag }, refuse)
 }
 
+interface HookSettings extends Required<Pick<HookDetails, 'selector' | 'setting'>> {
+  /** A command waits for its own turn of the event loop. Not for release hooks, which must all start before a shutdown stops waiting. */
+  readonly isPaced?: boolean
+}
+
 /** The hook of a URL, or of a command with an absolute path. */
 export function hookOf(
   target: string,
-  { selector, setting }: Required<Pick<HookDetails, 'selector' | 'setting'>>,
+  { selector, setting, isPaced = false }: HookSettings,
   refuse: (why: string) => CarillonError,
 ): Notifier & HookDetails {
   const id = JSON.stringify([selector.address, selector.service, target])
   const details: HookDetails = { id, selector, setting }
   if (/^https?:\/\//.test(target) && URL.canParse(target)) return Object.assign(urlHook(target), details)
   if (target.startsWith('/'))
-    return Object.assign(run(target), details, { problem: () => commandProblem(target) })
+    return Object.assign(run(target, isPaced), details, { problem: () => commandProblem(target) })
   throw refuse('give a URL such as http://192.168.1.5/moved, or the full path of a command')
 }
