@@ -1,4 +1,5 @@
 import type { AnnouncerContext, BuiltInFactory, StandaloneAnnouncer } from '@carillon/model'
+import { withLayer2Recipe } from '@carillon/model/unstable'
 import { Layer2Announcer } from './announcer.ts'
 import { checkOptionNames, type Layer2Options, parseOptions } from './options.ts'
 import { arpProtocol } from './protocols.ts'
@@ -27,7 +28,7 @@ function configure(options: Layer2Options): BuiltInFactory<StandaloneAnnouncer> 
  * ```
  */
 export function arp(options: Layer2Options = {}): BuiltInFactory {
-  return configure(options)
+  return withLayer2Recipe(configure(options), { name: 'arp', builder: arp, options })
 }
 
 /** Starts an announcer without a speaker. Resolves when every usable interface is open or has failed. */

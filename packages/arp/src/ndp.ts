@@ -1,4 +1,5 @@
 import type { AnnouncerContext, BuiltInFactory, StandaloneAnnouncer } from '@carillon/model'
+import { withLayer2Recipe } from '@carillon/model/unstable'
 import { definedFields } from '@carillon/runtime/unstable'
 import { Layer2Announcer } from './announcer.ts'
 import { checkOptionNames, type Layer2Options, parseOptions } from './options.ts'
@@ -32,7 +33,7 @@ function configure(given: Layer2Options): BuiltInFactory<StandaloneAnnouncer> {
  * ```
  */
 export function ndp(given: Layer2Options = {}): BuiltInFactory {
-  return configure(given)
+  return withLayer2Recipe(configure(given), { name: 'ndp', builder: ndp, options: given })
 }
 
 /** Starts an announcer without a speaker. Resolves when every usable interface is open or has failed. */

@@ -19,6 +19,7 @@ import { platformOf, redactUrlsIn, toLogger, toMetrics } from '@carillon/runtime
 import { systemNetwork } from '@carillon/sockets'
 import type { Protocols } from './addresses/entry-reader.ts'
 import { bgp, withOwnBgp } from './bgp.ts'
+import { withOwnLayer2 } from './own-layer2.ts'
 import type { Optional } from './virtual-address.ts'
 
 /** Options that `createSpeaker` and `holdAddress` share. */
@@ -125,7 +126,7 @@ export function environmentOf(options: HostOptions): Environment {
   return {
     node: name,
     stallTimeoutMs,
-    announcers: announcers.map(withOwnBgp),
+    announcers: announcers.map(withOwnBgp).map(withOwnLayer2),
     healthCheckIntervalMs,
     network,
     clock,
