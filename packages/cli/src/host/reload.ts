@@ -70,7 +70,7 @@ async function writeResult(problems: readonly Problem[]): Promise<void> {
   await rename(`${path}.new`, path)
 }
 
-/** The outcome of a reload. One that is applied has errors only for the VIPs past a limit. */
+/** The outcome of a reload. An applied reload has errors only for the VIPs past a limit. */
 interface Reload {
   readonly isApplied: boolean
   readonly problems: readonly Problem[]
