@@ -6,7 +6,7 @@ export class AddressHistory {
   isClaimed = false
   /** The addresses that a foreign device uses. */
   readonly declined: Set<string> = new Set()
-  /** An address that its server no longer renews. This host neither insists on it, nor follows a peer to it. */
+  /** An address whose renewal its server has refused for good. This host neither insists on it, nor follows a peer to it. */
   revoked: string | undefined
   /** The leased address, from a NAK for it until the next ACK. */
   refused: string | undefined

@@ -65,7 +65,7 @@ export class StaleReplyFilter implements AsyncDisposable {
     const { withLock, kernel } = this.#options
     this.#cancel?.()
     await this.#pass
-    // The pass may have scheduled another one.
+    // The pass may have scheduled the next poll.
     this.#cancel?.()
     if (this.#families.length > 0) await withLock(() => kernel.removeAll()).catch(() => {})
   }
