@@ -193,7 +193,7 @@ export const handovers = {
       id: 'H26',
       bug: 'a node waits for reports in a cluster that exchanges none',
       file: rules,
-      from: '!own.hasLegacyRank && this.#context.reports().areExchanged',
+      from: '!own.isBesideMetalLb && this.#context.reports().areExchanged',
       to: 'true',
     },
     {

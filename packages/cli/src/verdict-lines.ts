@@ -17,7 +17,7 @@ export function verdictsIn(
   return [...new Map(all.map(verdict => [`${verdict.address} ${verdict.service ?? ''}`, verdict])).values()]
 }
 
-/** Undefined for a Service without an address, and in the status of an older speaker. */
+/** Undefined for a Service without an address. */
 export const verdictOf = (service: ServiceStatus): VipVerdict | undefined =>
   worstVerdict(verdictsIn([service]))
 

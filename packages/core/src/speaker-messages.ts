@@ -56,11 +56,12 @@ type Handler = (message: UnknownRecord) => void
 
 const isTopic = (name: unknown): name is Topic => typeof name === 'string' && Object.hasOwn(topics, name)
 
-const legacyTopics = ['view', 'witness', 'faults'] as const satisfies readonly Topic[]
-type LegacyTopic = (typeof legacyTopics)[number]
+/** These messages have no `says`: a field with the topic's name identifies them. */
+const fieldTopics = ['view', 'witness', 'faults'] as const satisfies readonly Topic[]
+type FieldTopic = (typeof fieldTopics)[number]
 
 const topicOf = (message: UnknownRecord): Topic | undefined =>
-  isTopic(message.says) ? message.says : legacyTopics.find(topic => message[topic] !== undefined)
+  isTopic(message.says) ? message.says : fieldTopics.find(topic => message[topic] !== undefined)
 
 const dispatchers = new WeakMap<Receiver, SpeakerMessages>()
 
@@ -99,7 +100,7 @@ export class SpeakerMessages {
 /** A message with its topic. */
 type Message =
   | { readonly says: Topic }
-  | { readonly [topic in LegacyTopic]: { readonly [field in topic]: unknown } }[LegacyTopic]
+  | { readonly [topic in FieldTopic]: { readonly [field in topic]: unknown } }[FieldTopic]
 
 /** Encodes a message for sending to another speaker. It never waits for a program's own messages. */
 export const encodeMessage = <Sent extends Message>(message: Sent): Uint8Array =>

@@ -14,7 +14,7 @@ export class ArgumentChecks {
     this.#log = log
   }
 
-  /** A number is not converted, because members of an earlier release would then disagree on its owner. */
+  /** A number is not converted, because members of 1.0.0-rc.1 would then disagree on its owner. */
   key(key: unknown): void {
     if (typeof key === 'string') return
     if (key === undefined || key === null) throw new TypeError(`key must be a string, not ${key}`)

@@ -2,7 +2,7 @@ import type { Gossip } from '@carillon/gossip'
 import { CarillonError, type Clock, type Logger } from '@carillon/runtime'
 import { isRecord, markUrgent } from '@carillon/runtime/unstable'
 
-/** A JSON message between members. The first release reads only `from` and `message`. */
+/** A JSON message between members. */
 export interface Frame {
   readonly from: string
   readonly [field: string]: unknown

@@ -139,7 +139,7 @@ export function libraryMessages(hasList: boolean, standalone: boolean): Messages
       ...common.advice,
       lacksConfig: 'pass the address list of the other nodes to it',
       configDiffers: 'pass the same lists to every node',
-      mixedSubnets: 'upgrade or replace them, or set a nodeSelector',
+      mixedSubnets: 'replace them, or set a nodeSelector',
     },
   }
 }

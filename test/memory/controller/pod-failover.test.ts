@@ -154,7 +154,7 @@ it('leaves a new Pod with the same name ready', async () => {
   expect(await isReady(fixture, 'web-n3')).toBe(true)
 })
 
-it('still marks the Pod unready without permission to patch EndpointSlices, as with older roles', async () => {
+it('still marks the Pod unready without permission to patch EndpointSlices', async () => {
   const { fixture, hosts, failover, pass, server } = await begin()
   const resource = 'endpointslices.discovery.k8s.io'
   server.faults.refuse(1000, forbidden('patch', resource), { verb: 'patch', resource })

@@ -149,14 +149,14 @@ it('needs one request before the first patch, also right after the other node ha
   expect(relevant.map(({ method }) => method)).toEqual(['PUT', 'PATCH'])
 })
 
-it('lets only the half with the first node mark Pods if the role lacks the Lease', async () => {
+it('marks no Pod if the role lacks the Lease', async () => {
   const resource = 'leases.coordination.k8s.io'
   await using cluster = await pair(({ server }) =>
     server.faults.refuse(1000, forbidden('list', resource), { resource }),
   )
   cluster.network.partition(['n1'])
   await cluster.run(1000)
-  expect(cluster.marks).toEqual([{ by: 'n1', on: 'n2' }])
+  expect(cluster.marks).toEqual([])
 })
 
 /** Three nodes with Pods of `count` Services, and one controller whose requests take `delayMs`. */

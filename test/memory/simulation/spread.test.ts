@@ -170,8 +170,8 @@ seededTest('the original owners are restored after an isolated host rejoins', as
   expect(ownersOf(hosts, addresses)).toEqual(before)
 })
 
-/** Makes a speaker publish the metadata of older releases, which spread addresses by claims. */
-const claiming: DaemonOptions = {
+/** Makes a speaker publish another version of the algorithm. */
+const otherVersion: DaemonOptions = {
   opened({ cluster }) {
     if (!cluster) return
     const send = cluster.publish.bind(cluster)
@@ -181,13 +181,13 @@ const claiming: DaemonOptions = {
 }
 
 seededTest(
-  "falls back to MetalLB's election while a speaker lacks --spread or has the older algorithm",
+  "falls back to MetalLB's election while a speaker lacks --spread or has another algorithm",
   async seed => {
     const addresses = some(20)
     const hosts = daemons(seed, manifestsOf(addresses), spreading)
     await hosts.form(names(4))
     await hosts.run(1000)
-    await hosts.during(2000, hosts.start('old', runs(manifestsOf(addresses), seed === 1 ? {} : claiming)))
+    await hosts.during(2000, hosts.start('old', runs(manifestsOf(addresses), seed === 1 ? {} : otherVersion)))
     const candidates = [...names(4), 'old'].map(node => ({ node }))
     expect(ownersOf(hosts, addresses)).toEqual(new Map(addresses.map(one => [one, elect(one, candidates)])))
     await hosts.run(6000)

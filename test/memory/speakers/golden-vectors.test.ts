@@ -1,6 +1,6 @@
 // Golden vectors for every hash that nodes must agree on. Each node computes these results on its own, so during a rolling
 // upgrade a changed result means two owners or none. Never update a value: add the new algorithm under a new rules version,
-// with vectors of its own, and keep the old one for clusters that contain older nodes.
+// with vectors of its own, and keep the old one for clusters that contain the previous release.
 
 import { decodeNodeMetadata, elect, failoverOrder, parseResource, plan, rank } from '@carillon/core'
 import type { Group } from '@carillon/group'
@@ -98,7 +98,7 @@ describe('layer 2 election', () => {
   it('plans the released owners for Services with several IPs', () => {
     expect(owners(threeIps)).toBe('aebbecbdeceacbabceaceecdecaacdcdedca')
     expect(owners(threeIps, nodeCDown)).toBe('aebbeabdedeaebabdeabeeadedaaedbdedba')
-    expect(owners(threeIps, { rules: 5 })).toBe('aaabbbbbbccccccbbbaaaeeeeeeaaacccddd')
+    expect(owners(threeIps, { simple: true })).toBe('aaabbbbbbccccccbbbaaaeeeeeeaaacccddd')
   })
 })
 
@@ -119,10 +119,8 @@ describe('--spread', () => {
     expect(owners(threeIps, { spread })).toBe('aebcdebaeceabdcbdeacedabecabdccdbadc')
   })
 
-  it('plans the released owners of a few IPs, under the rules before and after version 4', () => {
+  it('plans the released owners of a few IPs', () => {
     const few = singleStack.slice(0, 10)
-    expect(owners(few, { spread, rules: 3 })).toBe('beebdccaac')
-    expect(owners(few, { spread, rules: 4 })).toBe('beebdcdaac')
     expect(owners(few, { spread })).toBe('beebdcdaac')
   })
 })
@@ -131,11 +129,11 @@ describe('groups', () => {
   const keys = [...times(36, i => `customer-${i}`), '', 'Zürich', '東京', '🔔']
   const tasks = times(20, i => `task-${i}`)
 
-  /** Members n1 to n4; with `firstRelease` also n5, which makes all members use the SHA-256 rule. */
-  async function startGroup(firstRelease: boolean): Promise<{ memory: MemoryGroups; members: Group[] }> {
+  /** Members n1 to n4; with `withSha256` also n5, which makes all members use the SHA-256 rule. */
+  async function startGroup(withSha256: boolean): Promise<{ memory: MemoryGroups; members: Group[] }> {
     const memory = new MemoryGroups()
     const members = await memory.joinAll(4)
-    if (firstRelease) await memory.joinReleased('n5')
+    if (withSha256) await memory.join('n5', { placement: 'sha256' })
     await memory.clock.advanceAsync(3000)
     return { memory, members }
   }
@@ -146,8 +144,8 @@ describe('groups', () => {
     compute: (member: Group) => readonly (string | undefined)[],
   ): string => [...new Set(members.map(member => vector(compute(member))))].join(' or ')
 
-  async function leaders(firstRelease: boolean): Promise<string> {
-    const { memory, members } = await startGroup(firstRelease)
+  async function leaders(withSha256: boolean): Promise<string> {
+    const { memory, members } = await startGroup(withSha256)
     for (const member of members) for (const task of tasks) member.lead(task, endless)
     await memory.clock.advanceAsync(5000)
     return agreed(members, member => tasks.map(task => member.leader(task)))
@@ -163,7 +161,7 @@ describe('groups', () => {
     )
   })
 
-  it('owner() and owners() return the released members alongside a member of the first release', async () => {
+  it('owner() and owners() return the released members beside a member that selects SHA-256', async () => {
     const { members } = await startGroup(true)
     expect(agreed(members, member => keys.map(key => member.owner(key)))).toBe(
       '5443221214525533233512253251131214213231',
@@ -174,7 +172,7 @@ describe('groups', () => {
   })
 
   it.each([1, 4])(
-    "owner() returns the members of the first release while %i of 4 members set placement: 'sha256'",
+    "owner() returns the released members while %i of 4 members set placement: 'sha256'",
     async count => {
       const memory = new MemoryGroups()
       const members: Group[] = []
@@ -196,7 +194,7 @@ describe('groups', () => {
     expect(await leaders(false)).toBe('22443224143332412332')
   })
 
-  it('lead() places tasks on the released members alongside a member of the first release', async () => {
+  it('lead() places tasks on the released members beside a member that selects SHA-256', async () => {
     expect(await leaders(true)).toBe('12412224224121131312')
   })
 

@@ -44,9 +44,7 @@ const alarming: readonly SpeakerEvent['type'][] = [
 
 function line(event: SpeakerEvent, terminal: Printer): string {
   const { at, type, syncGroup } = event
-  // Older speakers name the Services that `--address` generates.
-  const subject = event.message.replace(/^default\/address-[\da-f-]+ \((\S+)\)/, '$1')
-  const message = [subject, syncGroup && `sync group ${groupName(syncGroup)}`, describeFailure(event)]
+  const message = [event.message, syncGroup && `sync group ${groupName(syncGroup)}`, describeFailure(event)]
     .filter(Boolean)
     .join('; ')
   return `${at}  ${paint(terminal, alarming.includes(type) ? 'red' : 'cyan', type.padEnd(20))}  ${message}`

@@ -169,7 +169,7 @@ export async function speaker(options: SpeakerOptions): Promise<number> {
     if (!direct && (await expireDirectRules(network).catch(() => false)))
       log.warn(
         { advice: 'see "Disable DSR" in the DSR guide' },
-        'an earlier speaker has left DSR rules on this node; they take no new connections, unless their version has no expiry',
+        'an earlier speaker has left DSR rules on this node; they take no new connections',
       )
     await local.start()
     if (egress || direct) {

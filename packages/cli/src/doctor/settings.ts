@@ -98,7 +98,7 @@ const statusAt = (http: string): Promise<SpeakerStatus | undefined> =>
     throw error
   })
 
-/** The active settings in a status. Speakers in Kubernetes, and those up to version 0.4.0, report none. */
+/** The active settings in a status. Speakers in Kubernetes report none. */
 function reportedIn(status: unknown): SpeakerSettings | undefined {
   if (!isRecord(status) || !isRecord(status.settings)) return undefined
   const { bind, peers, keyFile, label, hasFile } = status.settings

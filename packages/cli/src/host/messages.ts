@@ -25,7 +25,7 @@ export function hostMessages(settings: () => HostSettings, isListed: () => boole
     ...operator.advice,
     lacksConfig: 'copy the configuration file of the other hosts to it, and reload',
     configDiffers: `${sameFile}, and reload`,
-    mixedSubnets: 'upgrade them, or set the nodes of the VIP',
+    mixedSubnets: 'replace them, or set the nodes of the VIP',
   }
   return {
     ...operator,

@@ -51,7 +51,7 @@ export interface Messages {
     readonly lacksConfig: string
     readonly configDiffers: string
     readonly noBgpSession: string
-    /** Older speakers may elect a node outside the subnet of an address. */
+    /** MetalLB's speakers may elect a node outside the subnet of an address. */
     readonly mixedSubnets: string
     announcerFailed(node: string): string
     ownersDiffer(nodes: readonly [string, string]): string
@@ -97,7 +97,8 @@ export const operatorMessages = (standalone: boolean): Messages => ({
   advice: {
     announcementFailed: 'run "carillon doctor" on that node',
     isolated: 'ask another node, and run "carillon doctor" on this node',
-    notReported: 'ask that node itself; older versions and clusters of more than 64 members send no reports',
+    notReported:
+      'ask that node itself; MetalLB speakers and clusters of more than 64 members send no reports',
     lacksConfig: standalone
       ? 'copy the manifests of the other hosts to it'
       : 'check that it can read from the API server',
@@ -105,7 +106,7 @@ export const operatorMessages = (standalone: boolean): Messages => ({
       ? 'use the same manifests on every host'
       : 'check that all speakers can read from the API server and have the same flags',
     noBgpSession: '"carillon bgp sessions" on a node shows why',
-    mixedSubnets: 'upgrade or replace them, or set nodeSelectors in the L2Advertisement',
+    mixedSubnets: 'replace them, or set nodeSelectors in the L2Advertisement',
     announcerFailed: node => `run "carillon doctor" on ${node} to find the cause`,
     ownersDiffer: ([a, b]) => `compare "carillon members" on ${a} and ${b}`,
     gossipBlocked: (port, [a, b]) =>

@@ -114,8 +114,7 @@ export class WatchedMember {
   }
 
   /**
-   * The member's raw heartbeat packet. Undefined if the packets differ, as with older versions that encrypt
-   * each heartbeat afresh.
+   * The member's raw heartbeat packet. Undefined if the packets differ.
    */
   get heartbeat(): Uint8Array | undefined {
     return this.#isRepeated ? this.#heartbeat : undefined

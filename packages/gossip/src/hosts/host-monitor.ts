@@ -26,8 +26,7 @@ export interface HostMonitorOptions extends NonMemberOptions {
    */
   readonly isConnected?: () => Promise<boolean>
   /**
-   * The gossip profile to assume for speakers whose acks do not state their timeout: memberlist's, and those
-   * of Carillon 0.2.0 with `lan`, `wan` or `local`.
+   * The gossip profile to assume for speakers whose acks do not state their timeout, such as memberlist's.
    * @default 'fast'
    */
   readonly fallbackProfile?: ProfileName

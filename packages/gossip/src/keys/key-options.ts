@@ -44,7 +44,7 @@ export async function openKeys(
     insecure,
     ...definedFields({ clock }),
     ...(content && { read: async () => content }),
-    // Peers of 0.4.0 with the same options have only the keyring's keys.
+    // Peers may have only the keyring's keys.
     ...(keyring.primary && { settleMs: Number.POSITIVE_INFINITY }),
   })
   return { keyring, file }

@@ -5,11 +5,11 @@ import { suspicionTimes } from './suspicion.ts'
 export interface MonitorAck {
   /** The member notifies the monitor when a peer falls silent, so the monitor can ping less often. */
   readonly reportsSilentPeers: boolean
-  /** See `toleratedSilenceMs`. Absent for memberlist, and for earlier versions without the fast failure detector. */
+  /** See `toleratedSilenceMs`. Absent for memberlist. */
   readonly toleratedSilenceMs?: number
 }
 
-/** First byte of the payload. Monitors of earlier versions recognize `watchTag` only if no byte follows. */
+/** First byte of the payload. Monitors recognize `watchTag` only if no byte follows. */
 const watchTag = 1
 /** Followed by the tolerated silence in milliseconds, as a big-endian uint32. */
 const timeoutTag = 2

@@ -1,7 +1,7 @@
 import type { Clock } from '@carillon/runtime'
 import { ConnectionLimiter, type Sender } from '@carillon/runtime/unstable'
 
-/** Up to 0.4.0, a receiver drops a 33rd connection from one address unnoticed. Pings and push/pull need some too. */
+/** A receiver serves a limited number of connections from one address. Pings and push/pull need some too. */
 const maxOpenPerMember = 28
 /** A receiver buffers 64 MiB for all its senders. A larger message is sent alone. */
 const maxBytesPerMember = 16 << 20

@@ -1,7 +1,5 @@
 import { describe, expect, it } from 'vitest'
-import type { Group } from '../group.ts'
 import { Placement } from '../members/placement.ts'
-import { taskKey } from '../task-claims/task-claims.ts'
 import { MemoryGroups } from '../test-support/memory-groups.ts'
 import { ranked, TermLog } from '../test-support/term-log.ts'
 import { checkElectionOptions, checkHandOverOptions, checkLeadOptions } from './election-options.ts'
@@ -76,20 +74,6 @@ describe.each([undefined, 2])('with quorum %s', quorum => {
   })
 })
 
-it('ranks by hash alone, and refuses a handover, while a candidate runs an earlier release', async () => {
-  const cluster = new MemoryGroups()
-  const terms = new TermLog()
-  const groups = await cluster.joinAll(2)
-  const name = Array.from({ length: 30 }, (_, i) => `old-${i}`).find(ranksLast) as string
-  await cluster.joinReleased(name, new Map([[taskKey('db'), { leads: false, token: 0 }]]))
-  const [first, second] = ranked(groups) as Group[] as [Group, Group]
-  terms.lead(first)
-  terms.lead(second, { priority: 1 })
-  await cluster.clock.advanceAsync(1500)
-  expect(terms.lines).toEqual([`+${first.name}`])
-  await expect(first.handOver('db')).rejects.toThrow(`the candidate ${name} runs a release without handovers`)
-})
-
-const ranksLast = (name: string): boolean =>
+const _ranksLast = (name: string): boolean =>
   new Placement(['n1', 'n2', name].map(member => ({ name: member, protocolVersion: 0 }))).order('db')[2] ===
   name

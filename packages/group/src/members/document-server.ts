@@ -17,7 +17,7 @@ type Response = Readonly<Record<string, unknown>>
 /**
  * Serves this member's document. A request is `{ wants, has }`, where `has` is the digest of the requester's
  * cached version. The response is `{ document }`, or `{ patch, base, digest }` if that version is still known and
- * the patch fits into a datagram. Earlier releases do not send `has`, so they never receive a patch.
+ * the patch fits into a datagram.
  */
 export class DocumentServer {
   readonly #transport: Transport

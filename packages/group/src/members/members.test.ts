@@ -76,18 +76,6 @@ it('replicates member data despite packet loss', async () => {
   }
 })
 
-it('shows members of the first release without data, and exposes members and claims to them', async () => {
-  const cluster = new MemoryGroups()
-  const old = await cluster.joinReleased('n1')
-  const a = await cluster.join('n2', { data: { http: 8080 } })
-  a.lead('mail', endless)
-  await cluster.clock.advanceAsync(2000)
-  expect(a.members.map(({ data }) => data)).toEqual([undefined, { http: 8080 }])
-  const { taskKey, decodeTaskClaims } = await import('../task-claims/task-claims.ts')
-  const [, seen] = old.gossip.members()
-  expect(decodeTaskClaims(seen?.meta as Uint8Array).get(taskKey('mail'))).toMatchObject({ leads: true })
-})
-
 it('emits leader:changed, also on a member that only called leader()', async () => {
   const cluster = new MemoryGroups()
   const groups = (await cluster.joinAll(3)) as [Group, Group, Group]

@@ -1,7 +1,4 @@
-import { elect } from '@carillon/runtime'
 import { expect, it } from 'vitest'
-import type { Group } from '../group.ts'
-import { MemoryGroups } from '../test-support/memory-groups.ts'
 import { Placement } from './placement.ts'
 
 const membersOf = (count: number, protocolVersion = 2): { name: string; protocolVersion: number }[] =>
@@ -32,24 +29,4 @@ it('picks the same owner from a subset as a group of only that subset would', ()
     const names = new Set(membersOf(4).map(({ name }) => name))
     for (const key of keys.slice(0, 100)) expect(all.first(key, names)).toBe(few.first(key))
   }
-})
-
-it('agrees on the legacy hash while some members run the first release', async () => {
-  const cluster = new MemoryGroups()
-  const groups = (await cluster.joinAll(2)) as [Group, Group]
-  const agree = (): string[] => {
-    const [owners = [], others] = groups.map(group => keys.slice(0, 200).map(key => group.owner(key)))
-    expect(others).toEqual(owners)
-    return owners
-  }
-  const alone = agree()
-  const old = await cluster.joinReleased('n3')
-  const candidates = ['n1', 'n2', 'n3'].map(node => ({ node }))
-  expect(agree()).toEqual(keys.slice(0, 200).map(key => elect(key, candidates)))
-  expect(groups[0].owners('customer-1', 2)[0]).toBe(groups[0].owner('customer-1'))
-  await cluster.run(old.gossip.leave())
-  const candidatesLeft = ['n1', 'n2'].map(node => ({ node }))
-  expect(agree()).toEqual(keys.slice(0, 200).map(key => elect(key, candidatesLeft)))
-  await cluster.clock.advanceAsync(6000)
-  expect(agree()).toEqual(alone)
 })

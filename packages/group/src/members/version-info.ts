@@ -1,13 +1,10 @@
 import { createHash } from 'node:crypto'
 import type { TaskClaim, TaskClaims } from '../task-claims/task-claims.ts'
 
-/** Protocol version 1 supports acknowledgements and documents. Version 2 is also ready to use the fast hash of `Placement`. */
+/** The protocol version selects the hash of `Placement`: 1 is SHA-256, and 2 is the fast hash. */
 export const protocolVersionOf = (acceptsFastHash: boolean): number => (acceptsFastHash ? 2 : 1)
 
-/**
- * Protocol version and document digest in a member's metadata. Encoded as a pseudo-claim, which members of
- * the first release parse and ignore. Their own metadata has none, and they count as protocol version 0.
- */
+/** Protocol version and document digest in a member's metadata. Encoded as a pseudo-claim. */
 export interface VersionInfo {
   /** See `protocolVersionOf`. */
   readonly protocolVersion: number

@@ -57,17 +57,15 @@ it.each([
   expect(heard.slice(filling.length)).toEqual(['accepted'])
 })
 
-it('repeats a refusal for a retransmitted batch, and lets an earlier release retransmit during the start', async () => {
-  const old = await cluster.joinReleased('n3')
+it('repeats a refusal for a retransmitted batch', async () => {
+  const peer = await cluster.joinRaw('n3')
   const transmit = async (parcel: number): Promise<unknown[]> => {
     const batch = { from: 'n3', run: 'r', parcel, letters: [{ message: parcel }] }
-    await cluster.run(old.gossip.send('n2', Buffer.from(JSON.stringify(batch))))
+    await cluster.run(peer.gossip.send('n2', Buffer.from(JSON.stringify(batch))))
     await cluster.clock.advanceAsync(10)
-    return old.heard.splice(0)
+    return peer.heard.splice(0)
   }
   await sendAll(b, Array(10_000).fill(0))
-  expect(await transmit(1)).toEqual([])
-  await cluster.clock.advanceAsync(5000)
   expect(await transmit(1)).toEqual([{ from: 'n2', run: 'r', confirms: 1, refused: true }])
   const heard = await listen()
   expect(await transmit(1)).toMatchObject([{ refused: true }])

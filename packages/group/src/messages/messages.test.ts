@@ -68,24 +68,10 @@ it('rejects an oversized message and delivers the others', async () => {
   expect(heard).toEqual(['small'])
 })
 
-it('exchanges unbatched messages with members of the first release', async () => {
-  const cluster = new MemoryGroups()
-  const a = await cluster.join('n1')
-  const old = await cluster.joinReleased('n2')
-  const heard: unknown[] = []
-  a.on('message', (message, from) => heard.push([from, message]))
-  const numbers = [...Array(100).keys()]
-  const sent = await cluster.run(Promise.all(numbers.map(i => a.send('n2', i))))
-  expect(sent.every(Boolean)).toBe(true)
-  expect(old.heard).toEqual(numbers.map(message => ({ from: 'n1', message })))
-  await cluster.run(old.gossip.send('n1', Buffer.from('{"from":"n2","message":[1]}')))
-  expect(heard).toEqual([['n2', [1]]])
-})
-
 it('ignores foreign user messages', async () => {
   const cluster = new MemoryGroups()
   const a = await cluster.join('n1')
-  const other = await cluster.joinReleased('n2')
+  const other = await cluster.joinRaw('n2')
   const heard = heardBy(a)
   const texts = [
     '',

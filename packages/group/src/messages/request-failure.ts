@@ -1,7 +1,7 @@
 import { CarillonError, type ErrorDetails } from '@carillon/runtime'
 import { isRecord } from '@carillon/runtime/unstable'
 
-/** The fields of an error response. Earlier releases send and read only `fails`, the error message. */
+/** The fields of an error response. `fails` is the error message. */
 export function encodeFailure(error: unknown): Readonly<Record<string, unknown>> {
   const fails = error instanceof Error ? error.message : textOf(error)
   return { fails, error: isRecord(error) ? propertiesOf(error) : undefined }

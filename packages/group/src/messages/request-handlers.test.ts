@@ -72,7 +72,6 @@ it("reports the name, code and details of the handler's error", async () => {
 it('collects the responses of all members, and reports each member without one', async () => {
   const cluster = new MemoryGroups()
   const groups = (await cluster.joinAll(4)) as [Group, Group, Group, Group]
-  const old = await cluster.joinReleased('n5')
   for (const group of groups) group.handle('name', () => group.name)
   groups[2].handle('name', () => Promise.reject(new Error('no disk')))
   groups[3].handle('name', () => new Promise(() => {}))
@@ -81,9 +80,7 @@ it('collects the responses of all members, and reports each member without one',
   expect([...errors].map(([name, { code }]) => `${name} ${code}`)).toEqual([
     'n3 ANSWER_FAILED',
     'n4 NO_ANSWER',
-    'n5 NO_ANSWER',
   ])
-  expect([errors.get('n5')?.message.includes('does not support'), old.heard]).toEqual([true, []])
   const abort = new AbortController()
   const aborted = groups[0].requestAll('name', undefined, { signal: abort.signal })
   abort.abort(new Error('cancelled'))

@@ -52,11 +52,6 @@ it('rejects a request on timeout, on abort, and when the peer fails', async () =
   await expect(cluster.run(asked)).rejects.toThrow('n2 has left or failed')
 })
 
-it('sends no requests to members of the first release', async () => {
-  await cluster.joinReleased('n3')
-  await expect(a.ask('n3', 1)).rejects.toThrow('does not support requests')
-})
-
 it('sets no timer for an infinite timeout', async () => {
   const { after } = cluster.clock
   // Like Node's timers, which fire immediately if the delay overflows.

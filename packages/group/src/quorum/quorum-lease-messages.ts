@@ -32,9 +32,9 @@ export interface QuorumLeaseResponse {
   readonly highestToken: number
   /** The `memberId` of each member that has a session, concatenated. */
   readonly members: string
-  /** See `Voter.isStarting`. Absent in earlier releases. */
+  /** See `Voter.isStarting`. */
   readonly isStarting?: boolean
-  /** For each change, the token since which the voter has granted the task only to this member, or 0. Absent in 0.3.0, and without changes. */
+  /** For each change, the token since which the voter has granted the task only to this member, or 0. Absent without changes. */
   readonly soleSince?: readonly number[]
 }
 

@@ -83,8 +83,8 @@ it('a quorum that is too small for the group becomes a majority, with a warning'
   expect(terms.lines).toEqual(['+n1', '-n1'])
 })
 
-it('respects and reports the leader of an earlier release, and sends it no votes', async () => {
-  const { heard } = await cluster.joinReleased('old', new Map([[taskKey('db'), { leads: true, token: 1 }]]))
+it('respects and reports a leader without the quorum option, and sends it no votes', async () => {
+  const { heard } = await cluster.joinRaw('old', new Map([[taskKey('db'), { leads: true, token: 1 }]]))
   for (const name of ['n2', 'n3']) terms.lead(await cluster.join(name, { quorum: 2 }))
   await cluster.clock.advanceAsync(4000)
   expect([terms.lines, heard]).toEqual([[], []])

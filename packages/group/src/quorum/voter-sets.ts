@@ -14,7 +14,7 @@ export const majorityOf = (count: number): number => Math.floor(count / 2) + 1
 /** The key of a pseudo-claim: the first has `needed` as its token, and the others a voter each. */
 const keyAt = (index: number): string => `fffffffe${index.toString(16).padStart(4, '0')}`
 
-/** Undefined for a member without the option, or of an earlier release. */
+/** Undefined for a member without the option. */
 function voterSetOf(claims: TaskClaims): VoterSet | undefined {
   const tokens: number[] = []
   for (let claim = claims.get(keyAt(0)); claim; claim = claims.get(keyAt(tokens.length)))

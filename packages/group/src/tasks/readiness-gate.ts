@@ -19,9 +19,8 @@ interface Candidacy {
 }
 
 /**
- * Keeps this member out of all elections while it is not ready, whatever their kind, and out of a task's election while its health check fails. An unready member is no
- * candidate, so peers of earlier releases, which ignore readiness, never wait for it to lead. A task re-enters
- * its election only after its previous run has stopped.
+ * Keeps this member out of all elections while it is not ready, whatever their kind, and out of a task's election while its health check fails.
+ * A task re-enters its election only after its previous run has stopped.
  */
 export class ReadinessGate {
   readonly #log: Logger

@@ -27,17 +27,6 @@ it('lists an unready member, and assigns it keys only while it is ready', async 
   expect(ownersIn([a, b])).toEqual([''])
 })
 
-it('keeps the keys of an unready member while an earlier release is in the group, but runs none of its tasks', async () => {
-  const cluster = new MemoryGroups()
-  const groups = [await cluster.join('n1'), await cluster.join('n2', { ready: false })]
-  const old = await cluster.joinReleased('n3')
-  groups[1]?.lead('mail', endless)
-  await cluster.clock.advanceAsync(2000)
-  expect([ownersIn(groups), groups[0]?.leader('mail')]).toEqual([['n1', 'n2', 'n3'], undefined])
-  await cluster.run(old.gossip.leave())
-  expect(ownersIn(groups)).toEqual(['n1'])
-})
-
 it('hands over all tasks without overlap when a member becomes unready', async () => {
   const cluster = new MemoryGroups()
   const [a, b] = [await cluster.join('n1'), await cluster.join('n2', { ready: false })]

@@ -43,11 +43,8 @@ export class MemoryGroups {
     )
   }
 
-  /** Simulates a member of the first release, which sends no acknowledgements. `heard` collects the frames that it receives. */
-  async joinReleased(
-    name: string,
-    claims: TaskClaims = new Map(),
-  ): Promise<{ gossip: Gossip; heard: unknown[] }> {
+  /** Joins with gossip alone, for tests that write frames by hand. `heard` collects the frames that it receives. */
+  async joinRaw(name: string, claims: TaskClaims = new Map()): Promise<{ gossip: Gossip; heard: unknown[] }> {
     const { peers, ...options } = this.#optionsOf(name)
     const gossip = await Gossip.create({
       ...options,

@@ -137,40 +137,6 @@ describe('DsrPeers', () => {
     expect(a().search).toBe('settling')
   })
 
-  it('floods until the last speaker without claims has been upgraded', async () => {
-    await stop('b', 'left')
-    cluster.older.add('b')
-    cluster.liveness.set('b', 'alive')
-    await update()
-    expect([a().search, a().takes('b', vip), a().relays('b')]).toEqual(['flood', 'yes', false])
-    await stop('b', 'left')
-    expect(a().search).toBe('flood')
-    cluster.older.clear()
-    cluster.unreachable.add('a')
-    start('b', 2n)
-    await update()
-    expect([a().search, a().takes('b', vip)], 'before its claims arrive').toEqual(['flood', 'no'])
-    cluster.unreachable.clear()
-    await clock.advanceAsync(1000)
-    await update()
-    expect([a().search, a().relays('b')]).toEqual(['settling', true])
-    await clock.advanceAsync(2000)
-    expect(a().search).toBe('claims')
-  })
-
-  it('floods for a minute after its own upgrade, if another node is being upgraded too', async () => {
-    kernels.delete('b')
-    await stop('b', 'left')
-    await stop('a', 'left')
-    start('a', 0n).isUpgrade = true
-    await update()
-    for (const search of ['flood', 'settling']) {
-      await clock.advanceAsync(40_000)
-      await update()
-      expect([a().search, a().takes('b', vip)]).toEqual([search, 'no'])
-    }
-  })
-
   it.each([
     ['does not wait for a failed peer that stays silent', false, 'settling'],
     ['waits for the claims of a failed peer whose kernel responds again', true, 'flood'],

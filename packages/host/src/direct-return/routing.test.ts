@@ -92,7 +92,7 @@ it('claims a lost bucket for as long as its new owner has the old table, and for
   expect(await keptAfter(1000)).toBe(0n)
 })
 
-it('does not wait for the claims of an older speaker', async () => {
+it('does not wait for the claims of a peer that does not relay', async () => {
   const { keptAfter } = await scaledUp(false)
   expect(await keptAfter(6000)).toBe(0n)
 })
@@ -162,7 +162,7 @@ describe('in a rollout', () => {
     }
   })
 
-  it('an older peer without a speaker is used only while its Pods serve', () => {
+  it('a peer without a speaker, whose Pods are unknown, is used only while its Pods serve', () => {
     const routing = new Routing(new FakeClock())
     assign(routing, peerWith('yes', undefined), [old])
     const absent = peerWith('lastResort', undefined)

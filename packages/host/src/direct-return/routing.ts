@@ -121,7 +121,7 @@ export class Routing {
     this.claims.awaitOwners(key => this.#unclaimedOf(key, input))
   }
 
-  /** The buckets of a port that the table assigns to a peer that does not claim them. Older speakers never publish claims. */
+  /** The buckets of a port that the table assigns to a peer that does not claim them. */
   #unclaimedOf(key: string, { peers }: RoutingInput): Buckets {
     const claims = peers.claimsOf(key)
     let unclaimed = 0n

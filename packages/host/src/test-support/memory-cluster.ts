@@ -3,15 +3,10 @@ import type { Member, Membership, MembershipEvents, MembershipState } from '@car
 import { EventEmitter } from 'eventemitter3'
 
 const current = encodeNodeMetadata({ knows: '', unable: {}, without: {}, direct: true })
-/** The metadata of a speaker at 420cbd9d. */
-const older = new TextEncoder().encode(
-  new TextDecoder().decode(current).replace(/"carillon":\d+/, '"carillon":6'),
-)
 
 /** Members that share one view, and deliver messages to each other in memory. */
 export class MemoryCluster {
   readonly liveness: Map<string, Member['liveness']> = new Map()
-  readonly older: Set<string> = new Set()
   readonly standings: Map<string, MembershipState> = new Map()
   /** Messages to these members fail. */
   readonly unreachable: Set<string> = new Set()
@@ -35,7 +30,7 @@ export class MemoryCluster {
           name,
           liveness,
           address: '',
-          meta: this.older.has(name) ? older : current,
+          meta: current,
         })),
       alive: () => new Set(this.speakers().keys()),
       standing: () => this.standings.get(node) ?? 'confirmed',

@@ -7,7 +7,7 @@ import {
   failoverClaimLeaseName,
 } from './failover-claim-lease.ts'
 import { type FailoverClaim, nodesOf } from './failover-claims.ts'
-import { type HostLiveness, isPrimarySide, responsiveNodes } from './host-liveness.ts'
+import { type HostLiveness, responsiveNodes } from './host-liveness.ts'
 
 /** Options of an `Arbiter`. It calls `changed` whenever `reconcile` is due. */
 export interface ArbiterOptions extends FailoverClaimLeaseOptions {
@@ -105,8 +105,6 @@ export class Arbiter {
   permittedNodes(): ReadonlySet<string> {
     const { hosts, clock, requests } = this.#options
     const dead = hosts.dead()
-    // The roles of earlier versions do not grant the Lease.
-    if (this.#isForbidden) return isPrimarySide(hosts) ? dead : new Set()
     const hasLapsed = clock.now() - this.#claimedAt >= permitMs + requests.latencyMs
     if (hasLapsed || this.#isContradicted()) return new Set()
     return new Set(this.#ownClaim()?.down.filter(node => dead.has(node)))
@@ -217,7 +215,7 @@ export class Arbiter {
 
   #warning(): string | undefined {
     if (this.#isForbidden)
-      return 'no permission for the Pod failover Lease: if half of the nodes fail, their Pods may stay ready; update the RBAC roles'
+      return 'no permission for the Pod failover Lease: the Pods of failed nodes stay ready; update the RBAC roles'
     if (this.#isContradicted())
       return 'marking no Pods: another controller has declared a node down that responds to this controller'
     return undefined

@@ -69,7 +69,7 @@ export class FailoverClaimLease {
     return this.#record
   }
 
-  /** Whether RBAC denies the watch, as the roles of earlier versions do. */
+  /** Whether RBAC denies the watch. */
   get isForbidden(): boolean {
     return this.#isForbidden
   }

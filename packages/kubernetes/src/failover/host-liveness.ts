@@ -25,17 +25,3 @@ export function responsiveNodes(hosts: HostLiveness): (node: string) => boolean 
   const silent = hosts.silent()
   return node => !silent.has(node) && (known?.has(node) ?? true)
 }
-
-/**
- * Whether more than half of the known hosts respond, or half of them including the first by name. This holds
- * on at most one side of a partition, provided that both sides know the same hosts.
- */
-export function isPrimarySide(hosts: HostLiveness): boolean {
-  const known = hosts.known?.()
-  // Without the list of hosts, the quorum is up to the failure detector.
-  if (!known) return true
-  const isResponsive = responsiveNodes(hosts)
-  const names = [...known].toSorted()
-  const excess = 2 * names.filter(isResponsive).length - names.length
-  return excess > 0 || (excess === 0 && isResponsive(names[0] ?? ''))
-}

@@ -44,8 +44,7 @@ interface Condition {
 
 /**
  * Reverts `makePodUnready`, provided that its condition is still in place and the Pod's containers and
- * readiness gates are ready. Resolves to false otherwise, and if the request is forbidden, as by the policies
- * of earlier versions.
+ * readiness gates are ready. Resolves to false otherwise, and if the request is forbidden.
  */
 export async function makePodReadyAgain(
   { client, clock }: { readonly client: Client; readonly clock: Clock },
@@ -87,7 +86,7 @@ export async function makePodReadyAgain(
 
 /**
  * Sets the conditions of an endpoint as Kubernetes does for an unready Pod. Resolves to false if the
- * EndpointSlice has changed, or if the RBAC permission is missing, as in the roles of earlier versions.
+ * EndpointSlice has changed, or if the RBAC permission is missing.
  */
 export async function makeEndpointUnready(
   client: Client,

@@ -14,7 +14,7 @@ interface KubeProxyHistoryOptions {
 /** A node's history is kept by its neighbours in the sorted ring of members, whatever the cluster's size. */
 const neighbourOffsets = [-2, -1, 1, 2]
 
-/** Older speakers and those of MetalLB never reply. */
+/** MetalLB's speakers never reply. */
 const maxAttempts = 3
 
 /**

@@ -21,7 +21,7 @@ const intervalMs = 1000
 const isAdvice = (value: unknown): value is Advice =>
   value === 'announce' || value === 'keep' || value === 'release'
 
-/** Requests advice while this node is stale, and advises stale peers. Speakers up to 0.4.0 never respond. */
+/** Requests advice while this node is stale, and advises stale peers. MetalLB's speakers never respond. */
 export class PeerAdvice {
   readonly #options: PeerAdviceOptions
   /** The latest advice on each VIP that is still in question. */

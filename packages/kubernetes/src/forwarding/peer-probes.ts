@@ -19,7 +19,7 @@ export interface PeerProbesOptions {
 /** In an outage of the API server, every node sends requests, so their number must not grow with the cluster. */
 const maxPeers = 3
 
-/** Longer than any probe. Older speakers and those of MetalLB never respond. */
+/** Longer than any probe. MetalLB's speakers never respond. */
 const timeoutMs = 4000
 
 /** Lets a node find out whether a failure is its own: it requests the same probe from some peers. */

@@ -70,7 +70,7 @@ export const reasons = {
   nodeLabeledExcludeBalancers: {
     sentence: 'the node is labelled node.kubernetes.io/exclude-from-external-load-balancers',
     advice:
-      'remove the label, or start the speakers with --ignore-exclude-lb; the value "false" is honoured once no MetalLB or older Carillon speakers remain',
+      'remove the label, or start the speakers with --ignore-exclude-lb; the value "false" is honoured once no MetalLB speakers remain',
   },
   nodeToBeDeleted: {
     sentence: 'the node is about to be deleted',

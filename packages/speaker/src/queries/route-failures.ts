@@ -15,7 +15,7 @@ export interface RouteFailure {
 
 /**
  * Messages between speakers: `failing` requests the failures of some routes, and `failures` is the response.
- * Speakers ignore messages that they do not know, and older speakers ignore `partial`.
+ * Speakers ignore messages that they do not know.
  */
 type Message =
   | { readonly says: 'failing'; readonly node: string; readonly prefixes: readonly string[] }

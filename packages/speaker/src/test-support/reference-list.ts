@@ -1,4 +1,4 @@
-// How version 0.2.0 planned and hashed an address list: it generated MetalLB's resources, and parsed them. This is the oracle for
+// Plans and hashes an address list by generating MetalLB's resources, and parsing them. This is the oracle for
 // `ListCompiler`.
 import { itemTexts } from '@carillon/core/unstable'
 import {

@@ -11,7 +11,7 @@ async function message(bytes: Uint8Array): Promise<string> {
   const reactions: string[] = []
   group.on('message', () => void reactions.push('message'))
   group.answer(() => reactions.push('request'))
-  const peer = await memory.joinReleased('n2')
+  const peer = await memory.joinRaw('n2')
   peer.heard.length = 0
   await memory.run(peer.gossip.tell('n1', bytes))
   await memory.clock.advanceAsync(50)

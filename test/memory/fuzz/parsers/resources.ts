@@ -22,7 +22,7 @@ function ranges(bytes: Uint8Array): string {
   unpackRanges(textOf(bytes).slice(0, 512))
   const conditions = readDetails({ digest: '', items: textOf(bytes).split('\n') })
   const count = segmentsOf(conditions.lost ?? []).length
-  return `${Math.min(count, 2)} ranges, ${fitMetadata({ ...conditions, knows: '' }, true).details ? 'compacted' : 'exact'}`
+  return `${Math.min(count, 2)} ranges, ${fitMetadata({ ...conditions, knows: '' }).details ? 'compacted' : 'exact'}`
 }
 
 /** Delivers the input to a speaker that is waiting for the route state of node-b. */

@@ -44,7 +44,7 @@ export const runIdOf = ({ earlier }: ExternalClaimSettings, startedAt: Date): st
  *
  * A node that no longer holds a VIP reports the age of its last claim to the owner, which claims again if its own claim is older.
  * Ages need no common clock, and a report can be sent any number of times. Without a report, the owner repeats only if the peer cannot
- * send one: see `PeerRestarts` and `MissingPeers`. Older versions send no reports either.
+ * send one: see `PeerRestarts` and `MissingPeers`. MetalLB's speakers send no reports either.
  */
 export class ExternalClaimOrder implements Disposable {
   readonly #context: ExternalClaimOrderContext

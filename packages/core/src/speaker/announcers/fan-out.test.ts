@@ -19,7 +19,7 @@ function cluster({ isOutdated = false } = {}) {
   const clock = new FakeClock()
   const state = { run: 'a', open: 0, peak: 0, receive: (_: Uint8Array) => {} }
   const sent: { to: string; at: number; ms?: number; isRelayed?: boolean; ages?: [string, number][] }[] = []
-  const meta = () => encode({ carillon: 3, knows: '1', run: state.run })
+  const meta = () => encode({ carillon: 11, knows: '1', run: state.run })
   const membership = Object.assign(new MemoryMembership('self'), {
     members: () => names.map(name => ({ name, address: '', liveness: 'alive' as const, meta: meta() })),
     receive(listener: typeof state.receive) {

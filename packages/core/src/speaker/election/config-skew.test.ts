@@ -3,7 +3,7 @@ import { expect, it } from 'vitest'
 import { ConfigSkew } from './config-skew.ts'
 
 /** Takes the config of this node and of a peer in each second, and returns `=` for the seconds in which they count as equal. */
-function verdicts(own: ArrayLike<string>, peer: ArrayLike<string>, rules = 10): string {
+function verdicts(own: ArrayLike<string>, peer: ArrayLike<string>): string {
   const clock = new FakeClock()
   const skew = new ConfigSkew(
     clock,
@@ -11,7 +11,7 @@ function verdicts(own: ArrayLike<string>, peer: ArrayLike<string>, rules = 10): 
     // Each character is an item.
     (_, digest) => ({ digest, items: [...digest] }),
   )
-  const metadata = (knows = '') => ({ knows, rules, unable: {}, without: {} })
+  const metadata = (knows = '') => ({ knows, unable: {}, without: {} })
   return Array.from(own, (knows, i) => {
     clock.advance(1000)
     return skew.hide(metadata(knows), new Map([['peer', metadata(peer[i])]])).get('peer')?.knows === knows
@@ -33,12 +33,10 @@ it.each([
   [
     'an item that differs for two periods makes changing configs divergent',
     'a c! e! g! i! k! m! o! q! s! u!',
-    10,
     '=========xx',
   ],
-  ['an item that differs for less than a period does not', 'a c e g i! k! m! o q s u', 10, '==========='],
-  ['items are not compared alongside an older speaker', 'a c! e! g! i! k! m! o! q! s! u!', 9, '==========='],
-])('%s', (_, configs, rules, expected) => {
+  ['an item that differs for less than a period does not', 'a c e g i! k! m! o q s u', '==========='],
+])('%s', (_, configs, expected) => {
   const [own, peer] = ['abdfhjlnprt', configs.split(' ')]
-  expect([verdicts(own, peer, rules), verdicts(peer, own, rules)]).toEqual([expected, expected])
+  expect([verdicts(own, peer), verdicts(peer, own)]).toEqual([expected, expected])
 })

@@ -35,7 +35,7 @@ export function isRevisionDue(
   }))
   const differing = members.filter(({ knows }) => knows !== own.knows).flatMap(peer => peer.list ?? [])
 
-  // One member with other informers, or of an older version, can make all nodes compare the highest resource versions.
+  // One member with other informers can make all nodes compare the highest resource versions.
   const isByInformer = members.every(peer => peer.list && haveSameInformers(peer.list, published))
   const isOutranked = differing.some(({ revision }) => isNewer(revision, published.revision))
   if (!isByInformer && isOutranked && current.revision !== published.revision) return true

@@ -14,8 +14,8 @@ function withGroupName(service: Service): Service {
 }
 
 /**
- * Gives each sync group of a configuration file its own name, which does not depend on its members. Older speakers know a group by
- * its first address. Unchanged Services and lists keep their identity.
+ * Gives each sync group of a configuration file its own name, which does not depend on its members. The hash of the election config
+ * knows a group by its first address. Unchanged Services and lists keep their identity.
  */
 export function withGroupNames(services: readonly Service[]): readonly Service[] {
   const result = renamedLists.get(services) ?? services.map(withGroupName)

@@ -27,7 +27,7 @@ export interface SpeakerStatus {
   readonly version: string
   readonly startedAt: string
   readonly now: string
-  /** Uptime in milliseconds on the monotonic clock. Absent in the status of older speakers. */
+  /** Uptime in milliseconds on the monotonic clock. */
   readonly upMs?: number
   /**
    * `stale`: objects that affect this node are invalid, and the last valid version of each is used, if any.
@@ -44,7 +44,7 @@ export interface SpeakerStatus {
   readonly services: readonly ServiceStatus[]
   readonly pools: PlanDocument['pools']
   readonly problems: readonly Problem[]
-  /** Faults of the selected Services, as detected by any speaker. Absent in the status of older speakers. */
+  /** Faults of the selected Services, as detected by any speaker. */
   readonly faults?: readonly AddressFault[]
   /** Number of faults omitted from `faults`, if any. */
   readonly moreFaults?: number
@@ -131,8 +131,7 @@ export type ServiceStatus = Omit<PlanDocument['services'][number], 'silent'> &
   OwnerStatus & {
     readonly silent: readonly SilentStatus[]
     /**
-     * What clients get, for each of `addresses`. `service` is set if the cause lies in this Service, and not in its VIP. Absent in the
-     * status of older speakers.
+     * What clients get, for each of `addresses`. `service` is set if the cause lies in this Service, and not in its VIP.
      */
     readonly verdicts?: readonly (VipVerdict & { readonly address: string; readonly service?: string })[]
     /** The IP of a host's VIP that could not be assigned; see `reason`. */

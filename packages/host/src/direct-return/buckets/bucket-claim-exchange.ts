@@ -15,7 +15,7 @@ export interface NodeBucketClaims {
   readonly buckets: ReadonlyMap<string, Buckets>
   /**
    * By port, the Pods to which the node's rules translate new connections, separated by spaces; see `podIdOf`. Undefined on a host
-   * outside Kubernetes, and for an older speaker.
+   * outside Kubernetes.
    */
   readonly pods?: ReadonlyMap<string, string> | undefined
 }

@@ -94,8 +94,8 @@ export class Ruleset {
   }
 
   /**
-   * Makes the rules of an earlier process drop instead of reset, until the first update replaces them. They are outdated, and
-   * up to version 0.4.0 they reset at once. Call it after `found`.
+   * Makes the rules of an earlier process drop instead of reset, until the first update replaces them. They are outdated.
+   * Call it after `found`.
    */
   async suspendResets(): Promise<void> {
     const ids = Object.values(syntaxes)

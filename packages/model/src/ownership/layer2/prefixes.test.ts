@@ -34,7 +34,7 @@ function world(prefixes: readonly string[], more: Partial<PlanInputs>): PlanInpu
 
 it.each<readonly [string, Partial<PlanInputs>]>([
   ['by election', {}],
-  ['with nodes of earlier versions', { rules: 5 }],
+  ['beside MetalLB', { simple: true }],
   ['spread evenly', { spread: true }],
   ['with sticky owners', { incumbents: new Map(names.map((_, i) => [`::1:${i}`, nodes[i % 5] as string])) }],
 ])('keeps the owner when the prefix changes, %s, and gives it the new address too', (_, more) => {

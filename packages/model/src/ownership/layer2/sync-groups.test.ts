@@ -54,13 +54,12 @@ const failing = (address: string): string => `${address}-${address}`
 const claimedBy = (name: string): Map<string, string> => new Map(all.map(address => [address, name]))
 
 describe('a sync group', () => {
-  it('has one owner, except with MetalLB, an older version, or across namespaces', () => {
+  it('has one owner, except with MetalLB, or across namespaces', () => {
     expect(owners(world({}, noPreference))).toHaveLength(1)
     const services = Object.keys(vips).map(name => service(name))
     const separate = owners(world({}, { ...noPreference, services }))
     expect(separate.length).toBeGreaterThan(1)
-    for (const older of [{ simple: true }, { rules: 6 }])
-      expect(owners(world(older, noPreference))).toEqual(separate)
+    expect(owners(world({ simple: true }, noPreference))).toEqual(separate)
     const { services: planned } = plan(
       world(
         {},

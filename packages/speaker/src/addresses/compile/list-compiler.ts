@@ -170,7 +170,7 @@ export class ListCompiler {
     this.#policies.set(source, policy)
     const node = nodeAddresses.get(address)
     const isAssigned = node === undefined
-    // The protocols depend on the announcers of a node, so only the election rules are hashed. Without `nodes`, the hash is that of 0.2.0.
+    // The protocols depend on the announcers of a node, so only the election rules are hashed.
     const rules = [key, isGroup, source.nodeSelector, source.preferredNodes, ...(nodes ? [nodes] : [])]
     const locals = nodes && new Set(nodes)
     const restricted = <Spec extends object>(spec: Spec | undefined): Spec | undefined =>

@@ -1,4 +1,4 @@
-// The wire format of `NodeMetadata.details`: one JSON document for each item. Older speakers skip the forms that they do not know.
+// The wire format of `NodeMetadata.details`: one JSON document for each item. Readers skip the forms that they do not know.
 //
 //   [range]                    in `lost`, for another cause than a health check
 //   [range, why]               a failing health check

@@ -127,7 +127,7 @@ export function withHealthRanges<Conditions extends NodeConditions>(
 }
 
 /**
- * Joins the failing ranges between which there is no VIP. That is shorter for people and for older peers, but it is true only for this
+ * Joins the failing ranges between which there is no VIP. That is shorter for people, but it is true only for this
  * set of VIPs: an address that is added later would inherit the health of its neighbours.
  */
 export function spanUnassigned(conditions: NodeConditions, vips: () => Iterable<string>): NodeConditions {

@@ -30,7 +30,7 @@ export function* rankWarnings({
   gossipIp,
 }: RankFacts): Iterable<string> {
   if (lacking.length > 0) {
-    yield `has no effect: the speakers of ${names(lacking)} run without it, or with an older version`
+    yield `has no effect: the speakers of ${names(lacking)} run without it`
     return
   }
   const peersWith = (matches: (rank: RouteRank) => boolean): readonly string[] =>

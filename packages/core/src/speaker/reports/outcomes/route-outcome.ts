@@ -6,7 +6,7 @@ import type { SessionProblems } from './session-problems.ts'
 
 const keyPrefix = 'route '
 
-/** Route outcomes travel among the outcomes of addresses, under keys that older speakers never look up. */
+/** Route outcomes travel among the outcomes of addresses, under keys that are no addresses. */
 export const routeKeyOf = (address: string): string => keyPrefix + address
 export const isRouteKey = (key: string): boolean => key.startsWith(keyPrefix)
 export const addressOfKey = (key: string): string => (isRouteKey(key) ? key.slice(keyPrefix.length) : key)
