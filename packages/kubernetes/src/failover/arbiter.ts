@@ -1,6 +1,6 @@
 import { randomUUID } from 'node:crypto'
 import type { CarillonError, Logger } from '@carillon/runtime'
-import { Debounce } from '@carillon/runtime/unstable'
+import { backOffMs, Debounce } from '@carillon/runtime/unstable'
 import {
   FailoverClaimLease,
   type FailoverClaimLeaseOptions,
@@ -115,9 +115,9 @@ export class Arbiter {
     if (this.#isClosed || this.#writing) return
     if (demand.hasWork) this.#logWarning()
     if (this.#lease.isForbidden) return
-    const backOffMs = this.#retryAt - this.#options.clock.now()
-    if (backOffMs > 0) {
-      this.#wake.within(backOffMs)
+    const waitMs = this.#retryAt - this.#options.clock.now()
+    if (waitMs > 0) {
+      this.#wake.within(waitMs)
       return
     }
     const mayClaim = demand.hasWork && !this.#isContradicted()
@@ -199,8 +199,7 @@ export class Arbiter {
     if (this.#isClosed) return
     const { clock, log } = this.#options
     if (this.#failures === 0) log.warn({ code, message }, 'cannot write the Pod failover Lease; retrying')
-    this.#retryAt = clock.now() + Math.min(maxRetryMs, minRetryMs * 2 ** this.#failures)
-    this.#failures++
+    this.#retryAt = clock.now() + backOffMs({ firstMs: minRetryMs, maxMs: maxRetryMs }, ++this.#failures)
     this.#isWriteForbidden = code === 'API_FORBIDDEN'
     // The holders may be unable to write too, so their time to respond starts again.
     this.#disputedSince.clear()
