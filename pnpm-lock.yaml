@@ -137,6 +137,9 @@ importers:
       eventemitter3:
         specifier: 5.0.4
         version: 5.0.4
+      eventsource-parser:
+        specifier: 3.1.2
+        version: 3.1.2
       fastify:
         specifier: 5.12.10
         version: 5.12.10
@@ -258,6 +261,9 @@ importers:
       js-yaml:
         specifier: 5.6.2
         version: 5.6.2
+      socks:
+        specifier: 2.8.11
+        version: 2.8.11
     devDependencies:
       '@carillon/test-apiserver':
         specifier: 1.0.0-rc.1
@@ -286,6 +292,9 @@ importers:
       '@carillon/runtime':
         specifier: 1.0.0-rc.1
         version: link:../runtime
+      '@exodus/bytes':
+        specifier: 1.16.0
+        version: 1.16.0
       eventemitter3:
         specifier: 5.0.4
         version: 5.0.4
@@ -753,6 +762,15 @@ packages:
     engines: {node: '>=18'}
     cpu: [x64]
     os: [win32]
+
+  '@exodus/bytes@1.16.0':
+    resolution: {integrity: sha512-IcpW84uEn3N7ETtNZMlxKhfl6Pec8rUNGOTBtWbK1FKhJxIFAptZyVrvVRVBimAJxJCgc3PxepxkdWWG4DVzfA==}
+    engines: {node: ^20.19.0 || ^22.12.0 || >=24.0.0}
+    peerDependencies:
+      '@noble/hashes': ^1.8.0 || ^2.0.0
+    peerDependenciesMeta:
+      '@noble/hashes':
+        optional: true
 
   '@fastify/ajv-compiler@4.0.7':
     resolution: {integrity: sha512-VP0yIfwlc1ohj733keYDqyHm1VWeP9VQxYomunhr90jkC4aNNibbkrRiaNgPgqj1ORxUenILR4qzA/ppYBNAtQ==}
@@ -1456,6 +1474,10 @@ packages:
 
   events-universal@1.0.1:
     resolution: {integrity: sha512-LUd5euvbMLpwOF8m6ivPCbhQeSiYVNb8Vs0fQ8QjXo0JTkEHpz8pxdQf0gStltaPpw0Cca8b39KxvK9cfKRiAw==}
+
+  eventsource-parser@3.1.2:
+    resolution: {integrity: sha512-/5t4SYyW9BKNYLq0xUpyZlEILwcKHo60oz4fQWIUuLiWuP1rCOfEj+yKX2Yby2dgwFW+Uz3mGPN+VUKIXq+FYA==}
+    engines: {node: '>=18.0.0'}
 
   expect-type@1.4.0:
     resolution: {integrity: sha512-KfYbmpRm0VbLjEvVa9yGwCi9GI34xvi7A/HXYWQO65CSD2u3MczUJSuwXKFIxlGsgBQizV9q5J9NHj4VG0n+pA==}
@@ -2408,6 +2430,8 @@ snapshots:
   '@esbuild/win32-x64@0.28.2':
     optional: true
 
+  '@exodus/bytes@1.16.0': {}
+
   '@fastify/ajv-compiler@4.0.7':
     dependencies:
       ajv: 8.20.0
@@ -3054,6 +3078,8 @@ snapshots:
       bare-events: 2.9.2
     transitivePeerDependencies:
       - bare-abort-controller
+
+  eventsource-parser@3.1.2: {}
 
   expect-type@1.4.0: {}
 

@@ -1,6 +1,6 @@
 import { cpSync, existsSync, mkdirSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { basename, dirname, join, posix, relative } from 'node:path'
-import { bundleLibrary } from './bundle-library.mjs'
+import { bundledDependencies, bundleLibrary } from './bundle-library.mjs'
 import { bundledFiles, noticesFile, noticesOf } from './notices.mjs'
 import { copyHeaders, published } from './pack.mjs'
 import { at, readJson } from './project.mjs'
@@ -33,10 +33,12 @@ export function joinedExports() {
   return { ...Object.fromEntries(short), ...all }
 }
 
-/** `dependencies` of package.json: the third-party dependencies of all packages. */
+/** `dependencies` of package.json: the third-party dependencies of all packages, except the bundled ones. */
 export function joinedDependencies() {
   const all = published().flatMap(({ dependencies = {} }) => Object.entries(dependencies))
-  return Object.fromEntries(all.filter(([name]) => !name.startsWith('@carillon/')).sort())
+  return Object.fromEntries(
+    all.filter(([name]) => !name.startsWith('@carillon/') && !bundledDependencies.includes(name)).sort(),
+  )
 }
 
 const specifier = /(\bfrom\s*|\bimport\s*\(?\s*|\bimport\.meta\.resolve\(\s*)(['"])(@carillon\/[^'"]+)\2/g

@@ -3,7 +3,7 @@ import { join } from 'node:path'
 import { expect } from 'vitest'
 
 /** The bundle has the path of each CommonJS module, but not those of these packages of ES modules. */
-const withoutPaths = ['chokidar', 'js-yaml', 'readdirp']
+const withoutPaths = ['@exodus/bytes', 'chokidar', 'eventsource-parser', 'js-yaml', 'readdirp']
 
 /** The third-party packages in the bundle of `@carillon/cli`, read from the code instead of the bundler's report. */
 export function packagesInProgram(cli: string): readonly string[] {

@@ -52,6 +52,7 @@ it('the core packages have only the expected third-party dependencies', () => {
   const foreign = (name: string): readonly string[] =>
     [...needs(name)].filter(one => !one.startsWith('@carillon/')).sort()
   expect(foreign('@carillon/core')).toEqual([
+    '@exodus/bytes',
     'argparse',
     'chokidar',
     'eventemitter3',

@@ -109,7 +109,17 @@ it('gossip, group and speaker are among the libraries', () => {
 })
 
 /** All that a library may add to a program. The dependencies of the command line are not among them. */
-const thirdParty = ['argparse', 'chokidar', 'eventemitter3', 'ip-address', 'js-yaml', 'readdirp']
+const thirdParty = [
+  '@exodus/bytes',
+  'argparse',
+  'chokidar',
+  'eventemitter3',
+  'ip-address',
+  'js-yaml',
+  'readdirp',
+  'smart-buffer',
+  'socks',
+]
 
 describe.each(libraries())('a project with only %s', name => {
   const cwd = projectOf(name)
