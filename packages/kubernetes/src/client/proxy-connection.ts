@@ -38,42 +38,29 @@ async function connectByHttp(proxy: URL, host: string, port: number, signal: Abo
   throw new Error(`CONNECT returned ${statusCode}`)
 }
 
-/** Encodes a string with a one-byte length prefix. */
-const lengthPrefixed = (text: string): readonly number[] => [Buffer.byteLength(text), ...Buffer.from(text)]
-
-/** Opens a tunnel through a SOCKS5 proxy (RFC 1928, and RFC 1929 for passwords). The proxy resolves host names. */
+/** Opens a tunnel through a SOCKS5 proxy. The proxy resolves host names. */
 async function connectBySocks(proxy: URL, host: string, port: number, signal: AbortSignal): Promise<Socket> {
-  const socket = connect({ host: bareHost(proxy.hostname), port: Number(proxy.port || 1080), signal })
+  const { SocksClient } = await import('socks')
+  const [userId, password] = [percentDecode(proxy.username), percentDecode(proxy.password)]
+  // For a longer field, `socks` throws in a listener of the socket, which would end the process.
+  if ([userId, password, host].some(field => Buffer.byteLength(field) > 255))
+    throw new Error('SOCKS5 limits the user name, password and host name to 255 bytes each')
+  const address = { host: bareHost(proxy.hostname), port: Number(proxy.port || 1080) }
+  const socket = connect({ ...address, signal })
   socket.setTimeout(timeoutMs, () => socket.destroy(timedOut()))
-  const ended = (): void => void socket.destroy(new Error('connection closed'))
-  socket.on('end', ended)
-  let received = Buffer.alloc(0)
-  const read = async (length: number): Promise<Buffer> => {
-    while (received.length < length) received = Buffer.concat([received, ...(await once(socket, 'data'))])
-    const bytes = received.subarray(0, length)
-    received = received.subarray(length)
-    return bytes
-  }
-  try {
-    const password = 2
-    const method = proxy.username === '' ? 0 : password
-    socket.write(Buffer.from([5, 1, method]))
-    if ((await read(2))[1] !== method) throw new Error('unsupported authentication method')
-    if (method === password) {
-      const [name = '', secret = ''] = [proxy.username, proxy.password].map(part => percentDecode(part))
-      socket.write(Buffer.from([1, ...lengthPrefixed(name), ...lengthPrefixed(secret)]))
-      if ((await read(2))[1] !== 0) throw new Error('authentication failed')
-    }
-    socket.write(Buffer.from([5, 1, 0, 3, ...lengthPrefixed(host), port >> 8, port & 255]))
-    const [, refusal, , type] = await read(4)
-    if (refusal !== 0) throw new Error(`request refused with code ${refusal}`)
-    // Skip the bound address (IPv4, IPv6 or a name) and port.
-    await read(2 + (type === 1 ? 4 : type === 4 ? 16 : ((await read(1))[0] ?? 0)))
-  } catch (error) {
+  await once(socket, 'connect')
+  await SocksClient.createConnection({
+    command: 'connect',
+    proxy: { ...address, type: 5, userId, password },
+    destination: { host, port },
+    existing_socket: socket,
+    timeout: timeoutMs,
+  }).catch(({ message }: Error) => {
     socket.destroy()
-    throw error
-  }
-  return socket.off('end', ended).setTimeout(0)
+    // The library's error is not the cause, because its `options` contain the password.
+    throw socket.errored ?? new Error(message)
+  })
+  return socket.setTimeout(0)
 }
 
 /** Makes connections through a proxy. */

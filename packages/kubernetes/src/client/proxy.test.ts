@@ -97,14 +97,14 @@ describe('proxy-url', () => {
     const received: string[] = []
     const proxy = createServer(async socket => {
       const next = async (): Promise<Buffer> => (await once(socket, 'data'))[0]
-      const method = (await next())[2] ?? 0
+      const method = (await next()).at(-1) ?? 0
       socket.write(Buffer.from([5, method]))
       if (method === 2) {
         received.push((await next()).toString('latin1'))
         socket.write(Buffer.from([1, 0]))
       }
       const request = await next()
-      received.push(request.subarray(5, -2).toString())
+      received.push(request[3] === 1 ? request.subarray(4, -2).join('.') : request.subarray(5, -2).toString())
       const refused = request.readUInt16BE(request.length - 2) !== server.port
       // Sent in two pieces, because TCP may split the data anywhere.
       socket.write(Buffer.from([5, refused ? 4 : 0, 0]))
@@ -116,8 +116,9 @@ describe('proxy-url', () => {
     expect(await listThrough(`socks5://127.0.0.1:${port}`, server.url)).toEqual(nothing)
     expect(received).toEqual(['\x01\x02me\x02pw', '127.0.0.1', '127.0.0.1'])
     expect(await listThrough(`socks5://127.0.0.1:${port}`, 'https://api.test:1')).toBe(
-      `cannot list nodes: https://api.test:1 is unreachable: the proxy 127.0.0.1:${port}: request refused with code 4`,
+      `cannot list nodes: https://api.test:1 is unreachable: the proxy 127.0.0.1:${port}: Socks5 proxy rejected connection - HostUnreachable`,
     )
+    expect(received.at(-1)).toBe('api.test')
     proxy.close()
     await server[Symbol.asyncDispose]()
   })
