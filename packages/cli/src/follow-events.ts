@@ -1,5 +1,6 @@
 import type { SpeakerEvent } from '@carillon/core'
 import { CarillonError, formatEndpoint } from '@carillon/runtime'
+import type { EventSourceMessage } from 'eventsource-parser'
 import { badResponse, get, noSpeaker } from './client.ts'
 import { parseEndpoint } from './endpoint.ts'
 
@@ -43,31 +44,35 @@ export async function* readEvents(
   chunks: AsyncIterable<Uint8Array>,
   where: string,
 ): AsyncGenerator<StreamMessage> {
+  const { createParser } = await import('eventsource-parser')
+  const events: EventSourceMessage[] = []
+  const parser = createParser({
+    maxBufferSize: maxEvent,
+    onEvent: event => events.push(event),
+    // A keepalive is a comment.
+    onComment: () => events.push({ data: '' }),
+    onError: error => {
+      if (error.type === 'max-buffer-size-exceeded') throw badResponse(where, error)
+    },
+  })
   const decoder = new TextDecoder()
-  let text = ''
   for await (const chunk of chunks) {
-    text += decoder.decode(chunk, { stream: true })
-    for (let end = text.indexOf('\n\n'); end >= 0; end = text.indexOf('\n\n')) {
-      const message = readEvent(text.slice(0, end), where)
-      text = text.slice(end + 2)
+    parser.feed(decoder.decode(chunk, { stream: true }))
+    for (const event of events.splice(0)) {
+      const message = readEvent(event, where)
       if (message) yield message
     }
-    if (text.length > maxEvent) throw badResponse(where)
   }
 }
 
-function readEvent(text: string, where: string): StreamMessage | undefined {
-  const fields = new Map(
-    text.split('\n').map(line => {
-      const at = line.indexOf(':')
-      return [line.slice(0, Math.max(0, at)), line.slice(at + 1).trimStart()]
-    }),
-  )
-  const name = fields.get('event')
+function readEvent(
+  { event: name, id = '', data: json }: EventSourceMessage,
+  where: string,
+): StreamMessage | undefined {
   if (name === undefined) return { says: 'beat' }
   let data: unknown
   try {
-    data = JSON.parse(fields.get('data') ?? '')
+    data = JSON.parse(json)
   } catch (error) {
     throw badResponse(where, error)
   }
@@ -81,5 +86,5 @@ function readEvent(text: string, where: string): StreamMessage | undefined {
     field => typeof (data as Record<string, unknown>)[field] === 'string',
   )
   if (!complete) throw badResponse(where)
-  return { says: 'happened', id: fields.get('id') ?? '', event: data as SpeakerEvent }
+  return { says: 'happened', id, event: data as SpeakerEvent }
 }
