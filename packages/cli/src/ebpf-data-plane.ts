@@ -8,7 +8,7 @@ type Features = Pick<SpeakerStatus, 'directReturn' | 'egress'>
 
 /**
  * The effects of Calico's eBPF data plane, whose programs handle packets before nftables does. No probe of
- * Carillon notices that. The commands recognize these texts in a status.
+ * Carillon notices that.
  */
 export const ebpfEffects = {
   directReturn:
@@ -26,7 +26,7 @@ export function directReturnOn(
   status: readonly DirectReturnStatus[],
 ): readonly DirectReturnStatus[] {
   if (!hasEbpfDataPlane(links)) return status
-  return status.map(({ service }) => ({ service, because: ebpfEffects.directReturn }))
+  return status.map(({ service }) => ({ service, because: ebpfEffects.directReturn, cause: 'ebpfDataPlane' }))
 }
 
 /** Corrects the egress status of a speaker, if its node has an eBPF data plane. */
@@ -35,17 +35,16 @@ export function egressOn(links: Links, status: readonly EgressStatus[]): readonl
   return status.map(entry => {
     // A refused Service keeps its own reason.
     const isRefused = entry.pods.length === 0 && entry.because !== undefined
-    return isRefused ? entry : { ...entry, pods: [], because: ebpfEffects.egress }
+    return isRefused ? entry : { ...entry, pods: [], because: ebpfEffects.egress, cause: 'ebpfDataPlane' }
   })
 }
 
 /** One warning for each feature that the data plane breaks, with the Services that use it. */
 export function ebpfWarnings(status: Features): readonly string[] {
   return (['directReturn', 'egress'] as const).flatMap(feature => {
-    const effect = ebpfEffects[feature]
-    const services = (status[feature] ?? []).flatMap(({ service, because }) =>
-      because === effect ? service : [],
+    const services = (status[feature] ?? []).flatMap(({ service, cause }) =>
+      cause === 'ebpfDataPlane' ? service : [],
     )
-    return services.length === 0 ? [] : `${abbreviate(services)}: ${effect}`
+    return services.length === 0 ? [] : `${abbreviate(services)}: ${ebpfEffects[feature]}`
   })
 }

@@ -31,7 +31,6 @@ export { type Outcome, type Outcomes, severity } from './speaker/reports/outcome
 export { describeFailure } from './speaker/reports/owner-failure.ts'
 export { type NodeReport, peerAddress, type SessionReport } from './speaker/reports/peer-report.ts'
 export { PoolGauges } from './speaker/reports/pool-gauges.ts'
-export { witnessDetail } from './speaker/reports/status.ts'
 export {
   findServiceMistakes,
   mistakeVerdict,

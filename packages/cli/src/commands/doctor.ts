@@ -133,10 +133,13 @@ export async function doctor(
       ...gossip,
       ...(lacksKey && members.length > 0
         ? [
-            skipped(
-              'gossip',
-              'unknown: the members need the gossip key: run as root, or specify --gossip-key-file',
-            ),
+            {
+              ...skipped(
+                'gossip',
+                'unknown: the members need the gossip key: run as root, or specify --gossip-key-file',
+              ),
+              isNotable: true as const,
+            },
           ]
         : []),
       ...unknownMembers.map(unknownMember),

@@ -1,5 +1,4 @@
 import type { SpeakerStatus } from '@carillon/core'
-import { witnessDetail } from '@carillon/core/unstable'
 import { explain, type Placement, type Plan, type SilenceReason } from '@carillon/model'
 import { explainRanking, isHostVip, rewordedReason } from '@carillon/model/unstable'
 import { definedFields } from '@carillon/runtime/unstable'
@@ -38,9 +37,7 @@ export function explanation(
   const service = key === undefined ? undefined : plan.services.get(key)
   const explained = key === undefined ? undefined : explain(plan, key)
   if (!service || !explained) return undefined
-  const witnesses = new Set(
-    services[0]?.silent.filter(({ detail }) => detail === witnessDetail).map(({ node }) => node),
-  )
+  const witnesses = new Set(services[0]?.silent.filter(({ isWitness }) => isWitness).map(({ node }) => node))
   const rewording = isHostVip(service) ? listedReasons : {}
   const silent = new Map<string, NotAnnouncedReason & { readonly nodes: string[] }>()
   for (const { protocol, node, verdict } of explained.nodes) {

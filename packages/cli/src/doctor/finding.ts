@@ -14,6 +14,8 @@ export interface Finding {
   readonly message: string
   /** What to do. With `ok`, a hint in case traffic still fails. Null if there is no advice. */
   readonly advice: string | null
+  /** @internal The report shows the finding without `--all`, although it is no problem. */
+  readonly isNotable?: true
 }
 
 /** Returns a function that makes findings of one kind. */

@@ -12,9 +12,7 @@ const isProblem = ({ result }: Finding): boolean => result === 'error' || result
 
 /** Problems, the state of the speaker, and peers that could not be probed. */
 const isNotable = (finding: Finding): boolean =>
-  isProblem(finding) ||
-  finding.check === 'speaker' ||
-  (finding.check === 'gossip' && finding.message.startsWith('unknown:'))
+  isProblem(finding) || finding.check === 'speaker' || finding.isNotable === true
 
 function summary(findings: readonly Finding[], absence: string | undefined): string {
   const count = (wanted: Result): number => findings.filter(({ result }) => result === wanted).length

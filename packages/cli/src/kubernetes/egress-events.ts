@@ -1,12 +1,11 @@
 import type { EgressStatus, Source, Speaker } from '@carillon/core'
 import { type Egress, type EgressState, egressStatus } from '@carillon/host/egress'
-import { awaitsEgressIp } from '@carillon/host/unstable'
 import { type EventRecorder, eventReasons } from '@carillon/kubernetes'
 import { aboutService } from '@carillon/kubernetes/unstable'
 import { serviceKey } from '@carillon/model'
 import type { Clock } from '@carillon/runtime'
 import { Debounce } from '@carillon/runtime/unstable'
-import { ebpfEffects, egressOn } from '../ebpf-data-plane.ts'
+import { egressOn } from '../ebpf-data-plane.ts'
 import { eventWriters } from './event-writer.ts'
 
 /** Options of `recordEgressEvents`. */
@@ -38,7 +37,9 @@ export function recordEgressEvents(options: EgressEventsOptions): Disposable {
     const entries = egressOn(speaker.links, egressStatus(snapshot, state))
     const now = clock.now()
     graceEnds = new Map(
-      entries.filter(awaitsEgressIp).map(({ service }) => [service, graceEnds.get(service) ?? now + graceMs]),
+      entries
+        .filter(({ cause }) => cause === 'pending')
+        .map(({ service }) => [service, graceEnds.get(service) ?? now + graceMs]),
     )
 
     for (const entry of entries) {
@@ -78,9 +79,8 @@ export function recordEgressEvents(options: EgressEventsOptions): Disposable {
 }
 
 /** Only the node of a Pod knows that the Pod's traffic bypasses its rules, or meets an eBPF data plane. */
-function isKnownOnlyTo(node: string, { service, pods, because }: EgressStatus, state: EgressState): boolean {
-  if (because === ebpfEffects.egress)
-    return state.pods.some(pod => pod.service === service && pod.node === node)
+function isKnownOnlyTo(node: string, { service, pods, cause }: EgressStatus, state: EgressState): boolean {
+  if (cause === 'ebpfDataPlane') return state.pods.some(pod => pod.service === service && pod.node === node)
   return pods.some(({ address }) => state.unseen?.has(address))
 }
 

@@ -15,10 +15,6 @@ const switchedOff = 'egress is not enabled: start all speakers with --egress'
 
 const noOwner = 'no node holds the egress IP, so outbound connections fail'
 
-/** Whether a Service only lacks an address or an owner, as each new Service does. */
-export const awaitsEgressIp = ({ because }: EgressStatus): boolean =>
-  because === refusals.noAddress || because === noOwner
-
 const bypassReason = (pods: readonly string[]): string =>
   `no packet of ${pods.join(', ')} has reached the egress rules of its node: either the Pod is idle, or the CNI plugin bypasses netfilter and you need the plugin's own egress gateway`
 
@@ -36,6 +32,12 @@ export function egressStatus(snapshot: Snapshot, egress: EgressState | undefined
       (lost ? noOwner : undefined) ??
       (unseen.length > 0 ? bypassReason(unseen.map(({ address }) => address)) : undefined)
     const pods = own.map(({ address, source }) => ({ address, source }))
-    return { service, pods, ...(because !== undefined && { because }) }
+    const isPending = !egress?.error && (refusal ? refusal === 'noAddress' : lost)
+    return {
+      service,
+      pods,
+      ...(because !== undefined && { because }),
+      ...(isPending && { cause: 'pending' }),
+    }
   })
 }

@@ -9,7 +9,7 @@ import {
   type SilentNode,
   type SpeakerRole,
 } from '@carillon/model'
-import { describeSession, dutyOf, segmentsOf } from '@carillon/model/unstable'
+import { describeSession, dutyOf, isHostVip, segmentsOf } from '@carillon/model/unstable'
 import { canonicalAddress, familyOf, formatMac, type Link, type Member } from '@carillon/runtime'
 import { byName, compareText } from '@carillon/runtime/unstable'
 import type { AnnouncerRunner } from '../announcers/announcer-runner.ts'
@@ -99,6 +99,8 @@ export interface EgressStatus {
   readonly pods: readonly { readonly address: string; readonly source: string }[]
   /** Why some Pods use their node's IP instead, or have no egress at all, as a sentence. */
   readonly because?: string
+  /** @internal The code of `because`, where a decision depends on it. `pending`: the Service lacks only an address or an owner. */
+  readonly cause?: 'ebpfDataPlane' | 'pending'
 }
 
 /** Whether direct server return is active for a Service, so that its connections survive a failover. */
@@ -107,6 +109,8 @@ export interface DirectReturnStatus {
   readonly service: string
   /** Why connections depend on the owner or may fail, as a sentence. Absent if direct server return works. */
   readonly because?: string
+  /** @internal The code of `because`, where a decision depends on it. */
+  readonly cause?: 'ebpfDataPlane'
   /** The reason lies in the Service, such as its session affinity, and is no failure. */
   readonly expected?: boolean
 }
@@ -124,6 +128,8 @@ export interface MemberStatus extends Omit<Member, 'meta'> {
 export interface SilentStatus extends SilentNode {
   /** Details for `because`, with advice, as a sentence that follows the node's name. */
   readonly detail?: string
+  /** @internal The node is a witness, which has no reason code of its own. */
+  readonly isWitness?: true
 }
 
 /** A Service of the plan with its owner. */
@@ -134,6 +140,8 @@ export type ServiceStatus = Omit<PlanDocument['services'][number], 'silent'> &
      * What clients get, for each of `addresses`. `service` is set if the cause lies in this Service, and not in its VIP.
      */
     readonly verdicts?: readonly (VipVerdict & { readonly address: string; readonly service?: string })[]
+    /** @internal The Service and its pool stand for a VIP from `--address` or the configuration file. */
+    readonly isHostVip?: true
     /** The IP of a host's VIP that could not be assigned; see `reason`. */
     readonly refusedVip?: string
     /** A probable mistake that Carillon cannot confirm, with advice. */
@@ -252,8 +260,7 @@ const explained: ReadonlySet<string> = new Set([
   'otherSubnet',
 ])
 
-/** The `detail` of a witness, which has no reason code of its own. */
-export const witnessDetail = 'is a witness: it takes part in failure detection, and never holds a VIP'
+const witnessDetail = 'is a witness: it takes part in failure detection, and never holds a VIP'
 
 /** Returns a function that adds `detail` to a node that does not announce a Service. */
 function detailAdder({
@@ -266,7 +273,7 @@ function detailAdder({
   return (silent, addresses) => {
     const { node, because } = silent
     if (because !== 'notAlive' && isWitness(node, known.get(node)))
-      return { ...silent, detail: witnessDetail }
+      return { ...silent, detail: witnessDetail, isWitness: true }
     const facts = plan?.nodes.get(node)
     if (facts && !facts.labels && unselected.has(because)) {
       const detail = `there is no Node object "${node}", so no advertisement can select it by labels; restart its kubelet to register it again`
@@ -326,6 +333,7 @@ function servicesOf(parts: StatusParts): readonly ServiceStatus[] {
     return {
       ...described,
       ...(service.syncGroup !== undefined && { syncGroup: service.syncGroup }),
+      ...(isHostVip(service) && { isHostVip: true as const }),
       ...(service.refusedVip !== undefined && { refusedVip: service.refusedVip }),
       reason,
       silent: described.silent.map(entry => detail(entry, described.addresses)),
