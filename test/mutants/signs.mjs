@@ -241,7 +241,7 @@ export const signs = {
       id: 'S33',
       bug: 'a Local Service stays on a node with a dead kube-proxy',
       file: monitor,
-      from: 'failure === forwardingSigns.booting && ',
+      from: "this.#sign === 'booting' && ",
       to: '',
     },
     {

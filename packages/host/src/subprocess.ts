@@ -15,6 +15,8 @@ export interface SubprocessOptions {
 export interface CommandResult {
   /** Such as `exited with code 3`. Undefined on success. */
   readonly failure: string | undefined
+  /** Present if the command itself exited with a code other than 0. */
+  readonly exitCode?: number
   /** The last line of each stream, which usually has the error. */
   readonly stdout: string
   readonly stderr: string
@@ -59,6 +61,7 @@ async function run(
 ): Promise<CommandResult> {
   const written = { stdout: '', stderr: '' }
   let failure: string | undefined
+  let exit: Pick<CommandResult, 'exitCode'> = {}
   let hasEnded = false
   // The child has no streams if file descriptors are exhausted.
   const child: ChildProcess = spawn(file, args, {
@@ -91,6 +94,7 @@ async function run(
         setImmediate(resolve)
       }, lastOutputMs)
       hasEnded = true
+      if (code && failure === undefined) exit = { exitCode: code }
       if (code !== 0) failure ??= code === null ? `was killed by ${by}` : `exited with code ${code}`
     })
     child.once('close', resolve)
@@ -101,5 +105,5 @@ async function run(
   })
   clearTimeout(timer)
   signal?.removeEventListener('abort', abort)
-  return { failure, stdout: lastLine(written.stdout), stderr: lastLine(written.stderr) }
+  return { failure, ...exit, stdout: lastLine(written.stdout), stderr: lastLine(written.stderr) }
 }

@@ -7,6 +7,7 @@ import { join } from 'node:path'
 import { inspect } from 'node:util'
 import { afterAll, beforeAll, beforeEach, expect, it } from 'vitest'
 import { parseChecks } from './health/checks.ts'
+import { messageOf } from './health/probe-result.ts'
 import { urlHook } from './hooks/notifiers.ts'
 
 const valid = `Basic ${btoa('admin:s@cret')}`
@@ -44,7 +45,8 @@ afterAll(() => {
   rmSync(folder, { recursive: true })
 })
 
-const check = (text: string): Promise<string | undefined> | undefined => parseChecks(text)[0]?.ask(60_000)
+const check = (text: string): Promise<string | undefined> | undefined =>
+  parseChecks(text)[0]?.ask(60_000).then(messageOf)
 const call = (url: string): Promise<void> => urlHook(url)(move, new AbortController().signal)
 
 function probeFile(text: string): string {

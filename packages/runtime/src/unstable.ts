@@ -41,6 +41,19 @@ export { egressDevice, globalAddress, hostOnlyInterfaces, isHostOnly, mainAddres
 export { moduleFile } from './module-file.ts'
 export { isOverLoopback, isOwnHost } from './own-host.ts'
 export { platformOf, uptimeMsOf } from './platform.ts'
+export {
+  answerReasons,
+  type ForwardingSign,
+  forwardingSigns,
+  isDeclined,
+  isForwardingSign,
+  isIsolatedReason,
+  isKernelRefusalReason,
+  isolatedReason,
+  kernelRefusalReason,
+  missingCapabilityIn,
+  signOf,
+} from './published-reasons.ts'
 export { RegistryMetric, toMetrics } from './registry-metrics.ts'
 export { type RouteRetention, routeConvergenceMs } from './route-retention.ts'
 export { type Sleep, sleep, within } from './sleep.ts'

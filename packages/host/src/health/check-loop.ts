@@ -1,5 +1,6 @@
 import type { Clock } from '@carillon/runtime'
 import type { Check } from './check.ts'
+import { messageOf } from './probe-result.ts'
 
 /** A failure within this time of the previous failure counts as a flap. */
 const flapWindowMs = 60_000
@@ -74,7 +75,7 @@ export class CheckLoop implements Disposable {
     const { ask, periodSeconds } = this.check
     const run = this.#run
     const from = this.#clock.now()
-    const failure = await ask(this.#timeoutMs)
+    const failure = messageOf(await ask(this.#timeoutMs))
     if (run !== this.#run) return failure
     if (failure === undefined) {
       this.#passedAt = this.#clock.now()

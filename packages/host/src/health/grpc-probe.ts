@@ -1,6 +1,8 @@
 import type { IncomingHttpHeaders } from 'node:http2'
 import { createConnection } from 'node:net'
+import { answerReasons } from '@carillon/runtime/unstable'
 import type { HealthProbe } from './probe.ts'
+import { answered, type ProbeResult } from './probe-result.ts'
 
 /** The `ServingStatus` enum of grpc.health.v1. */
 const servingStates = ['UNKNOWN', 'SERVING', 'NOT_SERVING', 'SERVICE_UNKNOWN']
@@ -17,13 +19,21 @@ function healthRequest(service: string): Buffer {
 }
 
 /** The failure that a response indicates, or undefined if the service is serving. */
-export function healthFailure(headers: IncomingHttpHeaders, body: Buffer): string | undefined {
+export function healthFailure(
+  host: string,
+  port: number,
+  headers: IncomingHttpHeaders,
+  body: Buffer,
+): ProbeResult {
   const { ':status': http, 'grpc-status': status, 'grpc-message': message = '' } = headers
-  if (status === undefined) return `answers ${http} without a gRPC status`
-  if (status !== '0') return `answers with gRPC status ${status}: ${message}`
+  if (status === undefined)
+    return answered(answerReasons.grpc(host, port, 'answers', `${http} without a gRPC status`))
+  if (status !== '0')
+    return answered(answerReasons.grpc(host, port, 'answers', `with gRPC status ${status}: ${message}`))
   // The only field is the status enum, which protobuf omits if it is 0.
   const state = body[5] === 0x08 ? (body[6] ?? 0) : 0
-  return state === 1 ? undefined : `reports ${servingStates[state] ?? state}`
+  if (state === 1) return undefined
+  return answered(answerReasons.grpc(host, port, 'reports', `${servingStates[state] ?? state}`))
 }
 
 /** Passes if the gRPC health service reports `SERVING`. An empty `service` checks the server as a whole. */
@@ -36,16 +46,16 @@ export function grpcProbe(host: string, port: number, service: string): HealthPr
       const socket = createConnection(port, host)
       const authority = `http://${host.includes(':') ? `[${host}]` : host}:${port}`
       const session = connect(authority, { createConnection: () => socket })
-      const end = (failure: string | undefined): void => {
+      const end = (result: ProbeResult): void => {
         clearTimeout(timer)
         session.destroy()
         // The session only ends its socket, which would keep connecting to a port that drops packets.
         socket.destroy()
-        resolve(failure === undefined ? undefined : `${target} ${failure}`)
+        resolve(result)
       }
-      const timer = setTimeout(() => end(`does not answer within ${timeoutMs} ms`), timeoutMs)
+      const timer = setTimeout(() => end(`${target} does not answer within ${timeoutMs} ms`), timeoutMs)
       const fail = ({ code, message }: NodeJS.ErrnoException): void =>
-        end(code === 'ECONNREFUSED' ? 'refuses connections' : `fails: ${message}`)
+        end(code === 'ECONNREFUSED' ? `${target} refuses connections` : `${target} fails: ${message}`)
       session.on('error', fail)
       session.once('connect', () => {
         const stream = session.request({
@@ -63,7 +73,7 @@ export function grpcProbe(host: string, port: number, service: string): HealthPr
         stream.on('response', note)
         stream.on('trailers', note)
         stream.on('data', (chunk: Buffer) => chunks.push(chunk))
-        stream.on('end', () => end(healthFailure(headers, Buffer.concat(chunks))))
+        stream.on('end', () => end(healthFailure(host, port, headers, Buffer.concat(chunks))))
         stream.end(healthRequest(service))
       })
     })

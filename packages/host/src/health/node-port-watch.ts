@@ -2,6 +2,7 @@ import { type Service, type Snapshot, serviceKey } from '@carillon/model'
 import { hasNodePortCheck } from '@carillon/model/unstable'
 import type { Clock } from '@carillon/runtime'
 import { msUntilAligned } from '@carillon/runtime/unstable'
+import { messageOf } from './probe-result.ts'
 
 const intervalMs = 1000
 const timeoutMs = 1000
@@ -57,7 +58,7 @@ export class NodePortWatch implements Disposable {
       await Promise.all(
         ports.map(async ({ key, protocol, nodePort }) => {
           if (protocol !== 'TCP' || nodePort === undefined) return
-          const failure = await tcpProbe(address, nodePort)(timeoutMs)
+          const failure = messageOf(await tcpProbe(address, nodePort)(timeoutMs))
           if (failure !== undefined) seen.set(key, `node ${failure}`)
         }),
       )

@@ -1,7 +1,7 @@
 import type { SourceEvents } from '@carillon/core'
-import { forwardingSigns } from '@carillon/core/unstable'
 import { type EndpointSlice, emptySnapshot, type Node, type Service, type Snapshot } from '@carillon/model'
 import { FakeClock, seededRandom } from '@carillon/runtime/testing'
+import { forwardingSigns } from '@carillon/runtime/unstable'
 import { EventEmitter } from 'eventemitter3'
 import { describe, expect, it } from 'vitest'
 import { ForwardingMonitor } from './forwarding-monitor.ts'

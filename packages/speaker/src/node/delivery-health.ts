@@ -1,6 +1,6 @@
 import type { LocalDelivery } from '@carillon/host/accept'
 import type { ReportRefusals } from '@carillon/host/unstable'
-import { sameMap } from '@carillon/runtime/unstable'
+import { kernelRefusalReason, sameMap } from '@carillon/runtime/unstable'
 
 /** The VIPs that this host cannot accept because its kernel refuses them. They fail over as after a failed health check. */
 export class DeliveryHealth {
@@ -13,7 +13,7 @@ export class DeliveryHealth {
       const failures = new Map<string, string>()
       for (const { feature, addresses = [] } of refusals)
         for (const address of addresses)
-          if (!delivery.isSetUp(address)) failures.set(address, `the kernel refuses ${feature}`)
+          if (!delivery.isSetUp(address)) failures.set(address, kernelRefusalReason(feature))
       if (sameMap(failures, this.#failures)) return
       this.#failures = failures
       changed()

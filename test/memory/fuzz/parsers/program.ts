@@ -7,6 +7,7 @@ import { commandLine } from '../../../../packages/cli/src/program.ts'
 import { Printer } from '../../../../packages/cli/src/terminal.ts'
 import { parseDhcpLeases } from '../../../../packages/host/src/dhcp/dhcp-lease-store.ts'
 import { healthFailure } from '../../../../packages/host/src/health/grpc-probe.ts'
+import { messageOf } from '../../../../packages/host/src/health/probe-result.ts'
 import { coded, kindsOf, type Parser, textOf } from '../parser.ts'
 
 const nowhere = new Printer({ print() {}, warn() {}, colour: false })
@@ -95,7 +96,10 @@ export const programParsers: readonly Parser[] = [
   {
     name: 'grpc-health',
     read: bytes =>
-      healthFailure({ 'grpc-status': '0' }, Buffer.from(bytes))?.replace(/\d+/, 'n') ?? 'serving',
+      messageOf(healthFailure('127.0.0.1', 50051, { 'grpc-status': '0' }, Buffer.from(bytes)))?.replace(
+        /\d+$/,
+        'n',
+      ) ?? 'serving',
     words: ['\x08', '\x01', '\0\0\0\0\x02'],
   },
 ]

@@ -1,6 +1,6 @@
 import { joinVoters } from '@carillon/cli/unstable'
 import { noMetrics } from '@carillon/core'
-import { HostHealth } from '@carillon/host'
+import { type HealthProbe, HostHealth } from '@carillon/host'
 import { defaultTiming } from '@carillon/host/unstable'
 import { sleep } from '@carillon/runtime/unstable'
 import { addressResources, type QuorumGroup, QuorumLeases } from '@carillon/speaker/unstable'
@@ -35,10 +35,10 @@ export async function deployLeasedHost(
     inputs.terms,
   )
 
-  async function ask(): Promise<string | undefined> {
+  async function ask(): ReturnType<HealthProbe> {
     if (inputs.unanswered > 0) return `${url} refuses connections`
     const isPrimary = voters.indexOf(name) < primaries && inputs.unhealthy === 0
-    return isPrimary ? undefined : `${url} answers 503`
+    return isPrimary ? undefined : { message: `${url} answers 503`, isAnswer: true }
   }
   const check = { ...defaultTiming(periodMs / 1000), isStrict: true, ask }
   const health = new HostHealth({ clock, checks: [leases.adapt(check, address), leases.checkFor(address)] })

@@ -6,11 +6,11 @@ import {
   RecordingMetrics,
   seededRandom,
 } from '@carillon/runtime/testing'
+import { forwardingSigns } from '@carillon/runtime/unstable'
 import { EventEmitter } from 'eventemitter3'
 import { expect, it, onTestFinished } from 'vitest'
 import { MemorySource } from '../../source/memory.ts'
 import { MemoryGossip } from '../../test-support/memory-gossip.ts'
-import { forwardingSigns } from '../forwarding-signs.ts'
 import { Speaker } from '../speaker.ts'
 import { repeatsHealthEvent } from './health-report.ts'
 import { History } from './history.ts'

@@ -1,8 +1,8 @@
 import type { NodeFacts, Plan } from '@carillon/model'
 import { SegmentIndex, segmentsOf } from '@carillon/model/unstable'
 import type { Counter, Gauge, Labels, Metrics } from '@carillon/runtime'
-import { listed, sameList } from '@carillon/runtime/unstable'
-import { describeSign, signOf } from '../forwarding-signs.ts'
+import { listed, sameList, signOf } from '@carillon/runtime/unstable'
+import { describeSign } from '../forwarding-signs.ts'
 import type { SpeakerEvent } from '../speaker-event.ts'
 import { formatRange } from './eligibility/format-range.ts'
 

@@ -1,6 +1,7 @@
 import type { NodeFacts, SilenceReason } from '@carillon/model'
 import { SegmentIndex } from '@carillon/model/unstable'
-import { describeSign, signOf } from '../forwarding-signs.ts'
+import { signOf } from '@carillon/runtime/unstable'
+import { describeSign } from '../forwarding-signs.ts'
 import type { SpeakerEvent } from '../speaker-event.ts'
 import { lacksRoutersReason, linkProblemOf } from './link-problems.ts'
 

@@ -1,3 +1,4 @@
+import { isolatedReason } from '@carillon/runtime/unstable'
 import { hasPeers, isConnected, keepsServing, type NodeSettings, type NodeState } from './state.ts'
 
 /** The restrictions that the node state puts on the election and the announcers of this node. */
@@ -24,10 +25,6 @@ export interface AnnouncePolicy {
   /** The process was paused and peers may have taken over. It must not answer until membership is confirmed. */
   readonly isPaused: boolean
 }
-
-/** Peers of all versions choose their advice by this start of the published reason, so it must not change. */
-export const isolatedReasonPrefix = 'it hears no other node'
-const isolatedReason = `${isolatedReasonPrefix}, and is configured to stay silent when isolated`
 
 export function announcePolicyOf(state: NodeState, settings: NodeSettings): AnnouncePolicy {
   const { name, reason, peers, isSoleSurvivor } = state

@@ -1,6 +1,7 @@
 import { emptySnapshot, type NodeConditions, type NodeMetadata, plan } from '@carillon/model'
 import type { Member, Membership } from '@carillon/runtime'
 import { FakeClock, MemoryMembership, RecordingLogger, RecordingMetrics } from '@carillon/runtime/testing'
+import { forwardingSigns } from '@carillon/runtime/unstable'
 import { expect, it } from 'vitest'
 import {
   ad,
@@ -10,7 +11,6 @@ import {
   node,
   peer,
 } from '../../../../../model/src/test-support/plan-fixtures.ts'
-import { forwardingSigns } from '../../forwarding-signs.ts'
 import { Peers } from '../../inputs/peers.ts'
 import { operatorMessages } from '../../messages.ts'
 import { EligibilityReport } from './eligibility-report.ts'

@@ -1,9 +1,15 @@
 import type { LabelMap, NodeConditions, NodeFacts, Plan, SilenceReason, SpeakerRole } from '@carillon/model'
 import { dutyOf, everyAddress } from '@carillon/model/unstable'
 import type { Link } from '@carillon/runtime'
-import { listed } from '@carillon/runtime/unstable'
-import { describeSign, isForwardingSign, signAdvice, signOf } from '../../forwarding-signs.ts'
-import { isolatedReasonPrefix } from '../../inputs/rejoin/policy.ts'
+import {
+  isForwardingSign,
+  isIsolatedReason,
+  isKernelRefusalReason,
+  listed,
+  missingCapabilityIn,
+  signOf,
+} from '@carillon/runtime/unstable'
+import { describeSign, signAdvice } from '../../forwarding-signs.ts'
 import type { Messages } from '../../messages.ts'
 import { lacksRoutersReason } from '../link-problems.ts'
 import { formatRange } from './format-range.ts'
@@ -68,17 +74,16 @@ export const uniqueNodeIpAdvice =
 
 /** Derives advice from the reason why a role is unavailable. Peers receive only this text, not an error code. */
 function adviceFor(why: string): string {
-  if (why.startsWith(isolatedReasonPrefix))
+  if (isIsolatedReason(why))
     return 'check that the other speakers are running and that port 7946 (TCP and UDP) is open between the nodes'
-  const capability = /\bCAP_[A-Z_]+/.exec(why)?.[0]
+  const capability = missingCapabilityIn(why)
   return capability === undefined
     ? 'check the interfaces and the speaker log on that node'
     : `run that speaker as root, or grant it ${capability}: AmbientCapabilities in systemd, securityContext.capabilities.add in a pod`
 }
 
-/** A node publishes a refusal of its kernel as the reason of a failing check, although it may have no health check. */
 function unhealthyAdvice(why: string): string {
-  if (why.startsWith('the kernel refuses '))
+  if (isKernelRefusalReason(why))
     return "the speaker log on that node has the kernel's error; a process that has dropped its privileges, as with setuid, lacks CAP_NET_ADMIN"
   return 'check the backend on that node: its health check is failing'
 }

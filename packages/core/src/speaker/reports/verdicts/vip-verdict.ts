@@ -1,8 +1,8 @@
 import type { Unannounced } from '@carillon/model'
-import { listed } from '@carillon/runtime/unstable'
+import { isDeclined, isForwardingSign, listed, signOf } from '@carillon/runtime/unstable'
 import type { AddressFault } from '../../fault-message.ts'
-import { describeSign, isForwardingSign, signAdvice, signOf } from '../../forwarding-signs.ts'
-import { isDeclined, type LeasedVips, missingVotersAdvice } from '../../leased-vips.ts'
+import { describeSign, signAdvice } from '../../forwarding-signs.ts'
+import { type LeasedVips, missingVotersAdvice } from '../../leased-vips.ts'
 import type { Outcome } from '../outcomes/outcome.ts'
 
 /** What clients get from a VIP, as far as one node can tell from the reports of all nodes. */
