@@ -2,6 +2,7 @@ import type { Buffer } from 'node:buffer'
 import { constants, existsSync } from 'node:fs'
 import { access, lstat, statfs } from 'node:fs/promises'
 import { dirname, join, relative, resolve, sep } from 'node:path'
+import { containsNul } from '@carillon/model/unstable'
 import { CarillonError } from '@carillon/runtime'
 import { checkArgument, checkKnownOptions, checkSwitch, whyUnreadable } from '@carillon/runtime/unstable'
 import { fileProblem } from './file-problem.ts'
@@ -35,8 +36,9 @@ const unusable = (path: string, why: string, place?: TextPlace): ManifestFile =>
 function decodedFile(path: string, bytes: Buffer): ManifestFile {
   const decoded = decodeText(bytes)
   if ('text' in decoded) return { path, text: decoded.text }
-  const { invalid, ...lossy } = decoded
-  return { ...unusable(path, 'is not valid UTF-8: save it in that encoding', invalid), ...lossy }
+  const { invalid, hasNul, ...lossy } = decoded
+  const why = hasNul ? containsNul : 'is not valid UTF-8: save it in that encoding'
+  return { ...unusable(path, why, invalid), ...lossy }
 }
 
 /** Whether the directory entry exists, even as a dangling symlink. */

@@ -25,9 +25,20 @@ it('locates the first invalid character in Latin-1, and keeps the others', () =>
 })
 
 it.each<[string, Buffer, number, number]>([
-  ['a file after a crash', Buffer.from(`${text}\0\0\0`), 5, 1],
   ['the colours of a terminal', Buffer.from('kind: \x1b[36mNode'), 1, 7],
   ['gzip', Buffer.from([0x1f, 0x8b, 8]), 1, 2],
 ])('locates the first invalid character in %s', (_, bytes, line, column) => {
   expect(decodeText(bytes)).toEqual({ invalid: { line, column } })
+})
+
+it.each<[string, Buffer, number, number]>([
+  ['a file after a crash', Buffer.from(`${text}\0\0\0`), 5, 1],
+  ['UTF-16 without a byte order mark', Buffer.from('kind: Node', 'utf16le'), 1, 2],
+])('reports the NUL characters in %s', (_, bytes, line, column) => {
+  expect(decodeText(bytes)).toEqual({ invalid: { line, column }, hasNul: true })
+})
+
+it('accepts a replacement character that the file contains', () => {
+  for (const bytes of [Buffer.from('# \ufffd'), wide('# \ufffd')])
+    expect(decodeText(bytes)).toEqual({ text: '# \ufffd' })
 })

@@ -1,6 +1,6 @@
 import { readFile } from 'node:fs/promises'
 import { delimiter, dirname, resolve } from 'node:path'
-import { missing } from '@carillon/model/unstable'
+import { containsNul, decodeUnicode, missing } from '@carillon/model/unstable'
 import { whyUnreadable } from '@carillon/runtime/unstable'
 import { type Fields, isFields } from '../../fields.ts'
 import { badKubeconfig, KubeconfigEntry } from './entry.ts'
@@ -19,10 +19,9 @@ interface ConfigFile {
 
 /** Like kubectl, also accepts UTF-16 with a byte order mark, which Windows PowerShell writes. */
 function decode(bytes: Uint8Array): string {
-  const [first, second] = bytes
-  const encoding =
-    first === 0xff && second === 0xfe ? 'utf-16le' : first === 0xfe && second === 0xff ? 'utf-16be' : 'utf-8'
-  return new TextDecoder(encoding, { fatal: true }).decode(bytes).replace(/\r\n?/g, '\n')
+  const text = decodeUnicode(bytes, { fatal: true })
+  if (text.includes('\0')) throw new Error(`it ${containsNul}`)
+  return text.replace(/\r\n?/g, '\n')
 }
 
 /** Parses the first document. An empty file is an empty kubeconfig. */

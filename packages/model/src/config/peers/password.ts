@@ -145,8 +145,9 @@ export function resolvePassword(
 function readPlain(given: string, path: FieldPath): Pick<Peer, 'password' | 'lacksPassword'> {
   const text = cleanPassword(given)
   if (isEncrypted(text)) return sealed(path)
-  if (text !== '') return checked(text, path)
-  path.error('the password is empty: set it, or remove it for a session without one')
+  if (text === '') path.error('the password is empty: set it, or remove it for a session without one')
+  else if (text.includes('\0')) path.error('the password contains NUL characters: remove them')
+  else return checked(text, path)
   return {}
 }
 
