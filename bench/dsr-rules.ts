@@ -2,18 +2,18 @@ import { once } from 'node:events'
 import { setTimeout as pause } from 'node:timers/promises'
 import { fileURLToPath } from 'node:url'
 import { LabNet } from '@carillon/cli/unstable'
-import { encodeMessage } from '@carillon/core/internal'
+import { encodeMessage } from '@carillon/core/unstable'
 import { DirectReturn } from '@carillon/host/direct-return'
 import {
   Allocator,
   ConfigParser,
   collect,
-  encodeNodeMetadata,
   parseResource,
   plan,
   type Resource,
   type Snapshot,
 } from '@carillon/model'
+import { encodeNodeMetadata } from '@carillon/model/unstable'
 import { type Membership, silentLogger, systemClock } from '@carillon/runtime'
 import { EventEmitter } from 'eventemitter3'
 import type { BenchResult } from './support/result.ts'

@@ -1,4 +1,5 @@
-import type { Clock, Datagrams, Network, Stream } from '@carillon/core'
+import type { Clock, Network } from '@carillon/core'
+import type { Datagrams, Stream } from '@carillon/runtime'
 
 /** CPU time in milliseconds, fitted to profiles of `carillon run` in a fleet that overloads its machine. */
 const costs = { wakeUp: 0.1, timer: 0.05, sent: 0.08, received: 0.1, connection: 1, perKilobyte: 0.5 }

@@ -1,8 +1,7 @@
-import { parseAddress } from '@carillon/core'
 import { FakeClock, MemoryNetwork, seededRandom, settle } from '@carillon/core/testing'
 import { Gossip } from '@carillon/gossip'
 import { encodeStream, nodeStates } from '@carillon/gossip/wire'
-import { silentLogger } from '@carillon/runtime'
+import { parseAddress, silentLogger } from '@carillon/runtime'
 import { SharedCores, type SimulatedProcess } from './shared-cores.ts'
 
 /** What the members have used since their start, as the mean per member. Counts datagrams only, not TCP push/pull. */

@@ -4,7 +4,7 @@ import { env, exit } from 'node:process'
 import { setInterval, setTimeout as sleep } from 'node:timers/promises'
 import * as k8s from '@kubernetes/client-node'
 import { createSpeaker, followInformer, join } from 'carillon'
-import { AddressPool } from 'carillon/core'
+import { AddressPool } from 'carillon'
 import { entriesOf, reconcile, type VirtualIP } from './reconciler.ts'
 
 const { NODE_NAME: name, KEY_FILE: keyFile = 'gossip.key', RANGES: ranges = '' } = env

@@ -5,7 +5,8 @@ import { join } from 'node:path'
 import { after, test } from 'node:test'
 import { setImmediate } from 'node:timers/promises'
 import { createSpeaker, defineAnnouncer } from 'carillon'
-import { type AnnouncementStatus, announcerContext } from 'carillon/core'
+import type { AnnouncementStatus } from 'carillon/core'
+import { announcerContext } from 'carillon/testing'
 import {
   type AnnouncerUnderTest,
   announcerContract,

@@ -40,13 +40,12 @@ function describe(checker, property) {
   const type = written ?? checker.typeToString(checker.getTypeOfSymbol(property))
   const isOptional = (property.flags & ts.SymbolFlags.Optional) !== 0
   const fallback = ts.displayPartsToString(tags.find(({ name }) => name === 'default')?.text)
-  const isDeprecated = tags.some(({ name }) => name === 'deprecated')
   const comment = ts.displayPartsToString(property.getDocumentationComment(checker))
   return {
     name: `\`${property.name}\``,
     type: `\`${cell(type.replaceAll(/\/\*.*?\*\/|readonly | \| undefined$/gs, ''))}\``,
     fallback: isOptional ? cell(fallback) : 'required',
-    meaning: cell(isDeprecated ? `Deprecated. ${comment}` : comment),
+    meaning: cell(comment),
   }
 }
 

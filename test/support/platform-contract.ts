@@ -1,6 +1,7 @@
 // What Carillon relies on in the kernel and the addon. The same checks run on Linux and on a simulated machine.
 import assert from 'node:assert/strict'
-import type { Clock, Datagrams, Heartbeats, Network } from '@carillon/core'
+import type { Clock, Network } from '@carillon/core'
+import type { Datagrams, Heartbeats } from '@carillon/runtime'
 import { familyOf } from '@carillon/runtime'
 import { type InterfaceVipKernel, type Loopback, RunQueueDelay } from '@carillon/runtime/unstable'
 

@@ -5,10 +5,8 @@
  */
 export { arp } from './arp.ts'
 export { codes } from './codes.ts'
-export { type DropReason, dropReasons, metricNames } from './counters.ts'
-export { arpFilter, ndpFilter } from './filter/filter.ts'
 export { ndp } from './ndp.ts'
-export { defaultExcludedInterfaces, defaultOptions, type Layer2Options } from './options.ts'
+export { defaultExcludedInterfaces, type Layer2Options } from './options.ts'
 export type { Layer2StartOptions } from './start-alone.ts'
 export { type ArpPacket, type ArpParty, arpOperations, decodeArp, encodeArp } from './wire/arp.ts'
 export {

@@ -8,11 +8,9 @@ export { bfdWatcher } from './announcer/bfd-watcher.ts'
 export { bgp } from './announcer/bgp.ts'
 export type { BgpOptions } from './announcer/options.ts'
 export { codes } from './codes.ts'
-export { type Knock, type KnockOptions, knock, type RouteStanding } from './deprecated.ts'
 export type { Negotiated } from './fsm/negotiated.ts'
 export type { SessionState } from './fsm/state.ts'
 export type { ImportOptions } from './import/imported-routes.ts'
-export { type PeerProbe, type PeerProbeOptions, probePeer } from './probe-peer.ts'
 export type {
   BfdObserver,
   BfdState,
@@ -25,22 +23,6 @@ export type { BgpRoute, RouteChanges, RouteStatus } from './session/routes.ts'
 export type { SessionCounters, SessionStatus } from './session/status.ts'
 export { BgpSpeaker } from './speaker/bgp-speaker.ts'
 export type { ListenOptions } from './speaker/listeners.ts'
-export { metricNames } from './speaker/metrics.ts'
 export type { BgpSpeakerEvents, BgpSpeakerOptions } from './speaker/options.ts'
-export { type BgpPeer, peerDefaults } from './speaker/peer.ts'
-export type {
-  AsSegment,
-  Attributes,
-  BgpRole,
-  Capability,
-  Dialect,
-  KeepaliveMessage,
-  Message,
-  NotificationMessage,
-  OpenMessage,
-  Prefix,
-  RouteFamily,
-  RouteRefreshMessage,
-  routeFamilies,
-  UpdateMessage,
-} from './wire/message.ts'
+export type { BgpPeer } from './speaker/peer.ts'
+export type { BgpRole, NotificationMessage, RouteFamily } from './wire/message.ts'

@@ -1,5 +1,3 @@
-import type { Blackboard } from './deprecated.ts'
-
 /** A transport to all cluster members, modelled on memberlist's user messages and push/pull state. */
 export interface ClusterChannel {
   /** Sends a message of up to about a kilobyte to every member, best effort. */
@@ -11,13 +9,3 @@ export interface ClusterChannel {
   /** Sets the function that supplies this node's state for a push/pull. There is only one provider. */
   provideState(provide: () => Uint8Array): void
 }
-
-/** Adapts a channel with the deprecated interface. */
-export const clusterChannel = (channel: ClusterChannel | Blackboard): ClusterChannel =>
-  'broadcast' in channel
-    ? channel
-    : {
-        broadcast: message => channel.tell(message),
-        onMessage: handle => channel.heard(handle),
-        provideState: provide => channel.known(provide),
-      }

@@ -3,10 +3,8 @@
  *
  * @packageDocumentation
  */
-
 export { codes } from './codes.ts'
 export type { Delegate } from './delegate.ts'
-export { type OutsiderOptions, type Reach, type ReachOptions, reach, type StreamReach } from './deprecated.ts'
 export { Gossip } from './gossip.ts'
 export type { GossipEvents } from './gossip-events.ts'
 export type { GossipStats } from './gossip-member.ts'
@@ -25,10 +23,3 @@ export { type MemberlistConfig, parseMemberlistConfig } from './memberlist-confi
 export { type ProfileName, profiles, type Settings, type WatchSettings } from './profile.ts'
 export type { MemberInfo } from './swim/member-info.ts'
 export type { NonMemberOptions } from './transport/non-member-options.ts'
-export {
-  answerPings,
-  type MemberProbe,
-  type MemberProbeOptions,
-  probeMember,
-  type StreamProbe,
-} from './transport/probe-member.ts'

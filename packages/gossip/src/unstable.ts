@@ -5,3 +5,4 @@
  */
 
 export { insecureVariable, isInsecure, requireKey } from './keys/key-requirement.ts'
+export { answerPings, type MemberProbe, probeMember } from './transport/probe-member.ts'

@@ -4,7 +4,6 @@
  * @packageDocumentation
  */
 export { codes } from './codes.ts'
-export type { GroupParts } from './deprecated.ts'
 export type { HandOverOptions, LeadOptions, LeasesOptions } from './elections/election-options.ts'
 export { TokenRefused } from './elections/token-refused.ts'
 export { Group, type GroupEvents } from './group.ts'
@@ -17,4 +16,4 @@ export type { AnswerHandler } from './messages/request-handlers.ts'
 export type { AskOptions, GroupResponses } from './messages/requests.ts'
 export type { ContextPropagation } from './messages/tracing.ts'
 export type { QuorumStatus } from './quorum/quorum.ts'
-export type { LeaderTask, LeaderTerm, Task, Term, TermEnd } from './tasks/task.ts'
+export type { LeaderTask, LeaderTerm, Term, TermEnd } from './tasks/task.ts'

@@ -3,15 +3,6 @@
  *
  * @packageDocumentation
  */
-
-export {
-  type Certified,
-  issueLeaf,
-  type LeafRequest,
-  makeAuthority,
-  type Signer,
-  type Validity,
-} from '@carillon/runtime/x509'
 export { type Decision, TokenAuthorizer, type TokenAuthorizerOptions } from './access/token-authorizer.ts'
 export type { CaBundleTargets } from './certificates/ca-bundle-injector.ts'
 export type {
@@ -20,14 +11,10 @@ export type {
   CertificatesStatus,
   ServingCertificate,
 } from './certificates/certificates.ts'
-export {
-  EphemeralCertificates,
-  type EphemeralCertificatesOptions,
-} from './certificates/ephemeral-certificates.ts'
 export { MountedCertificates, type MountedCertificatesOptions } from './certificates/mounted-certificates.ts'
 export type { Mint, RotationOptions } from './certificates/rotation.ts'
 export { SecretCertificates, type SecretCertificatesOptions } from './certificates/secret-certificates.ts'
-export { type TlsOptions, type TlsSettings, tlsSettings } from './certificates/tls-settings.ts'
+export type { TlsOptions } from './certificates/tls-settings.ts'
 export {
   type CallOptions,
   Client,
@@ -52,37 +39,12 @@ export {
   type ControllerOptions,
   type ControllerStatus,
 } from './controller/controller.ts'
-export { ensureMemberlistSecret, type MemberlistSecretOptions } from './controller/memberlist-secret.ts'
 export type { PublishedStatus } from './controller/status-publisher.ts'
-export {
-  type Admittance,
-  aboutService,
-  allocationNotes,
-  apiVersionOf,
-  currentLeases,
-  DhcpAddresses,
-  type EventBookConfig,
-  type EventNote,
-  Gatekeeper,
-  type GatekeeperOptions,
-  isKubeObject,
-  judge,
-  type Leases,
-  leaseNames,
-  leaseText,
-  PassingCertificates,
-  type PassingCertificatesOptions,
-  readLeases,
-  resourceName,
-  type TrustTargets,
-} from './deprecated.ts'
 export type { EventCorrelatorConfig } from './events/event-correlator.ts'
 export type { EventDraft, EventSubject } from './events/event-draft.ts'
 export { EventRecorder, type EventRecorderOptions } from './events/event-recorder.ts'
-export { eventReasons } from './events/reasons.ts'
 export type { HostLiveness } from './failover/host-liveness.ts'
 export { type FailoverScope, PodFailover, type PodFailoverOptions } from './failover/pod-failover.ts'
-export { connectIpam, type IpamAccess, type IpamKind } from './ipam/connect-ipam.ts'
 export type { Ipam, IpamRecord, IpamRequestOptions } from './ipam/ipam.ts'
 export {
   LeaderElection,
@@ -97,11 +59,6 @@ export type { ObjectTransform } from './source/object-list.ts'
 export { ObjectSource, type ObjectSourceEvents, type ObjectSourceOptions } from './source/object-source.ts'
 export type { SnapshotTranslation } from './source/translation.ts'
 export type { KindName } from './source/watched-kind.ts'
-export { PodPeers, type PodPeersOptions, type SpeakerPod } from './speaker/pod-peers.ts'
-export { SpeakerReporter, type SpeakerReporterOptions } from './speaker/speaker-reporter.ts'
-export type { ConfigKind } from './webhook/kinds.ts'
-export { managedAnnotation } from './webhook/managed-webhooks.ts'
-export { type Change, type Verdict, validateChange } from './webhook/validate-change.ts'
 export { type WebhookConfigurationOptions, webhookConfiguration } from './webhook/webhook-configuration.ts'
 export { WebhookServer, type WebhookServerOptions } from './webhook/webhook-server.ts'
 export { type BgpSession, BgpSessionStateWriter } from './writers/bgp-session-state-writer.ts'

@@ -10,7 +10,6 @@ export {
   Group,
   type GroupEvents,
   type GroupMember,
-  type GroupParts,
   type GroupResponses,
   type GroupSchema,
   type HandOverOptions,
@@ -22,7 +21,6 @@ export {
   type LeasesOptions,
   type MemberData,
   type QuorumStatus,
-  type Task,
   type Term,
   type TermEnd,
   TokenRefused,
@@ -92,3 +90,4 @@ export {
   type VirtualAddressGroup,
 } from '@carillon/speaker'
 export { codes } from './codes.ts'
+export { AddressPool } from '@carillon/model'

@@ -1,3 +1,4 @@
+export type { VipStatus } from '@carillon/runtime/unstable'
 export { type AddressGrant, AddressPool, type AddressRequest } from './allocation/address-pool.ts'
 export { Allocator, type AllocatorOptions } from './allocation/allocator.ts'
 export type { AllocatorInput } from './allocation/allocator-input.ts'
@@ -25,11 +26,9 @@ export type {
   Shutdown,
   StandaloneAnnouncer,
   StandbyAddress,
-  VipStatus,
 } from './announcer.ts'
 export { collect } from './collect.ts'
 export { ActiveConfig } from './config/active-config.ts'
-export { canonicalCommunity, wellKnownCommunities } from './config/advertisements/community.ts'
 export type {
   BfdProfile,
   BgpAd,
@@ -42,15 +41,13 @@ export type {
   Selector,
   ServiceAllocation,
 } from './config/config.ts'
-export { ConfigParser, type ParsedConfig, parseConfig } from './config/parse-config.ts'
-export { matchesAny } from './config/selector.ts'
+export { ConfigParser } from './config/parse-config.ts'
 export type { NodeAddresses, UsedAddresses } from './node-addresses.ts'
 export type { BgpAdvertisement } from './ownership/bgp/route-plan.ts'
 export type { Cluster, ClusterInputs, NodeFacts } from './ownership/cluster.ts'
 export {
   type DescribeOptions,
   describePlan,
-  describeService,
   type PlanDocument,
   type ServiceDocument,
   type SilentNode,
@@ -64,7 +61,6 @@ export {
 export type { AddressPlan, Layer2Advertisement } from './ownership/layer2/address-plan.ts'
 export type { Interfaces } from './ownership/layer2/intent.ts'
 export type { PreferredOwner } from './ownership/layer2/preferred-owner.ts'
-export { decodeNodeMetadata, encodeNodeMetadata } from './ownership/metadata-format.ts'
 export type { NodeConditions, SpeakerRole } from './ownership/node-conditions.ts'
 export type { NodeMetadata } from './ownership/node-metadata.ts'
 export {
@@ -73,7 +69,6 @@ export {
   reasons,
   reasonText,
   type SilenceReason,
-  serviceKey,
   type Verdict,
 } from './ownership/node-verdict.ts'
 export { Placement } from './ownership/placement.ts'
@@ -87,11 +82,8 @@ export {
 export type { PlanInputs } from './ownership/plan-inputs.ts'
 export { Planner, plan } from './ownership/planner.ts'
 export type { Protocol } from './ownership/protocol.ts'
-export { type Unannounced, whyUnannounced } from './ownership/unannounced.ts'
 export type { ManifestPlace, Problem, ProblemCode } from './problem.ts'
 export type { ReportedLease } from './reported-lease.ts'
-export { annotationOf, annotationPrefix, deprecatedPrefix } from './resources/annotation.ts'
-export { bgpPeerToV1beta1, bgpPeerToV1beta2 } from './resources/bgp-peer-conversion.ts'
 export type {
   Endpoint as ServiceEndpoint,
   EndpointConditions,
@@ -102,20 +94,9 @@ export type { NamespacedMeta, ObjectMeta } from './resources/metadata.ts'
 export type { Namespace } from './resources/namespace.ts'
 export type { Node, NodeAddress, NodeCondition, Taint } from './resources/node.ts'
 export { type ParsedResource, parseResource } from './resources/parse.ts'
-export {
-  type AddressEntry,
-  type AddressRange,
-  addressToNumber,
-  type Cidr,
-  lastOfCidr,
-  numberToAddress,
-  parseAddressEntry,
-  rangeOf,
-  rangesHave,
-  summarise,
-} from './resources/ranges.ts'
+export type { AddressEntry, AddressRange, Cidr } from './resources/ranges.ts'
 export type { Resource } from './resources/resource.ts'
-export { type Secret, secretText } from './resources/secret.ts'
+export type { Secret } from './resources/secret.ts'
 export type { Service, ServicePort, ServiceSpec } from './resources/service.ts'
 export type { ServiceClients } from './resources/service-clients.ts'
 export type {
@@ -125,8 +106,6 @@ export type {
   BGPAdvertisementSpec,
   BGPPeer,
   BGPPeerSpec,
-  BGPPeerV1beta1,
-  BGPPeerV1beta1Spec,
   BGPSessionState,
   BGPSessionStateStatus,
   Community,

@@ -1,4 +1,5 @@
-import { canonicalAddress, isAliveMember, type Member } from '@carillon/runtime'
+import { canonicalAddress, type Member } from '@carillon/runtime'
+import { isAliveMember } from '@carillon/runtime/unstable'
 import type { Node } from './resources/node.ts'
 
 /**

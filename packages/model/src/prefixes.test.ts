@@ -1,5 +1,5 @@
 import type { Link, LinkAddress } from '@carillon/runtime'
-import { defaultLink } from '@carillon/runtime/testing'
+import { defaultLink } from '@carillon/runtime/unstable'
 import { expect, it } from 'vitest'
 import { LocalPrefixTracker, mergePrefixes, prefixOf } from './prefixes.ts'
 

@@ -16,7 +16,7 @@ export interface ServiceHealth {
   readonly events: EventEmitter<ServiceHealthEvents>
   /** Whether this host is drained. It then holds no address, even if it is the last host. */
   readonly isDrained?: boolean
-  /** Unstable: set while this node misses changes. Its peers then count it as failing for the VIPs that it does not know, too. */
+  /** @internal Set while this node misses changes. Its peers then count it as failing for the VIPs that it does not know, too. */
   readonly staleReason?: string | undefined
   /**
    * Why the health check of a Service's address fails on this host, as a message, or undefined if it passes.

@@ -1,4 +1,5 @@
-import { Allocator, collect, parseConfig, parseResource, type Snapshot } from '@carillon/model'
+import { Allocator, collect, parseResource, type Snapshot } from '@carillon/model'
+import { parseConfig } from '@carillon/model/unstable'
 import { expect, it } from 'vitest'
 import { type Migration, migrate } from './index.ts'
 

@@ -1,4 +1,5 @@
-import { type AddressRange, addressToNumber, numberToAddress } from '@carillon/model'
+import type { AddressRange } from '@carillon/model'
+import { addressToNumber, numberToAddress } from '@carillon/model/unstable'
 import { type Family, familyOf, formatAddress, tryParseAddress } from '@carillon/runtime'
 
 /** An IP address as an integer, for fast range checks. */

@@ -1,4 +1,5 @@
-import { type AddressRange, parseAddressEntry, rangeOf, type Snapshot } from '@carillon/model'
+import type { AddressRange, Snapshot } from '@carillon/model'
+import { parseAddressEntry, rangeOf } from '@carillon/model/unstable'
 import type { Manifest } from './manifest.ts'
 import { contains, type NumericAddress } from './numeric-address.ts'
 import type { Pool } from './pool.ts'

@@ -1,4 +1,5 @@
-import { type AddressRange, numberToAddress, parseAddressEntry, rangeOf, rangesHave } from '@carillon/model'
+import type { AddressRange } from '@carillon/model'
+import { numberToAddress, parseAddressEntry, rangeOf, rangesHave } from '@carillon/model/unstable'
 import { canonicalAddress, familyOf, formatAddress } from '@carillon/runtime'
 import type { UnknownRecord } from '@carillon/runtime/unstable'
 import { listIn, type Manifest, nameOf, numberIn, recordIn, textIn, textsIn } from './manifest.ts'

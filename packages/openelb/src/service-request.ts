@@ -1,5 +1,5 @@
-import { annotationOf, annotationPrefix, type Service } from '@carillon/model'
-import { formerAnnotation } from '@carillon/model/unstable'
+import type { Service } from '@carillon/model'
+import { annotationOf, annotationPrefix, formerAnnotation } from '@carillon/model/unstable'
 import { type Family, familyOf, tryParseAddress } from '@carillon/runtime'
 import { parseNumericAddress, textOf } from './numeric-address.ts'
 import type { PoolRequest, PoolRules } from './pool-rules.ts'

@@ -2,11 +2,11 @@ import {
   Allocator,
   collect,
   emptySnapshot,
-  parseConfig,
   parseResource,
   type Service,
   type Snapshot,
 } from '@carillon/model'
+import { parseConfig } from '@carillon/model/unstable'
 import type { UnknownRecord } from '@carillon/runtime/unstable'
 import { expect, it } from 'vitest'
 import { SnapshotTranslator } from './index.ts'

@@ -1,5 +1,5 @@
-import { Allocator, collect, parseConfig, parseResource } from '@carillon/model'
-import { nodeAddresses } from '@carillon/model/unstable'
+import { Allocator, collect, parseResource } from '@carillon/model'
+import { nodeAddresses, parseConfig } from '@carillon/model/unstable'
 import { canonicalAddress } from '@carillon/runtime'
 import type { UnknownRecord } from '@carillon/runtime/unstable'
 import type { Manifest } from './manifest.ts'

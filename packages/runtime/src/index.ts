@@ -1,3 +1,4 @@
+export { EventEmitter } from 'eventemitter3'
 export {
   type AddressBytes,
   canonicalAddress,
@@ -17,25 +18,15 @@ export { Reader, Writer } from './bytes.ts'
 export { type Clock, systemClock } from './clock.ts'
 export { formatDuration, tryParseDuration } from './duration.ts'
 export {
-  better,
   type Candidate,
   elect,
   failoverOrder,
   type RankedCandidate,
-  rank,
   type Winner,
 } from './election/election.ts'
 export { CarillonError, codes, type ErrorDetails } from './errors.ts'
-export { EventEmitter } from './events.ts'
 export { consoleLogger, type Logger, type LoggerLike, type LogLevel, levels, silentLogger } from './logger.ts'
-export { drive, type Effect, type Machine, type Step, type TimerEvent } from './machine.ts'
-export {
-  isAliveMember,
-  type Member,
-  type Membership,
-  type MembershipEvents,
-  type MembershipState,
-} from './membership.ts'
+export type { Member, Membership, MembershipEvents, MembershipState } from './membership.ts'
 export { type Counter, type Gauge, type Histogram, type Labels, type Metrics, noMetrics } from './metrics.ts'
 export type {
   BpfInstruction,
@@ -64,4 +55,3 @@ export type {
 } from './network.ts'
 export type { MetricsLike } from './registry-metrics.ts'
 export type { TermLease } from './term-lease.ts'
-export { type ScheduledTask, TimerQueue } from './timer-queue.ts'

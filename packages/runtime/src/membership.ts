@@ -78,7 +78,7 @@ export interface Membership {
   readonly isEncrypted?: boolean | undefined
   /** Why a key that this node accepts is weak, and how to correct that. */
   readonly keyWarning?: string | undefined
-  /** Unstable. The join addresses of the start, as `IP:port`. Never rejects. */
+  /** @internal The join addresses of the start, as `IP:port`. Never rejects. */
   seeds?(): Promise<readonly string[]>
   /** The join addresses (`address:port`) that have not responded yet. */
   unanswered?(): readonly string[]

@@ -91,7 +91,7 @@ export interface Stream extends Duplex {
   limitTtl?(options: Pick<SocketOptions, 'ttl' | 'minimumTtl'>): void
   /** How often the oldest unacknowledged segment has been retransmitted; 0 if there is none. Never throws. */
   retransmissions?(): number
-  /** Unstable. Whether the other end has acknowledged every segment that was sent. Never throws. */
+  /** @internal Whether the other end has acknowledged every segment that was sent. Never throws. */
   isAcknowledged?(): boolean
 }
 

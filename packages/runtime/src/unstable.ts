@@ -13,6 +13,7 @@ export { ConnectionLimiter, isMarkedUrgent, markUrgent, type Sender } from './co
 export { coalesce, cooldownFactor, Debounce } from './debounce.ts'
 export { hasEbpfDataPlane } from './ebpf-data-plane.ts'
 export { digestOf, headOf } from './election/digest.ts'
+export { better, rank } from './election/election.ts'
 export { type EnvironmentOptions, withDefaults } from './environment.ts'
 export { countDown, type Deadline, type Fence, fencedMs } from './fence.ts'
 export { signalOfHost } from './host-signal.ts'
@@ -37,7 +38,9 @@ export type {
   LoopbackChange,
   MarkedAddress,
 } from './loopback.ts'
+export { drive, type Effect, type Machine, type Step, type TimerEvent } from './machine.ts'
 export { egressDevice, globalAddress, hostOnlyInterfaces, isHostOnly, mainAddress } from './main-address.ts'
+export { isAliveMember } from './membership.ts'
 export { moduleFile } from './module-file.ts'
 export { isOverLoopback, isOwnHost } from './own-host.ts'
 export { platformOf, uptimeMsOf } from './platform.ts'
@@ -67,13 +70,12 @@ export {
   speakerSettings,
 } from './speaker-settings.ts'
 export { areInOneSubnet } from './subnet.ts'
-export type { MemoryLoopback } from './testing/machine/loopback.ts'
-export type { Acceptance } from './thread/acceptance.ts'
-export { AliveMembers } from './thread/alive-members.ts'
+export { MemoryLoopback } from './testing/machine/loopback.ts'
+export { defaultLink } from './testing/memory-network/link.ts'
+export { Acceptance } from './thread/acceptance.ts'
 export {
   Channel,
   deserializeError,
-  type Procedures,
   type SerializedError,
   serializeError,
   type ThreadPort,
@@ -86,14 +88,15 @@ export {
   vipThreadModule,
 } from './thread/network-worker.ts'
 export { shareDeadlines } from './thread/quorum-lease-guard.ts'
-export { managePriority, raisePriority } from './thread/realtime-priority.ts'
+export { raisePriority } from './thread/realtime-priority.ts'
 export { RunQueueDelay } from './thread/run-queue-delay.ts'
 export { guardAgainstStalls } from './thread/stall-guard.ts'
 export { StallWatchdog } from './thread/stall-watchdog.ts'
 export { forwardingTelemetry, minLogLevel, type Telemetry, writeTelemetry } from './thread/telemetry.ts'
 export { type ThreadConnector, threadConnector } from './thread/thread-connector.ts'
 export { workerEnvironment } from './thread/worker-environment.ts'
-export type { NetworkThreadHost, NetworkWorkerHost } from './thread/worker-module.ts'
+export type { NetworkThreadHost } from './thread/worker-module.ts'
+export { TimerQueue } from './timer-queue.ts'
 export { Timers } from './timers.ts'
 export { toAdvertisements } from './to-advertisement.ts'
 export { assertNoFieldsLeft } from './util/assert-no-fields-left.ts'
@@ -108,7 +111,7 @@ export { hashOf, mix } from './util/hash.ts'
 export { Interner } from './util/interner.ts'
 export { IntervalSet } from './util/interval-set.ts'
 export { listed } from './util/listed.ts'
-export { diffLists, type ListChanges, sameList } from './util/lists.ts'
+export { diffLists, sameList } from './util/lists.ts'
 export { lowerBound } from './util/lower-bound.ts'
 export { nearest, onlyNearest } from './util/nearest.ts'
 export { objectKey } from './util/object-key.ts'

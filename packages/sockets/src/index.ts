@@ -4,27 +4,6 @@
  * @packageDocumentation
  */
 export { codes } from './codes.ts'
-export {
-  changeLoopback,
-  forgetConnections,
-  type LinkArp,
-  type LoopbackChange,
-  listeningSockets,
-  loopbackAddresses,
-  type MarkedAddress,
-  nextHopTo,
-  openTunnel,
-  removeTunnel,
-  sendToUnixSocket,
-  setLinkArp,
-  type TrackedConnection,
-  trimMemory,
-  tunnelMask,
-  type Urgency,
-  watchClosedListeners,
-  watchRemovedTables,
-  wayOut,
-} from './deprecated.ts'
 export type { Icmp6Stats, SystemIcmp6 } from './icmp6.ts'
 export { type KernelChange, watchKernelChanges } from './kernel-changes.ts'
 export { type SystemNetwork, systemNetwork } from './network.ts'

@@ -18,13 +18,7 @@ export {
 } from './interface-vips.ts'
 export { setLinkArp } from './link-arp.ts'
 export { KernelLocalRoutes } from './local-routes.ts'
-export {
-  changeLoopback,
-  type LoopbackChange,
-  loopbackAddresses,
-  loopbackVipMetric,
-  type MarkedAddress,
-} from './loopback-addresses.ts'
+export { changeLoopback, loopbackAddresses, loopbackVipMetric } from './loopback-addresses.ts'
 export { hasNative, native } from './native.ts'
 export type { ConnectionDetails, TrackedConnection } from './netlink/conntrack.ts'
 export { localTable } from './netlink/local-route.ts'

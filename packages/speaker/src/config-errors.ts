@@ -1,4 +1,5 @@
-import { type ActiveConfig, collect, type Problem, parseConfig, parseResource } from '@carillon/model'
+import { type ActiveConfig, collect, type Problem, parseResource } from '@carillon/model'
+import { parseConfig } from '@carillon/model/unstable'
 
 /** Parses generated objects as a speaker would. */
 export function parseGenerated(objects: readonly object[]): ActiveConfig {

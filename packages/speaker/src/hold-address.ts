@@ -1,5 +1,5 @@
 import type { Speaker } from '@carillon/core'
-import { addressToNumber, numberToAddress } from '@carillon/model'
+import { addressToNumber, numberToAddress } from '@carillon/model/unstable'
 import {
   CarillonError,
   type Clock,

@@ -23,13 +23,7 @@ export {
 export type { ProfileName } from '@carillon/gossip'
 export type { AnnouncerFactory, BuiltInFactory, StandaloneAnnouncer } from '@carillon/model'
 export type { AddressLike } from '@carillon/runtime/unstable'
-export {
-  type AnyPeerOptions,
-  type BgpAnnouncerOptions,
-  type BgpPeerOptions,
-  bgp,
-  type UnnumberedPeerOptions,
-} from './bgp.ts'
+export { type BgpAnnouncerOptions, bgp } from './bgp.ts'
 export { codes } from './codes.ts'
 export { type CreateSpeakerOptions, createSpeaker } from './create-speaker.ts'
 export type { AddressExplanation, NodeVerdict } from './explain-address.ts'
@@ -37,6 +31,7 @@ export { type HeldAddress, type HoldAddressOptions, holdAddress } from './hold-a
 export type { HttpHandler } from './http-handler.ts'
 export type { HolderTerm } from './leased-vip-holder.ts'
 export type { AddressEvent } from './ownership.ts'
+export type { AnyPeerOptions, BgpPeerOptions, UnnumberedPeerOptions } from './routers.ts'
 export type { AddressState, DrainOutage } from './states/address-state.ts'
 export type { VipSpeaker, VipSpeakerEvents } from './vip-speaker.ts'
 export type {

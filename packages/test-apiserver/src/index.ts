@@ -3,10 +3,12 @@
  *
  * @packageDocumentation
  */
+
+export type { Certified } from '@carillon/runtime/x509'
 export type { KubeObject, ManagedFieldsEntry, ObjectMeta, OwnerReference } from './api/object.ts'
 export { Refusal, type Status, type StatusCause } from './api/status.ts'
 export type { User } from './auth/user.ts'
-export { CertificateAuthority, type CertificateRequest, type Certified } from './certificate/authority.ts'
+export { CertificateAuthority, type CertificateRequest } from './certificate/authority.ts'
 export type { Verb } from './kinds/api-type.ts'
 export type { Selection } from './registry/list-options.ts'
 export type { DeleteOptions } from './registry/remove.ts'

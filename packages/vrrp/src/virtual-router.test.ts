@@ -1,5 +1,6 @@
-import { drive, parseAddress } from '@carillon/runtime'
+import { parseAddress } from '@carillon/runtime'
 import { FakeClock } from '@carillon/runtime/testing'
+import { drive } from '@carillon/runtime/unstable'
 import { describe, expect, it } from 'vitest'
 import {
   activeDownMs,

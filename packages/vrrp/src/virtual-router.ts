@@ -1,5 +1,6 @@
-import type { AddressBytes, Effect, Step, TimerEvent } from '@carillon/runtime'
+import type { AddressBytes } from '@carillon/runtime'
 import { compareAddresses } from '@carillon/runtime'
+import type { Effect, Step, TimerEvent } from '@carillon/runtime/unstable'
 
 /**
  * One node's VRRP state machine (RFC 9568 section 6; RFC 3768 for version 2).

@@ -3,6 +3,8 @@
  *
  * @packageDocumentation
  */
+
+export type { NodeReport, SessionReport } from '@carillon/core/unstable'
 export type {
   AddressRow,
   Alert,
@@ -10,18 +12,15 @@ export type {
   Candidate,
   ExplanationResponse,
   FailoverOrderResponse,
-  NodeReport,
   NodeRow,
   NotAnnouncedReason,
   Parts,
   PartsEvent,
   PoolRow,
   RowsEvent,
-  SessionReport,
   SessionRow,
   SpeakerInfo,
   TimelineEntry,
   Totals,
 } from './api.ts'
-export type { Attention, ExplanationAnswer, Seen, Silence, SuccessionAnswer } from './deprecated.ts'
 export { contentSecurityPolicy, type PageFile, type PageFileName, pageFile, pageFileNames } from './files.ts'

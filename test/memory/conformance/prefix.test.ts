@@ -1,5 +1,5 @@
-import type { LinkAddress } from '@carillon/core'
 import { Controller, KubernetesSource, LeaderElection } from '@carillon/kubernetes'
+import type { LinkAddress } from '@carillon/runtime'
 import { afterEach, expect, it } from 'vitest'
 import type { Json } from '../../support/api-server/json.ts'
 import { KubeFixture } from '../../support/api-server/kube-fixture.ts'

@@ -1,5 +1,6 @@
 import { seededRandom } from '@carillon/core/testing'
-import { Controller, ensureMemberlistSecret, KubernetesSource, LeaderElection } from '@carillon/kubernetes'
+import { Controller, KubernetesSource, LeaderElection } from '@carillon/kubernetes'
+import { ensureMemberlistSecret } from '@carillon/kubernetes/unstable'
 import { afterEach, describe, expect, it } from 'vitest'
 import type { Json } from '../../support/api-server/json.ts'
 import { KubeFixture } from '../../support/api-server/kube-fixture.ts'

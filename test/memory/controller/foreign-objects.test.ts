@@ -5,12 +5,12 @@ import {
   EventRecorder,
   KubernetesSource,
   LeaderElection,
-  managedAnnotation,
   SecretCertificates,
   ServiceBgpStatusWriter,
   ServiceL2StatusWriter,
   webhookConfiguration,
 } from '@carillon/kubernetes'
+import { managedAnnotation } from '@carillon/kubernetes/unstable'
 import { afterEach, beforeEach, describe, expect, it } from 'vitest'
 import type { Json } from '../../support/api-server/json.ts'
 import { installedDefinitions, KubeFixture } from '../../support/api-server/kube-fixture.ts'

@@ -1,5 +1,5 @@
-import type { Endpoint } from '@carillon/core'
 import { encodeMessage, encodePacket, encodeStream, type PacketMessage } from '@carillon/gossip/wire'
+import type { Endpoint } from '@carillon/runtime'
 import { expect } from 'vitest'
 import { type Cluster, clusterTest, type Node } from '../../support/memory/cluster.ts'
 

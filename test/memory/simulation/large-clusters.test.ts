@@ -1,6 +1,7 @@
 import { env } from 'node:process'
-import { elect, parseAddress } from '@carillon/core'
+import { elect } from '@carillon/core'
 import { encodeMessage, encodePacket } from '@carillon/gossip/wire'
+import { parseAddress } from '@carillon/runtime'
 import { expect } from 'vitest'
 import { type Cluster, clusterTest, type Node } from '../../support/memory/cluster.ts'
 import { addresses } from '../../support/memory/owners.ts'

@@ -1,6 +1,7 @@
 import { env } from 'node:process'
-import { elect, type Resource } from '@carillon/core'
+import { elect } from '@carillon/core'
 import { RecordingLogger } from '@carillon/core/testing'
+import type { Resource } from '@carillon/model'
 import { describe, expect, it } from 'vitest'
 import { resource, service } from '../../support/memory/resource.ts'
 import { type DaemonOptions, daemons, type Hosts, runs, runWithRequests } from '../../support/memory/sites.ts'

@@ -1,6 +1,7 @@
-import type { Endpoint, Network } from '@carillon/core'
+import type { Network } from '@carillon/core'
 import { Keyring } from '@carillon/gossip'
 import { decodePacket } from '@carillon/gossip/wire'
+import type { Endpoint } from '@carillon/runtime'
 import { expect } from 'vitest'
 import { clusterTest } from '../../support/memory/cluster.ts'
 

@@ -1,6 +1,7 @@
 import { env } from 'node:process'
-import { collect, elect, type Resource } from '@carillon/core'
+import { collect, elect } from '@carillon/core'
 import { seededRandom } from '@carillon/core/testing'
+import type { Resource } from '@carillon/model'
 import { expect, it } from 'vitest'
 import { planOf } from '../../../packages/cli/src/commands/plan.ts'
 import { endpoints, resource, service } from '../../support/memory/resource.ts'

@@ -1,4 +1,5 @@
-import type { ServiceHealth, ServiceHealthEvents } from '@carillon/core'
+import type { ServiceHealth } from '@carillon/core'
+import type { ServiceHealthEvents } from '@carillon/model'
 import { EventEmitter } from 'eventemitter3'
 import { expect, it } from 'vitest'
 import { resource, service } from '../../support/memory/resource.ts'

@@ -60,7 +60,7 @@ clusterTest('push/pull merges application state in both directions', {}, async c
 
 clusterTest('a metadata update reaches every member once', {}, async cluster => {
   await cluster.form(5, { meta: bytes('v1') })
-  cluster.node('node-2').gossip.updateMeta(bytes('v2'))
+  cluster.node('node-2').gossip.publish(bytes('v2'))
   await cluster.until('all members have the new metadata', 5000, () =>
     cluster.all.every(({ gossip }) => text(gossip.members()[2]?.meta ?? bytes('')) === 'v2'),
   )

@@ -1,5 +1,5 @@
-import type { Gauge, Labels } from '@carillon/core'
 import { RecordingMetrics } from '@carillon/core/testing'
+import type { Gauge, Labels } from '@carillon/runtime'
 import { type AddressEntry, arp, bgp } from '@carillon/speaker'
 import { expect, it } from 'vitest'
 import { controllers, routerAddress } from '../../support/memory/controllers.ts'

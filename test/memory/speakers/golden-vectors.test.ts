@@ -2,8 +2,10 @@
 // upgrade a changed result means two owners or none. Never update a value: add the new algorithm under a new rules version,
 // with vectors of its own, and keep the old one for clusters that contain the previous release.
 
-import { decodeNodeMetadata, elect, failoverOrder, parseResource, plan, rank } from '@carillon/core'
+import { elect, failoverOrder, parseResource, plan } from '@carillon/core'
 import type { Group } from '@carillon/group'
+import { decodeNodeMetadata } from '@carillon/model/unstable'
+import { rank } from '@carillon/runtime/unstable'
 import { describe, expect, it } from 'vitest'
 import { Ring } from '../../../packages/gossip/src/detector/ring.ts'
 import { taskKey } from '../../../packages/group/src/task-claims/task-claims.ts'

@@ -1,4 +1,5 @@
-import { deriveMetalLBKey, KeyFile, Keyring, probeMember } from '@carillon/gossip'
+import { deriveMetalLBKey, KeyFile, Keyring } from '@carillon/gossip'
+import { probeMember } from '@carillon/gossip/unstable'
 import { describe, expect } from 'vitest'
 import { type Cluster, clusterTest, type Node } from '../../support/memory/cluster.ts'
 

@@ -1,5 +1,5 @@
-import { familyOf } from '@carillon/core'
 import { RecordingMetrics } from '@carillon/core/testing'
+import { familyOf } from '@carillon/runtime'
 import { describe, expect, it } from 'vitest'
 import { daemon, embedded, gossipPort } from '../../support/simulator/site/programs.ts'
 import { Site } from '../../support/simulator/site/site.ts'

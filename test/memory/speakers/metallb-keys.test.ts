@@ -1,12 +1,6 @@
 import { createHash } from 'node:crypto'
-import {
-  answerPings,
-  deriveMetalLBKey,
-  KeyFile,
-  Keyring,
-  type MemberProbe,
-  probeMember,
-} from '@carillon/gossip'
+import { deriveMetalLBKey, KeyFile, Keyring } from '@carillon/gossip'
+import { answerPings, type MemberProbe, probeMember } from '@carillon/gossip/unstable'
 import { describe, expect } from 'vitest'
 import { type Cluster, clusterTest, type NodeOptions } from '../../support/memory/cluster.ts'
 

@@ -1,5 +1,6 @@
 import { seededRandom } from '@carillon/core/testing'
-import { answerPings, Keyring, type MemberProbe, probeMember } from '@carillon/gossip'
+import { Keyring } from '@carillon/gossip'
+import { answerPings, type MemberProbe, probeMember } from '@carillon/gossip/unstable'
 import { describe, expect } from 'vitest'
 import { type Cluster, clusterTest } from '../../support/memory/cluster.ts'
 

@@ -1,5 +1,5 @@
 import { env } from 'node:process'
-import type { Resource } from '@carillon/core'
+import type { Resource } from '@carillon/model'
 import { describe, expect, it } from 'vitest'
 import { resource, service } from '../../support/memory/resource.ts'
 import { type Client, daemons, type Hosts, runWithRequests } from '../../support/memory/sites.ts'

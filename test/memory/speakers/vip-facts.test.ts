@@ -133,14 +133,6 @@ it('applies a reload that changes only impliedLayer2', async () => {
   expect(site.isDown()).toBe(false)
 })
 
-it('keeps the deprecated options working', async () => {
-  const vips = new Set([vip])
-  const site = await hosts(objectsWith({}), { singleOwners: () => vips, impliedLayer2: () => vips })
-  expect(site.nextHops()).toBe(1)
-  await site.cutRouter()
-  expect(site.isDown()).toBe(true)
-})
-
 it("keeps the facts out of manifests, and does not guess them from a user's names", async () => {
   const text = JSON.stringify(objectsWith({ singleOwner: true, impliedLayer2: true }))
   expect(text).toBe(JSON.stringify(objectsWith({})))

@@ -1,6 +1,7 @@
 import { writeFileSync } from 'node:fs'
 import { arp, ndp } from '@carillon/arp'
-import { type Announcer, announcerContext, type Neighbour } from '@carillon/core'
+import { type Announcer, announcerContext } from '@carillon/core'
+import type { Neighbour } from '@carillon/runtime'
 import { type SystemNetwork, systemNetwork } from '@carillon/sockets'
 import { afterEach, beforeEach, expect, test } from 'vitest'
 import { eventually } from '../../support/eventually.ts'

@@ -2,7 +2,7 @@ import { mkdtempSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { program } from '@carillon/cli'
-import type { PlanDocument } from '@carillon/core'
+import type { PlanDocument } from '@carillon/model'
 
 export interface CommandResult {
   readonly code: number

@@ -1,5 +1,6 @@
 import { randomBytes } from 'node:crypto'
-import type { PlanDocument, Problem } from '@carillon/core'
+import type { Problem } from '@carillon/core'
+import type { PlanDocument } from '@carillon/model'
 import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest'
 import { asYaml, carillon, planOf, runOnFiles } from './carillon.ts'
 import { endpoint, l2, node, pool, secret, service, slice, v4 } from './manifests.ts'

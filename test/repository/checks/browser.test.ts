@@ -14,7 +14,7 @@ it('the election can be bundled for browsers', async () => {
   const { outputFiles } = await build({
     stdin: {
       contents:
-        "import { elect } from '@carillon/core/election'\nglobalThis.owner = elect('192.0.2.1', [{ node: 'a' }])",
+        "import { elect } from '@carillon/runtime/election'\nglobalThis.owner = elect('192.0.2.1', [{ node: 'a' }])",
       resolveDir: at(''),
     },
     bundle: true,

@@ -10,17 +10,15 @@ import {
   type Client,
   Controller,
   connect,
-  ensureMemberlistSecret,
   KubernetesSource,
   LeaderElection,
   type OwnerReference,
   PodFailover,
-  PodPeers,
   resourceTypes,
-  SpeakerReporter,
   webhookConfiguration,
 } from '@carillon/kubernetes'
 import { findK3sDaemonSets } from '@carillon/kubernetes/servicelb'
+import { ensureMemberlistSecret, PodPeers, SpeakerReporter } from '@carillon/kubernetes/unstable'
 import { KubeApiServer, type NewObject } from '@carillon/test-apiserver'
 import { afterEach, beforeEach, describe, expect, it } from 'vitest'
 import { ControllerWebhooks } from '../../support/api-server/hooks.ts'

@@ -59,14 +59,6 @@ it.each([
   expect(unnamedExports(`export { b } from './b.ts'\nexport const c = 1\n${statement}`)).toEqual([statement])
 })
 
-it('@carillon/core/internal exports exactly its released names; new ones go into @carillon/core/unstable', () => {
-  const released = readFileSync(new URL('core-internal-exports.txt', import.meta.url), 'utf8')
-  const exported = statementsOf(entryPoints.get('@carillon/core/internal') ?? '').flatMap(
-    statement => listedNames(statement) ?? [statement.getText()],
-  )
-  expect(exported.sort()).toEqual(released.trim().split('\n'))
-})
-
 it('unstable entry points are marked as unstable in their doc comment', () => {
   const unstable = [...entryPoints].filter(([name]) => name.endsWith('/unstable'))
   expect(unstable.length).toBeGreaterThan(0)

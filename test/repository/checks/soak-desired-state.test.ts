@@ -1,5 +1,6 @@
-import { collect, parseConfig } from '@carillon/core'
+import { collect } from '@carillon/core'
 import { ManifestReader } from '@carillon/core/unstable'
+import { parseConfig } from '@carillon/model/unstable'
 import { expect, it } from 'vitest'
 import {
   broken,

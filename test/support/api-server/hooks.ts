@@ -1,7 +1,7 @@
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
-import { type Clock, emptySnapshot, formatEndpoint, type Snapshot, systemClock } from '@carillon/core'
+import { type Clock, emptySnapshot, type Snapshot, systemClock } from '@carillon/core'
 import { RecordingLogger, RecordingMetrics } from '@carillon/core/testing'
 import {
   type Client,
@@ -10,6 +10,7 @@ import {
   type SecretCertificatesOptions,
   WebhookServer,
 } from '@carillon/kubernetes'
+import { formatEndpoint } from '@carillon/runtime'
 
 /** Options for a controller's webhook server and certificates. */
 export interface ControllerWebhooksOptions extends Partial<SecretCertificatesOptions> {

@@ -1,6 +1,6 @@
-import type { ClassOptions } from '@carillon/core'
 import { KubernetesSource, LeaderElection } from '@carillon/kubernetes'
 import { ServiceLB, serviceLBKinds } from '@carillon/kubernetes/servicelb'
+import type { ClassOptions } from '@carillon/model'
 import type { Json } from './json.ts'
 import { KubeFixture } from './kube-fixture.ts'
 

@@ -2,7 +2,8 @@ import { arp } from '@carillon/arp'
 import { bgp } from '@carillon/bgp'
 import { type Clock, type Network, Speaker } from '@carillon/core'
 import { type MemoryHost, MemoryNetwork } from '@carillon/core/testing'
-import { KubernetesSource, type SnapshotTranslation, SpeakerReporter } from '@carillon/kubernetes'
+import { KubernetesSource, type SnapshotTranslation } from '@carillon/kubernetes'
+import { SpeakerReporter } from '@carillon/kubernetes/unstable'
 import type { KubeFixture } from './kube-fixture.ts'
 
 /** What a speaker needs of a fixture, with any clock. */

@@ -1,4 +1,5 @@
-import type { Clock, Network, Stream, Streams } from '@carillon/core'
+import type { Clock, Network } from '@carillon/core'
+import type { Stream, Streams } from '@carillon/runtime'
 import { withHeartbeats } from '../../../packages/runtime/src/testing/machine/heartbeats.ts'
 
 /**

@@ -1,4 +1,5 @@
-import { parseResource, type Resource } from '@carillon/core'
+import { parseResource } from '@carillon/core'
+import type { Resource } from '@carillon/model'
 
 /** Builds and parses a manifest. Throws if the manifest is invalid. */
 export const resource = (

@@ -9,7 +9,7 @@ import {
   type Message,
   safis,
 } from '@carillon/bgp/wire'
-import { parseAddress } from '@carillon/core'
+import { parseAddress } from '@carillon/runtime'
 
 const dialect = { fourOctetAs: true, extendedMessage: false }
 const ipv4 = { afi: afis.ipv4, safi: safis.unicast }

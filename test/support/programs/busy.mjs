@@ -4,9 +4,9 @@
 // worker instead, and prints its state after the worker has been replaced.
 import { arp } from '@carillon/arp'
 import { announcerContext } from '@carillon/core'
-import { openWireChannel } from '@carillon/core/internal'
 import { Gossip } from '@carillon/gossip'
 import { silentLogger } from '@carillon/runtime'
+import { openWorkerChannel as openWireChannel } from '@carillon/runtime/unstable'
 import { systemNetwork } from '@carillon/sockets'
 
 const [address, peer, own, next, keyFile, crash] = process.argv.slice(2)

@@ -3,7 +3,7 @@
 // `done`.
 import { createServer } from 'node:https'
 import { createInterface } from 'node:readline'
-import { issueLeaf, makeAuthority } from '@carillon/core/x509'
+import { issueLeaf, makeAuthority } from '@carillon/runtime/x509'
 
 const day = 86_400_000
 const times = { from: new Date(Date.now() - day), to: new Date(Date.now() + day) }

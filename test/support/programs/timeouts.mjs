@@ -5,7 +5,8 @@ import { writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { silentLogger, systemClock } from '@carillon/core'
 import { checksOf } from '@carillon/host/unstable'
-import { connect, connectIpam, KubernetesSource, resourceTypes } from '@carillon/kubernetes'
+import { connect, KubernetesSource, resourceTypes } from '@carillon/kubernetes'
+import { connectIpam } from '@carillon/kubernetes/unstable'
 
 const [port, folder] = process.argv.slice(2)
 const target = `127.0.0.1:${port}`
@@ -37,7 +38,7 @@ async function apiClient(settings = {}) {
 /** @param {object} settings */
 const list = async settings => (await apiClient(settings)).list(resourceTypes.nodes, { timeoutMs })
 
-/** @param {import('@carillon/kubernetes').IpamKind} kind */
+/** @param {'http' | 'netbox' | 'phpipam'} kind */
 function ipam(kind) {
   return connectIpam({ kind, url: `https://${target}`, folder, clock: systemClock }).list('lab', [
     '192.0.2.0/24',

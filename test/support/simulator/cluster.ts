@@ -1,5 +1,6 @@
-import { formatMac, type Neighbour } from '@carillon/core'
+import { formatMac } from '@carillon/core'
 import type { MemoryMachine } from '@carillon/core/testing'
+import type { Neighbour } from '@carillon/runtime'
 import { type Deployment, deploy, type NodeInputs, type StoredList } from './deployment.ts'
 import { ExternalSystem } from './external-system.ts'
 import { deployLeasedHost } from './leased/host.ts'

@@ -1,5 +1,5 @@
-import type { Datagrams } from '@carillon/core'
 import type { Packet } from '@carillon/core/testing'
+import type { Datagrams } from '@carillon/runtime'
 import type { Cluster, ClusterNode } from './cluster.ts'
 import { type Fault, nameOf, segmentsOf } from './scenario.ts'
 import { gossipPort } from './site/programs.ts'

@@ -1,4 +1,5 @@
-import { type AnnouncerSettings, type Config, matchesAny, type Peer } from '@carillon/model'
+import type { AnnouncerSettings, Config, Peer } from '@carillon/model'
+import { matchesAny } from '@carillon/model/unstable'
 import type { BgpPeer } from '../speaker/peer.ts'
 
 /** Converts a BGPPeer of the configuration. */

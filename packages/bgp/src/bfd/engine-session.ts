@@ -1,5 +1,4 @@
-import { drive, type Machine } from '@carillon/runtime'
-import { Debounce, StallWatchdog } from '@carillon/runtime/unstable'
+import { Debounce, drive, type Machine, StallWatchdog } from '@carillon/runtime/unstable'
 import type { EchoFunction } from './echo/echo-function.ts'
 import { SessionEcho } from './echo/session-echo.ts'
 import type { BfdSettings, SessionKey } from './options.ts'

@@ -5,8 +5,7 @@
  * @packageDocumentation
  */
 export { Bfd, type BfdEvents, type BfdOptions } from './bfd.ts'
-export { bfdMetricNames } from './metrics.ts'
-export { type BfdSessionOptions, type BfdSettings, defaultBfdSettings } from './options.ts'
+export type { BfdSessionOptions, BfdSettings } from './options.ts'
 export { type BfdCounters, type DropReason, dropReasons } from './report.ts'
 export { BfdSession, type BfdSessionEvents } from './session.ts'
 export type { BfdDown, BfdDownCause, BfdRemoteStatus, BfdStatus } from './status.ts'

@@ -1,4 +1,4 @@
-import type { Effect, Step, TimerEvent } from '@carillon/runtime'
+import type { Effect, Step, TimerEvent } from '@carillon/runtime/unstable'
 import { detectionTime, jittered, transmitInterval } from './intervals.ts'
 import { packetOf, remoteOf } from './packets.ts'
 import type { Parameters, SessionState } from './session-state.ts'

@@ -1,4 +1,5 @@
-import type { CarillonError, TimerEvent } from '@carillon/runtime'
+import type { CarillonError } from '@carillon/runtime'
+import type { TimerEvent } from '@carillon/runtime/unstable'
 import type { Message, NotificationMessage } from '../wire/message.ts'
 import type { Offer } from './offer.ts'
 

@@ -1,4 +1,5 @@
-import { CarillonError, type Effect } from '@carillon/runtime'
+import { CarillonError } from '@carillon/runtime'
+import type { Effect } from '@carillon/runtime/unstable'
 import { describe, expect, it } from 'vitest'
 import { hardReset, notification } from '../wire/index.ts'
 import type { Message, OpenMessage } from '../wire/message.ts'

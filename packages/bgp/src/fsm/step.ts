@@ -1,4 +1,4 @@
-import type { TimerEvent } from '@carillon/runtime'
+import type { TimerEvent } from '@carillon/runtime/unstable'
 import { active } from './active.ts'
 import { connect } from './connect.ts'
 import { established } from './established.ts'

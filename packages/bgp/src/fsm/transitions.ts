@@ -1,5 +1,5 @@
-import { CarillonError, type Effect, type Step } from '@carillon/runtime'
-import { backOffMs, msUntilAligned } from '@carillon/runtime/unstable'
+import { CarillonError } from '@carillon/runtime'
+import { backOffMs, type Effect, msUntilAligned, type Step } from '@carillon/runtime/unstable'
 import { notification } from '../wire/fault.ts'
 import { notificationCodes } from '../wire/iana.ts'
 import { describeNotification } from '../wire/index.ts'

@@ -1,4 +1,5 @@
-import { canonicalCommunity, type PeerRoute, wellKnownCommunities } from '@carillon/model'
+import type { PeerRoute } from '@carillon/model'
+import { canonicalCommunity, wellKnownCommunities } from '@carillon/model/unstable'
 import { CarillonError } from '@carillon/runtime'
 import { sameList } from '@carillon/runtime/unstable'
 import type { Attributes } from '../wire/index.ts'

@@ -1,4 +1,5 @@
 import { type AddressBytes, Writer } from '@carillon/runtime'
+import { writeHeader } from '../wire/header.ts'
 import {
   type Attributes,
   afis,
@@ -8,9 +9,8 @@ import {
   HEADER,
   type RouteFamily,
   safis,
-  writeAttributes,
-  writeHeader,
 } from '../wire/index.ts'
+import { writeAttributes } from '../wire/update.ts'
 
 /** An UPDATE without its prefixes: the bytes before and after them, and the length fields that count them. */
 export interface UpdateTemplate {

@@ -1,4 +1,5 @@
-import { type CarillonError, type Clock, drive, type Machine, type Stream } from '@carillon/runtime'
+import type { CarillonError, Clock, Stream } from '@carillon/runtime'
+import { drive, type Machine } from '@carillon/runtime/unstable'
 import type { FsmEvent, OpenParameters } from '../fsm/event.ts'
 import type { FsmOutput } from '../fsm/output.ts'
 import type { FsmSettings } from '../fsm/settings.ts'

@@ -250,7 +250,7 @@ export class BgpSpeaker implements AsyncDisposable {
     return routes
   }
 
-  /** Unstable. Resolves to whether a peer acknowledges a new KEEPALIVE. A repeated probe may wait for a second. */
+  /** @internal Resolves to whether a peer acknowledges a new KEEPALIVE. A repeated probe may wait for a second. */
   probeSessions(): Promise<boolean> {
     const probes = Array.from(this.#sessions.values(), session => session.probe())
     return new Promise(resolve => {

@@ -1,13 +1,7 @@
 export { type Decoded, decodeMessage, encodeMessage } from './codec.ts'
-export {
-  type NotificationName,
-  notification,
-  type Reaction,
-  type SubcodeName,
-  WireFault,
-} from './fault.ts'
+export { type NotificationName, notification, type Reaction, type SubcodeName, WireFault } from './fault.ts'
 export { Framer } from './framer.ts'
-export { HEADER, MAX_EXTENDED_MESSAGE, MAX_MESSAGE, writeHeader } from './header.ts'
+export { HEADER, MAX_EXTENDED_MESSAGE, MAX_MESSAGE } from './header.ts'
 export {
   AS_TRANS,
   afis,
@@ -36,11 +30,5 @@ export {
   routeFamilies,
   type UpdateMessage,
 } from './message.ts'
-export {
-  describeNotification,
-  hardReset,
-  hardResetReason,
-  shutdown,
-  shutdownText,
-} from './notification.ts'
-export { type DecodeOptions, endOfRib, endOfRibFamily, writeAttributes } from './update.ts'
+export { describeNotification, hardReset, hardResetReason, shutdown, shutdownText } from './notification.ts'
+export { type DecodeOptions, endOfRib, endOfRibFamily } from './update.ts'

@@ -11,7 +11,7 @@ import type { NodeOptions } from '@carillon/speaker/unstable'
 import { nameOf as flagNameOf } from '../command-line/flags/flag.ts'
 import type { settingFlags } from '../command-line/flags/setting-flags.ts'
 import type { AnnouncingOptions } from '../command-line/flags/shared.ts'
-import type { ComposeOptions } from '../compose.ts'
+import type { AnnouncerOptions } from '../compose.ts'
 import { parseEndpoint } from '../endpoint.ts'
 import { repeatFlagHint } from '../repeat-flag-hint.ts'
 import { conflictError, settingError } from '../setting-error.ts'
@@ -27,7 +27,7 @@ type NameOf = (key: keyof AnnouncingOptions) => string
 export function announcing(
   options: AnnouncingOptions,
   nameOf: NameOf = flagNameOf,
-): Pick<NodeOptions, SpeakerSettingName> & Pick<ComposeOptions, 'bgp' | 'layer2' | 'vrrp'> {
+): Pick<NodeOptions, SpeakerSettingName> & AnnouncerOptions {
   const { excludeInterfaces, vrrp, vrrpVersion, bgpListen, bgpImport, bgpImportTable, ...others } = options
   const { garpCount, garpInterval, garpRefresh, frameBudget, probeAddresses, ...rest } = others
   assertNoFieldsLeft<Omit<typeof rest, keyof typeof settingFlags>>(rest)

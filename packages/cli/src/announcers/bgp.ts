@@ -1,6 +1,7 @@
 import { existsSync } from 'node:fs'
 import type { BgpOptions, ImportOptions } from '@carillon/bgp'
-import { type AnnouncerFactory, type AnnouncerSettings, matchesAny } from '@carillon/model'
+import type { AnnouncerFactory, AnnouncerSettings } from '@carillon/model'
+import { matchesAny } from '@carillon/model/unstable'
 import type { Endpoint, Logger } from '@carillon/runtime'
 import { definedFields } from '@carillon/runtime/unstable'
 import { systemNetwork } from '@carillon/sockets'

@@ -31,8 +31,7 @@ export interface LazyOptions extends Pick<Announcer, 'name' | 'speakers' | 'adve
 const fullAbility: AnnouncerCapability = {}
 
 /** Makes the compiler reject a new `Announcer` method until it is delegated or omitted here. */
-type Delegated = Required<Omit<ClosableAnnouncer, 'retire' | 'resolve' | 'ability'>> &
-  Pick<Announcer, 'ability'>
+type Delegated = Required<Omit<ClosableAnnouncer, 'resolve' | 'ability'>> & Pick<Announcer, 'ability'>
 
 class LazyAnnouncer implements Delegated {
   readonly name: string

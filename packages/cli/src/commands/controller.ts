@@ -1,12 +1,7 @@
 import { randomUUID } from 'node:crypto'
 import { hostname } from 'node:os'
-import {
-  Controller,
-  ensureMemberlistSecret,
-  KubernetesSource,
-  type OwnerReference,
-  resourceTypes,
-} from '@carillon/kubernetes'
+import { Controller, KubernetesSource, type OwnerReference, resourceTypes } from '@carillon/kubernetes'
+import { ensureMemberlistSecret } from '@carillon/kubernetes/unstable'
 import { type Logger, systemClock } from '@carillon/runtime'
 import type { ControllerOptions } from '../command-line/flags/in-cluster.ts'
 import { anyAddress } from '../http/any-address.ts'

@@ -1,6 +1,5 @@
 import type { EgressStatus, ServiceStatus } from '@carillon/core'
-import { rangesHave } from '@carillon/model'
-import { rewordedReason, segmentsOf } from '@carillon/model/unstable'
+import { rangesHave, rewordedReason, segmentsOf } from '@carillon/model/unstable'
 import { CarillonError, canonicalAddress, familyOf } from '@carillon/runtime'
 import { describeVip } from '@carillon/runtime/unstable'
 import { abbreviate, announcementLines, groupRoutes } from '../announcement-lines.ts'

@@ -1,5 +1,5 @@
 import { type ManifestFile, ManifestSource, manifestsOnDisk } from '@carillon/core'
-import { inCluster, unusedPaths } from '@carillon/core/internal'
+import { inCluster, unusedPaths } from '@carillon/core/unstable'
 import type { Snapshot } from '@carillon/model'
 import { systemClock } from '@carillon/runtime'
 import { abbreviate } from '../announcement-lines.ts'

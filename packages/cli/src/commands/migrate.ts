@@ -1,5 +1,5 @@
 import { manifestsOnDisk } from '@carillon/core'
-import { readObjectsOnce } from '@carillon/core/internal'
+import { readObjectsOnce } from '@carillon/core/unstable'
 import { migrate as migrateObjects } from '@carillon/openelb'
 import type { MigrateOptions } from '../command-line/flags/migrate.ts'
 import { manifestYaml } from '../manifests/manifest-yaml.ts'

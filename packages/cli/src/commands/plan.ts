@@ -1,4 +1,4 @@
-import { locate } from '@carillon/core/internal'
+import { locate } from '@carillon/core/unstable'
 import {
   type Allocation,
   Allocator,
@@ -7,7 +7,6 @@ import {
   Planner,
   type Service,
   type Snapshot,
-  serviceKey,
 } from '@carillon/model'
 import {
   automaticPoolsOf,
@@ -15,6 +14,7 @@ import {
   examine,
   lostAddresses,
   prefixesInUse,
+  serviceKey,
 } from '@carillon/model/unstable'
 import { canonicalAddress } from '@carillon/runtime'
 import { byName, definedFields } from '@carillon/runtime/unstable'

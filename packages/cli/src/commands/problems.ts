@@ -1,5 +1,5 @@
 import type { ManifestFile } from '@carillon/core'
-import { excerpt } from '@carillon/core/internal'
+import { excerpt } from '@carillon/core/unstable'
 import type { Problem } from '@carillon/model'
 import { compareText } from '@carillon/runtime/unstable'
 import { type Printer, paint } from '../terminal.ts'

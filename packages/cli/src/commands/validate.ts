@@ -1,5 +1,5 @@
 import type { ManifestFile } from '@carillon/core'
-import { locate } from '@carillon/core/internal'
+import { locate } from '@carillon/core/unstable'
 import type { PlanDocument, Problem, ServiceDocument } from '@carillon/model'
 import { examine, unannouncedPools, unroutedPools } from '@carillon/model/unstable'
 import { CarillonError } from '@carillon/runtime'

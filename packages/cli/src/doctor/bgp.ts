@@ -1,4 +1,4 @@
-import type { PeerProbe } from '@carillon/bgp'
+import type { PeerProbe } from '@carillon/bgp/unstable'
 import type { SessionDocument } from '@carillon/model'
 import { type Finding, findingsOf } from './finding.ts'
 

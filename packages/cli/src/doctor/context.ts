@@ -1,15 +1,8 @@
 import { lookup } from 'node:dns/promises'
 import { hostname } from 'node:os'
 import { manifestsOnDisk, type ServiceStatus, type SpeakerStatus } from '@carillon/core'
-import {
-  type Config,
-  matchesAny,
-  type NodeAddresses,
-  type Peer,
-  type Service,
-  type Snapshot,
-} from '@carillon/model'
-import { examine, nodeAddresses } from '@carillon/model/unstable'
+import type { Config, NodeAddresses, Peer, Service, Snapshot } from '@carillon/model'
+import { examine, matchesAny, nodeAddresses } from '@carillon/model/unstable'
 import type { Endpoint } from '@carillon/runtime'
 import type { DoctorOptions } from '../command-line/flags/doctor.ts'
 import { readManifests } from '../commands/manifests.ts'

@@ -1,4 +1,4 @@
-import type { MemberProbe } from '@carillon/gossip'
+import type { MemberProbe } from '@carillon/gossip/unstable'
 import { type Endpoint, formatEndpoint } from '@carillon/runtime'
 import { nameOf } from '../command-line/flags/flag.ts'
 import { type Finding, findingsOf } from './finding.ts'

@@ -1,5 +1,5 @@
 import { manifestsOnDisk } from '@carillon/core'
-import { locate } from '@carillon/core/internal'
+import { locate } from '@carillon/core/unstable'
 import type { PlanDocument, Problem } from '@carillon/model'
 import { type Examined, examine, hostOf } from '@carillon/model/unstable'
 import { canonicalAddress } from '@carillon/runtime'

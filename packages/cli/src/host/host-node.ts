@@ -1,11 +1,13 @@
 import { ManifestSource, type ManifestTranslation, manifestsOnDisk } from '@carillon/core'
 import { isMemberMac } from '@carillon/core/unstable'
-import { HostHealth, isDrained, PortWatch } from '@carillon/host'
+import { HostHealth } from '@carillon/host'
 import {
   DhcpAddresses,
+  isDrained,
   openRankFile,
   openRoleFile,
   openTermFile,
+  PortWatch,
   usualGossipPort,
 } from '@carillon/host/unstable'
 import type { AnnouncerContext } from '@carillon/model'

@@ -1,5 +1,5 @@
 import type { ManifestTranslation } from '@carillon/core'
-import { Allocator, type Problem, type Service, type Snapshot, serviceKey } from '@carillon/model'
+import { Allocator, type Problem, type Service, type Snapshot } from '@carillon/model'
 import {
   addressCountOf,
   automaticPoolsOf,
@@ -7,6 +7,7 @@ import {
   ipv6LimitMessage,
   isGenerated,
   maxLocalIpv6Vips,
+  serviceKey,
 } from '@carillon/model/unstable'
 import { definedFields, sameList } from '@carillon/runtime/unstable'
 

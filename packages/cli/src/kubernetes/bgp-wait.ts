@@ -1,5 +1,6 @@
 import type { Speaker } from '@carillon/core'
-import { matchesAny, type SessionStatus } from '@carillon/model'
+import type { SessionStatus } from '@carillon/model'
+import { matchesAny } from '@carillon/model/unstable'
 import type { Clock, Logger } from '@carillon/runtime'
 import { settingsOf } from '../announcers/lazy-announcer.ts'
 

@@ -1,4 +1,5 @@
-import { type ControllerIpam, connectIpam } from '@carillon/kubernetes'
+import type { ControllerIpam } from '@carillon/kubernetes'
+import { connectIpam } from '@carillon/kubernetes/unstable'
 import { CarillonError, type Clock } from '@carillon/runtime'
 import type { IpamOptions } from '../command-line/flags/in-cluster.ts'
 

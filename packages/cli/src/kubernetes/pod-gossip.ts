@@ -1,6 +1,7 @@
 import { isIPv6 } from 'node:net'
 import { join } from 'node:path'
-import { type KubernetesSource, PodPeers } from '@carillon/kubernetes'
+import type { KubernetesSource } from '@carillon/kubernetes'
+import { PodPeers } from '@carillon/kubernetes/unstable'
 import { type Endpoint, type Logger, systemClock } from '@carillon/runtime'
 import { definedFields } from '@carillon/runtime/unstable'
 import type { GossipMembership, GossipSettings } from '@carillon/speaker/unstable'

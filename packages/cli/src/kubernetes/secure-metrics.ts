@@ -7,13 +7,12 @@ import {
   type Certificates,
   type Client,
   type Decision,
-  EphemeralCertificates,
   MountedCertificates,
   type ServingCertificate,
   type TlsOptions,
   TokenAuthorizer,
-  tlsSettings,
 } from '@carillon/kubernetes'
+import { EphemeralCertificates, tlsSettings } from '@carillon/kubernetes/unstable'
 import type { Clock, Endpoint, Logger } from '@carillon/runtime'
 import { definedFields } from '@carillon/runtime/unstable'
 import type { SecureMetricsOptions, TlsFlagOptions } from '../command-line/flags/in-cluster.ts'

@@ -1,4 +1,5 @@
-import { collect, parseConfig, parseResource, type Resource, type Snapshot } from '@carillon/model'
+import { collect, parseResource, type Resource, type Snapshot } from '@carillon/model'
+import { parseConfig } from '@carillon/model/unstable'
 import { describe, expect, it } from 'vitest'
 import { AppliedTimes, writtenAt } from './applied-times.ts'
 

@@ -10,13 +10,13 @@ export interface Delivery {
   readonly announcers: readonly AnnouncerFactory[]
   /** Whether this host also accepts the VIPs for which it is only the standby. */
   readonly acceptsOnStandby: boolean
-  /** Unstable. Set if the delivery runs in the network thread, where ARP and NDP find it by this ID. */
+  /** @internal Set if the delivery runs in the network thread, where ARP and NDP find it by this ID. */
   readonly acceptanceId?: number | undefined
-  /** Unstable. The VIPs that this host must not start to accept, because their source ranges are not enforced. A new set after each change. */
+  /** @internal The VIPs that this host must not start to accept, because their source ranges are not enforced. A new set after each change. */
   readonly unprotected?: ReadonlySet<string> | undefined
-  /** Unstable. Nothing renews the VIPs, so this host is about to stop accepting them. */
+  /** @internal Nothing renews the VIPs, so this host is about to stop accepting them. */
   readonly isExpiring?: boolean | undefined
-  /** Unstable. Called with each plan, before the announcers get it. */
+  /** @internal Called with each plan, before the announcers get it. */
   setPlan?(plan: Plan): void
   /** `acceptance:changed`: `unprotected`, `isExpiring` or the result of `accepts` may have changed. */
   readonly events: { on(event: 'acceptance:changed', listener: () => void): unknown }
@@ -24,8 +24,8 @@ export interface Delivery {
   accepts(route: Advertisement): boolean
   /** Keeps accepting the traffic of the current BGP routes, regardless of later plans, until the result is disposed. */
   hold(): Disposable
-  /** Unstable. A delivery with this method accepts the traffic of each BGP route for as long as a router may have the route. */
+  /** @internal A delivery with this method accepts the traffic of each BGP route for as long as a router may have the route. */
   readonly setRetention?: ((retention: RouteRetention) => void) | undefined
-  /** Unstable. Makes the host keep accepting the traffic of the BGP routes after the delivery has closed, for a graceful restart. */
+  /** @internal Makes the host keep accepting the traffic of the BGP routes after the delivery has closed, for a graceful restart. */
   readonly keepRouted?: (() => void) | undefined
 }

@@ -1,7 +1,6 @@
 import type { AnnouncerFactory, Plan, Problem, ServiceHealth } from '@carillon/model'
 import type { Clock, Logger, Membership, Metrics, Network } from '@carillon/runtime'
 import type { ClusterChannel } from '../cluster-channel.ts'
-import type { Blackboard } from '../deprecated.ts'
 import type { Source } from '../source/source.ts'
 import type { Delivery } from './delivery.ts'
 import type { LeasedVips } from './leased-vips.ts'
@@ -16,9 +15,6 @@ export interface ExternalClaimSettings {
   /** The last claim of each VIP by earlier processes on this host. Absent if that is unknown. */
   readonly earlier?: ReadonlyMap<string, Date> | undefined
 }
-
-/** The VIPs that a program names in the deprecated option `impliedLayer2`. Compared by identity. */
-export type ImpliedLayer2 = Pick<ReadonlySet<string>, 'has'>
 
 /** Options of a `Speaker`. */
 export interface SpeakerOptions {
@@ -47,7 +43,7 @@ export interface SpeakerOptions {
    * @default 'allocate'
    */
   readonly assignments?: 'allocate' | 'adopt'
-  /** Unstable. With `standalone`: a Service must request or reserve its IP, unless its pool's manifest has `autoAssign: true` written out. */
+  /** @internal With `standalone`: a Service must request or reserve its IP, unless its pool's manifest has `autoAssign: true` written out. */
   readonly needsRequestedAddresses?: boolean
   /** The `loadBalancerClass` of the Services to handle. If absent, Services without a class are handled. */
   readonly loadBalancerClass?: string
@@ -97,13 +93,13 @@ export interface SpeakerOptions {
    * speakers have this option; MetalLB speakers do not support it.
    * @default none: the election alone decides
    */
-  readonly sticky?: ClusterChannel | Blackboard
+  readonly sticky?: ClusterChannel
   /**
    * Spreads addresses evenly over the eligible nodes. Takes effect only if all speakers have this option, so
    * never alongside MetalLB speakers. Cannot be combined with `sticky`.
    * @default false: the election alone decides
    */
-  readonly spread?: boolean | ClusterChannel
+  readonly spread?: boolean
   /**
    * Advertises to peers that this host accepts forwarded connections for its local Pods (direct server
    * return), as implemented by `DirectReturn` of `@carillon/host`.
@@ -130,13 +126,8 @@ export interface SpeakerOptions {
   readonly bgpDrainTimeMs?: number
   /** Gives BGP routes a MED by which the survivors outrank a dead host, without BFD. Takes effect once every node has it. @default false */
   readonly rankRoutes?: boolean
-  /** Unstable: where `rankRoutes` stores its state. */
+  /** @internal Where `rankRoutes` stores its state. */
   readonly rankStore?: RankStore
-  /**
-   * With `rankRoutes`, further VIPs whose layer 2 owner gets all routed traffic.
-   * @deprecated Set `bgp.singleOwner` on the entry of an address list.
-   */
-  readonly singleOwners?: () => Pick<ReadonlySet<string>, 'has'>
   /**
    * The words of logs, faults and the status.
    * @default those of the `carillon` program
@@ -148,23 +139,18 @@ export interface SpeakerOptions {
    * @default 64
    */
   readonly maxReportingMembers?: number
-  /** Unstable: the layer 2 VIPs that this node may not hold even if it is elected, as for lack of a lease. Call `replan` after a change. */
+  /** @internal The layer 2 VIPs that this node may not hold even if it is elected, as for lack of a lease. Call `replan` after a change. */
   readonly barred?: () => ReadonlySet<string>
-  /** Unstable. Call `replan` after a change. */
+  /** @internal Call `replan` after a change. */
   readonly leasedVips?: () => LeasedVips | undefined
   /**
-   * Unstable: owners that override the election, by VIP, while this node suspects that it cannot forward. An
+   * @internal Owners that override the election, by VIP, while this node suspects that it cannot forward. An
    * owner whose health check fails keeps its routes as a last resort. Call `replan` after a change.
    */
   readonly knownOwners?: () => ReadonlyMap<string, string> | undefined
-  /** Unstable: further host names from the settings, which are reported while they match no member. Another array means a change. */
+  /** @internal Further host names from the settings, which are reported while they match no member. Another array means a change. */
   readonly namedHosts?: () => readonly string[]
-  /**
-   * Further VIPs that use layer 2 only by default. Outside the nodes' subnets, their BGP routes count.
-   * @deprecated Omit `layer2` from the entry of an address list.
-   */
-  readonly impliedLayer2?: () => ImpliedLayer2
-  /** Unstable: decides when `addresses:affirmed` is emitted. */
+  /** @internal Decides when `addresses:affirmed` is emitted. */
   readonly claims?: ExternalClaimSettings
 }
 

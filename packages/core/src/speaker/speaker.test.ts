@@ -34,7 +34,7 @@ class RecordingAnnouncer implements Announcer {
   readonly told: (readonly string[])[] = []
   failing: Error | undefined
   refusingToStart: Error | undefined
-  retired = false
+  isPrepared = false
   closed = false
 
   constructor(name = 'parrot', families: readonly Family[] = [4, 6]) {
@@ -51,8 +51,8 @@ class RecordingAnnouncer implements Announcer {
     this.told.push(desired.map(one => one.address))
   }
 
-  retire(): void {
-    this.retired = true
+  prepareShutdown(): void {
+    this.isPrepared = true
   }
 
   status(): readonly AnnouncementStatus[] {
@@ -405,15 +405,11 @@ describe('Speaker', () => {
     }
     const onMessage = (handle: (message: Uint8Array) => void): void => void heard.push(handle)
     const provideState = (): void => {}
-    // One speaker has a channel with the deprecated interface.
-    const channels = {
-      'node-c': { broadcast, onMessage, provideState },
-      'node-a': { tell: broadcast, heard: onMessage, known: provideState },
-    }
+    const sticky = { broadcast, onMessage, provideState }
     const resources = [pool([`${v4}/32`]), everywhere, service('web', v4)]
     const nodes = (['node-c', 'node-a'] as const).map(node => {
       const membership = new MemoryMembership('node-c', 'node-b')
-      return { membership, ...stage(resources, { node, membership, sticky: channels[node] }) }
+      return { membership, ...stage(resources, { node, membership, sticky }) }
     })
     const become = (...alive: readonly string[]): void => {
       for (const { membership, clock } of nodes) {
@@ -449,7 +445,7 @@ describe('Speaker', () => {
     membership.become('node-d')
     clock.advance(1000)
     expect(parrot.told).toEqual([[v4]])
-    expect(parrot.retired).toBe(true)
+    expect(parrot.isPrepared).toBe(true)
     await speaker[Symbol.asyncDispose]()
     expect(parrot.closed).toBe(true)
   })

@@ -65,7 +65,7 @@ export class Speaker implements AsyncDisposable {
   readonly startedAt: Date
   /** The addresses that clients may be unable to reach, as detected by any speaker of the cluster. */
   readonly faults: Faults
-  /** Unstable: hooks record their calls here. */
+  /** @internal Hooks record their calls here. */
   readonly claims: Pick<ExternalClaimOrder, 'begin'>
   readonly #options: SpeakerOptions
   // Inputs
@@ -382,12 +382,12 @@ export class Speaker implements AsyncDisposable {
     return this.#reports.verdicts.all
   }
 
-  /** Unstable: whether this node has `rankRoutes`. */
+  /** @internal Whether this node has `rankRoutes`. */
   get ranksRoutes(): boolean {
     return this.#ranks !== undefined
   }
 
-  /** Unstable: what each node really announces. */
+  /** @internal What each node really announces. */
   get outcomes(): SpeakerOutcomes {
     return this.#reports.outcomes
   }
@@ -517,11 +517,6 @@ export class Speaker implements AsyncDisposable {
     this.#reports.outcomes[Symbol.dispose]()
     this.#standbyNotifier[Symbol.dispose]()
     this.#announcers.prepareShutdown(shutdown)
-  }
-
-  /** @deprecated Use `prepareShutdown`. */
-  retire(): void {
-    this.prepareShutdown()
   }
 
   /** Closes the speaker, as `await using` does. */

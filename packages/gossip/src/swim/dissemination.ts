@@ -2,14 +2,8 @@ import type { Clock } from '@carillon/runtime'
 import { BurstThrottle } from '../burst-throttle.ts'
 import type { Settings } from '../profile.ts'
 import type { Transport } from '../transport/transport.ts'
-import {
-  type Alive,
-  type Dead,
-  encodeMessage,
-  PART_OVERHEAD,
-  type PacketMessage,
-  type Suspect,
-} from '../wire/index.ts'
+import { PART_OVERHEAD } from '../wire/budget.ts'
+import { type Alive, type Dead, encodeMessage, type PacketMessage, type Suspect } from '../wire/index.ts'
 import { Broadcasts, maxTaken, transmitLimit } from './broadcasts.ts'
 import { isLive, type MemberRecord } from './member-record.ts'
 import type { MemberTable } from './member-table.ts'

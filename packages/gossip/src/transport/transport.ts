@@ -1,14 +1,9 @@
 import type { Datagrams, Heartbeats, HeartbeatsSeen, RunningHeartbeats } from '@carillon/runtime'
 import type { MessageCounters } from '../message-counters.ts'
 import { endpointOf, type NodeAddress } from '../swim/node-address.ts'
-import {
-  broadcastRoom,
-  encodePacket,
-  outgoingKey,
-  type PacketOptions,
-  type Ping,
-  type WireOptions,
-} from '../wire/index.ts'
+import { broadcastRoom } from '../wire/budget.ts'
+import { encodePacket, type PacketOptions, type Ping, type WireOptions } from '../wire/index.ts'
+import { outgoingKey } from '../wire/options.ts'
 import type { Dialer } from './dialer.ts'
 
 /** Sends messages. No method throws or rejects: a failure counts as no response. */

@@ -1,15 +1,6 @@
-export { broadcastRoom, PART_OVERHEAD, USER_OVERHEAD } from './budget.ts'
-export { compound, MAX_PARTS } from './compound.ts'
-export {
-  type DropCause,
-  /** @deprecated Use `DropCause`. */
-  type DropCause as Fault,
-  dropCauses,
-  /** @deprecated Use `dropCauses`. */
-  dropCauses as faults,
-} from './drop-cause.ts'
-export { encryptionOverhead } from './encrypt.ts'
-export { encodeLabel, LABEL_HEADER } from './label.ts'
+export { compound } from './compound.ts'
+export { type DropCause, dropCauses } from './drop-cause.ts'
+export { encodeLabel } from './label.ts'
 export {
   type Ack,
   type Alive,
@@ -30,7 +21,7 @@ export {
   type User,
 } from './messages.ts'
 export type { IntegerForm } from './msgpack.ts'
-export { outgoingKey, type SecretKeys, type WireOptions } from './options.ts'
+export type { SecretKeys, WireOptions } from './options.ts'
 export {
   type DecodedPacket,
   decodePacket,

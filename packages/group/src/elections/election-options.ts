@@ -68,7 +68,7 @@ export interface LeadOptions {
    * @default 0
    */
   readonly priority?: number | undefined
-  /** Unstable: another election has chosen this member, so with `quorum` it bids without waiting for other candidates. */
+  /** @internal Another election has chosen this member, so with `quorum` it bids without waiting for other candidates. */
   readonly isElected?: boolean | undefined
   /**
    * This member is a candidate only while the check passes, so two failures in a row end its term. The check fails if it returns

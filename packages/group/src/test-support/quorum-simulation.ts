@@ -1,6 +1,7 @@
 import { setImmediate } from 'node:timers/promises'
-import { type Clock, silentLogger, TimerQueue } from '@carillon/runtime'
+import { type Clock, silentLogger } from '@carillon/runtime'
 import { FakeClock, seededRandom } from '@carillon/runtime/testing'
+import { TimerQueue } from '@carillon/runtime/unstable'
 import { defaultQuorumLeaseMs as leaseMs } from '../elections/election-options.ts'
 import { GossipElections } from '../elections/gossip-elections.ts'
 import { Placement } from '../members/placement.ts'

@@ -78,22 +78,22 @@ export class LocalDelivery implements Delivery {
     return this.#backend.acceptsAll === true
   }
 
-  /** Unstable; see `Delivery`. */
+  /** @internal See `Delivery`. */
   get acceptanceId(): number | undefined {
     return this.#backend.acceptanceId
   }
 
-  /** Unstable; see `Delivery`. */
+  /** @internal See `Delivery`. */
   get isExpiring(): boolean | undefined {
     return this.#backend.isExpiring
   }
 
-  /** Unstable; see `Delivery`. */
+  /** @internal See `Delivery`. */
   get unprotected(): ReadonlySet<string> | undefined {
     return this.#backend.unprotected
   }
 
-  /** Unstable; see `Delivery`. */
+  /** @internal See `Delivery`. */
   setPlan(plan: Plan): void {
     const { snapshot } = this.#backend
     if (plan === this.#plan && snapshot === this.#snapshot) return
@@ -110,7 +110,7 @@ export class LocalDelivery implements Delivery {
   }
 
   /**
-   * Unstable. Accepts these VIPs regardless of the plan, for health checks that connect to them. A VIP that this host did not accept
+   * @internal Accepts these VIPs regardless of the plan, for health checks that connect to them. A VIP that this host did not accept
    * before gets no announcement until `recheck` has resolved for it. Resolves then.
    */
   async keepForChecks(
@@ -144,12 +144,12 @@ export class LocalDelivery implements Delivery {
     }
   }
 
-  /** Unstable; see `Delivery`. */
+  /** @internal See `Delivery`. */
   get setRetention(): Delivery['setRetention'] {
     return this.#backend.setRetention?.bind(this.#backend)
   }
 
-  /** Unstable; see `Delivery`. */
+  /** @internal See `Delivery`. */
   get keepRouted(): Delivery['keepRouted'] {
     return this.#backend.keepRouted?.bind(this.#backend)
   }
@@ -169,7 +169,7 @@ export class LocalDelivery implements Delivery {
     return this.#backend.isSetUp?.(address) ?? this.#backend.stateOf(address) === 'accepted'
   }
 
-  /** Unstable. Resolves once the kernel accepts an address or has refused it, or on abort. */
+  /** @internal Resolves once the kernel accepts an address or has refused it, or on abort. */
   settled(address: string, signal: AbortSignal): Promise<void> {
     return new Promise(resolve => {
       const checks = this.#settling.get(address) ?? new Set()

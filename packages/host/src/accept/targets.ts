@@ -1,13 +1,5 @@
-import {
-  type EndpointSlice,
-  type Plan,
-  type Service,
-  type ServiceEndpoint,
-  type ServicePort,
-  type Snapshot,
-  serviceKey,
-} from '@carillon/model'
-import { chosenEndpoints, serviceOf } from '@carillon/model/unstable'
+import type { EndpointSlice, Plan, Service, ServiceEndpoint, ServicePort, Snapshot } from '@carillon/model'
+import { chosenEndpoints, serviceKey, serviceOf } from '@carillon/model/unstable'
 import { canonicalAddress, familyOf } from '@carillon/runtime'
 import { compareText } from '@carillon/runtime/unstable'
 

@@ -1,4 +1,5 @@
-import { type AddressRange, rangesHave } from '@carillon/model'
+import type { AddressRange } from '@carillon/model'
+import { rangesHave } from '@carillon/model/unstable'
 import type { Link } from '@carillon/runtime'
 import { isHostOnly } from '@carillon/runtime/unstable'
 

@@ -1,6 +1,6 @@
 import type { DirectReturnStatus } from '@carillon/core'
-import { type Snapshot, serviceKey } from '@carillon/model'
-import { directReturnOf } from '@carillon/model/unstable'
+import type { Snapshot } from '@carillon/model'
+import { directReturnOf, serviceKey } from '@carillon/model/unstable'
 
 /** Why a Service does not have the full benefit of DSR on this node. */
 export const reasons = {

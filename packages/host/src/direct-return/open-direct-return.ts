@@ -1,6 +1,6 @@
 import type { Source, Speaker } from '@carillon/core'
-import { decodeNodeMetadata, type Plan } from '@carillon/model'
-import { hostOf } from '@carillon/model/unstable'
+import type { Plan } from '@carillon/model'
+import { decodeNodeMetadata, hostOf } from '@carillon/model/unstable'
 import { type Logger, type Membership, type Network, systemClock } from '@carillon/runtime'
 import { openTunnel } from '@carillon/sockets/unstable'
 import type { LocalDelivery } from '../accept/local-delivery.ts'

@@ -1,5 +1,5 @@
-import { type Plan, type ServicePlan, type Snapshot, serviceKey } from '@carillon/model'
-import { hasEgress } from '@carillon/model/unstable'
+import type { Plan, ServicePlan, Snapshot } from '@carillon/model'
+import { hasEgress, serviceKey } from '@carillon/model/unstable'
 import { type CarillonError, canonicalAddress, familyOf } from '@carillon/runtime'
 import { compareText } from '@carillon/runtime/unstable'
 import { slicesByService } from '../accept/targets.ts'

@@ -1,6 +1,6 @@
 import type { EgressStatus } from '@carillon/core'
-import { type Snapshot, serviceKey } from '@carillon/model'
-import { hasEgress } from '@carillon/model/unstable'
+import type { Snapshot } from '@carillon/model'
+import { hasEgress, serviceKey } from '@carillon/model/unstable'
 import type { EgressRefusal, EgressState } from './egress-pods.ts'
 
 const refusals: Readonly<Record<EgressRefusal, string>> = {

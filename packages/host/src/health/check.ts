@@ -6,9 +6,9 @@ export interface Check extends Timing {
   readonly service?: string
   /** The only VIP that the check applies to, in canonical text. Absent: all VIPs. */
   readonly address?: string
-  /** Unstable: the VIPs that the check does not apply to. */
+  /** @internal The VIPs that the check does not apply to. */
   readonly except?: readonly string[]
-  /** Unstable: each result is final. The check never counts as flapping or as merely busy. */
+  /** @internal Each result is final. The check never counts as flapping or as merely busy. */
   readonly isExact?: boolean
   /** Checks with the same ID are equal, and a reload keeps their state. */
   readonly id?: string
@@ -16,7 +16,7 @@ export interface Check extends Timing {
   readonly isStrict?: boolean
   /** The IP addresses that the probe may connect to, in canonical text. A routed VIP among them stays on this host for the probe. */
   readonly targets?: readonly string[]
-  /** Unstable: the timeout and the thresholds apply also to a leased VIP, as when a probe file has set them. */
+  /** @internal The timeout and the thresholds apply also to a leased VIP, as when a probe file has set them. */
   readonly hasOwnTiming?: boolean
   /** Runs one probe. */
   readonly ask: HealthProbe

@@ -1,4 +1,5 @@
-import { type Service, type ServiceHealth, type ServiceHealthEvents, serviceKey } from '@carillon/model'
+import type { Service, ServiceHealth, ServiceHealthEvents } from '@carillon/model'
+import { serviceKey } from '@carillon/model/unstable'
 import { type Clock, EventEmitter } from '@carillon/runtime'
 import { Debounce, msUntilAligned } from '@carillon/runtime/unstable'
 import { selects } from '../vip-selector.ts'
@@ -91,13 +92,13 @@ export class HostHealth implements ServiceHealth, Disposable {
     else this.#changed()
   }
 
-  /** Unstable: the running checks. */
+  /** @internal The running checks. */
   get checks(): readonly Check[] {
     return this.#loops.map(({ check }) => check)
   }
 
   /**
-   * Unstable: starts the checks that do not run yet, and resolves once they have a result. The returned function stops the others.
+   * @internal Starts the checks that do not run yet, and resolves once they have a result. The returned function stops the others.
    * The VIPs change in between, so that none is ever without its check.
    */
   async replace(checks: readonly Check[]): Promise<() => void> {
@@ -117,26 +118,26 @@ export class HostHealth implements ServiceHealth, Disposable {
     }
   }
 
-  /** Unstable: the addresses that a check which applies to them connects to. */
+  /** @internal The addresses that a check which applies to them connects to. */
   get selfChecked(): readonly string[] {
     return this.checks.flatMap(({ address, targets = [] }) =>
       targets.filter(target => target === (address ?? target)),
     )
   }
 
-  /** Unstable: discards the results of the checks that connect to these addresses. Resolves once they have new results. */
+  /** @internal Discards the results of the checks that connect to these addresses. Resolves once they have new results. */
   async recheck(addresses: ReadonlySet<string>): Promise<void> {
     await this.#restart(
       this.#loops.filter(({ check }) => check.targets?.some(target => addresses.has(target))),
     )
   }
 
-  /** Unstable: as `recheck`, for the checks that apply to only this VIP. */
+  /** @internal As `recheck`, for the checks that apply to only this VIP. */
   async refresh(address: string): Promise<void> {
     await this.#restart(this.#loops.filter(({ check }) => check.address === address))
   }
 
-  /** Unstable: whether a check that applies to only this VIP fails. */
+  /** @internal Whether a check that applies to only this VIP fails. */
   isFailing(address: string): boolean {
     return this.#loops.some(({ check, failure }) => check.address === address && failure !== undefined)
   }

@@ -1,5 +1,5 @@
-import { type Service, type Snapshot, serviceKey } from '@carillon/model'
-import { hasNodePortCheck } from '@carillon/model/unstable'
+import type { Service, Snapshot } from '@carillon/model'
+import { hasNodePortCheck, serviceKey } from '@carillon/model/unstable'
 import type { Clock } from '@carillon/runtime'
 import { msUntilAligned } from '@carillon/runtime/unstable'
 import { messageOf } from './probe-result.ts'

@@ -1,4 +1,4 @@
-import { encodeNodeMetadata } from '@carillon/model'
+import { encodeNodeMetadata } from '@carillon/model/unstable'
 import type { Member, Membership, MembershipEvents, MembershipState } from '@carillon/runtime'
 import { EventEmitter } from 'eventemitter3'
 

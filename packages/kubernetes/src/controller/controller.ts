@@ -1,5 +1,4 @@
-import { ConfigTracker } from '@carillon/core/internal'
-import { PoolGauges } from '@carillon/core/unstable'
+import { ConfigTracker, PoolGauges } from '@carillon/core/unstable'
 import {
   Allocator,
   type ClassOptions,
@@ -12,10 +11,9 @@ import {
   RecentAddresses,
   type Service,
   type Snapshot,
-  serviceKey,
   type UsedAddresses,
 } from '@carillon/model'
-import { nodeAddresses } from '@carillon/model/unstable'
+import { nodeAddresses, serviceKey } from '@carillon/model/unstable'
 import {
   type Clock,
   type Counter,

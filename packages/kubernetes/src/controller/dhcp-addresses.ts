@@ -1,12 +1,5 @@
-import {
-  type FetchedAddresses,
-  type Pool,
-  type ReportedLease,
-  type Service,
-  type Snapshot,
-  serviceKey,
-} from '@carillon/model'
-import { poolsHave } from '@carillon/model/unstable'
+import type { FetchedAddresses, Pool, ReportedLease, Service, Snapshot } from '@carillon/model'
+import { poolsHave, serviceKey } from '@carillon/model/unstable'
 import { currentLeases, type Leases, leaseNames } from '../source/dhcp-lease-reports.ts'
 
 /** Merges the DHCP leases that speakers report for Services into the IPs fetched from other sources. */

@@ -1,4 +1,5 @@
-import { type Service, serviceKey } from '@carillon/model'
+import type { Service } from '@carillon/model'
+import { serviceKey } from '@carillon/model/unstable'
 import { canonicalAddress } from '@carillon/runtime'
 import { diffLists } from '@carillon/runtime/unstable'
 

@@ -1,13 +1,11 @@
+import type { AddressRange, IPAddressPool, Service } from '@carillon/model'
 import {
-  type AddressRange,
   addressToNumber,
   annotationOf,
-  type IPAddressPool,
   numberToAddress,
   parseAddressEntry,
   rangeOf,
-  type Service,
-} from '@carillon/model'
+} from '@carillon/model/unstable'
 import { canonicalAddress, type Family, familyOf, formatAddress, parseAddress } from '@carillon/runtime'
 import { hashOf } from '@carillon/runtime/unstable'
 

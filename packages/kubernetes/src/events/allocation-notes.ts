@@ -1,4 +1,5 @@
-import { type Assignment, deprecatedPrefix, type ReasonCode, type Service } from '@carillon/model'
+import type { Assignment, ReasonCode, Service } from '@carillon/model'
+import { deprecatedPrefix } from '@carillon/model/unstable'
 import { aboutService, type EventDraft } from './event-draft.ts'
 import { eventReasons } from './reasons.ts'
 

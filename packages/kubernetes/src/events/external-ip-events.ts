@@ -1,5 +1,5 @@
-import { type Pool, type Service, serviceKey } from '@carillon/model'
-import { externalIpProblems } from '@carillon/model/unstable'
+import type { Pool, Service } from '@carillon/model'
+import { externalIpProblems, serviceKey } from '@carillon/model/unstable'
 import { aboutService } from './event-draft.ts'
 import type { EventRecorder } from './event-recorder.ts'
 import { eventReasons } from './reasons.ts'

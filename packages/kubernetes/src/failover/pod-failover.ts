@@ -1,5 +1,5 @@
-import { type ClassOptions, type Service, serviceKey } from '@carillon/model'
-import { notOurs } from '@carillon/model/unstable'
+import type { ClassOptions, Service } from '@carillon/model'
+import { notOurs, serviceKey } from '@carillon/model/unstable'
 import {
   type CarillonError,
   type Clock,

@@ -1,5 +1,4 @@
-import { encodeMessage, SpeakerMessages } from '@carillon/core/internal'
-import { hasSign } from '@carillon/core/unstable'
+import { encodeMessage, hasSign, SpeakerMessages } from '@carillon/core/unstable'
 import type { Plan } from '@carillon/model'
 import type { Clock, Membership } from '@carillon/runtime'
 import { sameList, type UnknownRecord } from '@carillon/runtime/unstable'

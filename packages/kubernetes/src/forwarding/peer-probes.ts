@@ -1,4 +1,4 @@
-import { encodeMessage, SpeakerMessages } from '@carillon/core/internal'
+import { encodeMessage, SpeakerMessages } from '@carillon/core/unstable'
 import type { Clock, Membership } from '@carillon/runtime'
 import { sleep, type UnknownRecord } from '@carillon/runtime/unstable'
 

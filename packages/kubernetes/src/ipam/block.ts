@@ -1,11 +1,5 @@
-import {
-  type AddressEntry,
-  type AddressRange,
-  type Cidr,
-  numberToAddress,
-  parseAddressEntry,
-  rangeOf,
-} from '@carillon/model'
+import type { AddressEntry, AddressRange, Cidr } from '@carillon/model'
+import { numberToAddress, parseAddressEntry, rangeOf } from '@carillon/model/unstable'
 import { canonicalAddress, formatAddress } from '@carillon/runtime'
 
 const cidrText = ({ first, family, prefixLength }: Cidr): string =>

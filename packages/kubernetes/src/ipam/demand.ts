@@ -1,13 +1,5 @@
-import {
-  type Allocation,
-  type AwaitedAddress,
-  addressToNumber,
-  type Pool,
-  rangeOf,
-  rangesHave,
-  type Service,
-  serviceKey,
-} from '@carillon/model'
+import type { Allocation, AwaitedAddress, Pool, Service } from '@carillon/model'
+import { addressToNumber, rangeOf, rangesHave, serviceKey } from '@carillon/model/unstable'
 import { canonicalAddress, parseAddress } from '@carillon/runtime'
 import { blockOf, isRange } from './block.ts'
 

@@ -1,4 +1,4 @@
-import { rangesHave } from '@carillon/model'
+import { rangesHave } from '@carillon/model/unstable'
 import { textOf } from '../fields.ts'
 import type { IpamBackend, RecordContent, Scope, StoredRecord } from './backend.ts'
 import { rangeOfBlock } from './block.ts'

@@ -1,4 +1,5 @@
-import type { CarillonError, Effect, Step, TimerEvent } from '@carillon/runtime'
+import type { CarillonError } from '@carillon/runtime'
+import type { Effect, Step, TimerEvent } from '@carillon/runtime/unstable'
 import type { KubeObject } from '../client/object.ts'
 import { asNewAs } from '../writers/resource-version.ts'
 

@@ -1,12 +1,5 @@
-import {
-  CarillonError,
-  type Clock,
-  drive,
-  type Logger,
-  type Machine,
-  silentLogger,
-  systemClock,
-} from '@carillon/runtime'
+import { CarillonError, type Clock, type Logger, silentLogger, systemClock } from '@carillon/runtime'
+import { drive, type Machine } from '@carillon/runtime/unstable'
 import { EventEmitter } from 'eventemitter3'
 import type { Client } from '../client/client.ts'
 import { asFailure } from '../client/failure.ts'

@@ -1,4 +1,5 @@
-import { type Node, type Service, serviceKey } from '@carillon/model'
+import type { Node, Service } from '@carillon/model'
+import { serviceKey } from '@carillon/model/unstable'
 import type { Client } from '../client/client.ts'
 import type { KubeObject } from '../client/object.ts'
 import { resourceTypes } from '../client/resource-type.ts'

@@ -1,4 +1,5 @@
-import { type ClassOptions, type Node, type Snapshot, serviceKey } from '@carillon/model'
+import type { ClassOptions, Node, Snapshot } from '@carillon/model'
+import { serviceKey } from '@carillon/model/unstable'
 import type { Clock } from '@carillon/runtime'
 import type { KubeObject } from '../client/object.ts'
 import { resourceTypes } from '../client/resource-type.ts'

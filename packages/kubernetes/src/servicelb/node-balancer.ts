@@ -1,13 +1,5 @@
-import {
-  type Assignment,
-  type ClassOptions,
-  type Node,
-  type Reason,
-  type Service,
-  type Snapshot,
-  serviceKey,
-} from '@carillon/model'
-import { notOurs } from '@carillon/model/unstable'
+import type { Assignment, ClassOptions, Node, Reason, Service, Snapshot } from '@carillon/model'
+import { notOurs, serviceKey } from '@carillon/model/unstable'
 import { compareText, sameList } from '@carillon/runtime/unstable'
 import { HostPorts } from './host-ports.ts'
 import { servedByK3s } from './k3s-daemon-sets.ts'

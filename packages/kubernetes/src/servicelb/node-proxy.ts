@@ -1,4 +1,5 @@
-import { type Node, type Service, serviceKey } from '@carillon/model'
+import type { Node, Service } from '@carillon/model'
+import { serviceKey } from '@carillon/model/unstable'
 import { failoverOrder } from '@carillon/runtime'
 import type { SelectedNodes } from './node-selection.ts'
 import { addressesOf } from './published-addresses.ts'

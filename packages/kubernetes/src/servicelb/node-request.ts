@@ -1,4 +1,5 @@
-import { type EndpointSlice, type Node, type Service, serviceKey } from '@carillon/model'
+import type { EndpointSlice, Node, Service } from '@carillon/model'
+import { serviceKey } from '@carillon/model/unstable'
 import type { HostPorts } from './host-ports.ts'
 import { NodeProxySelection, nodeProxyType } from './node-proxy.ts'
 import { NodeSelection, type SelectedNodes } from './node-selection.ts'

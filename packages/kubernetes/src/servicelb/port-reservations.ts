@@ -1,4 +1,5 @@
-import { type Service, serviceKey } from '@carillon/model'
+import type { Service } from '@carillon/model'
+import { serviceKey } from '@carillon/model/unstable'
 
 const ports = new WeakMap<Service, readonly string[]>()
 

@@ -1,4 +1,5 @@
-import { type Assignment, type ClassOptions, serviceKey } from '@carillon/model'
+import type { Assignment, ClassOptions } from '@carillon/model'
+import { serviceKey } from '@carillon/model/unstable'
 import { type Clock, type Logger, type Metrics, noMetrics, silentLogger } from '@carillon/runtime'
 import { sameList } from '@carillon/runtime/unstable'
 import type { Client } from '../client/client.ts'

@@ -1,5 +1,5 @@
-import { type CarillonError, type Clock, drive, type Machine } from '@carillon/runtime'
-import { definedFields } from '@carillon/runtime/unstable'
+import type { CarillonError, Clock } from '@carillon/runtime'
+import { definedFields, drive, type Machine } from '@carillon/runtime/unstable'
 import type { Client, Selection } from '../client/client.ts'
 import { asFailure } from '../client/failure.ts'
 import type { WatchEvent } from '../client/object.ts'

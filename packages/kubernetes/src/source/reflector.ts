@@ -1,4 +1,5 @@
-import type { CarillonError, Effect, Step, TimerEvent } from '@carillon/runtime'
+import type { CarillonError } from '@carillon/runtime'
+import type { Effect, Step, TimerEvent } from '@carillon/runtime/unstable'
 import { backOffMs as exponentialBackOff } from '@carillon/runtime/unstable'
 import { causeOf, reconnectMs } from '../causes.ts'
 import type {

@@ -1,5 +1,5 @@
 import type { AddressFault } from '@carillon/core'
-import { faultKey } from '@carillon/core/internal'
+import { faultKey } from '@carillon/core/unstable'
 import type { Clock } from '@carillon/runtime'
 import { Debounce } from '@carillon/runtime/unstable'
 import { eventReasons } from '../events/reasons.ts'

@@ -1,5 +1,6 @@
 import { findServiceMistakes, type ServiceMistake } from '@carillon/core/unstable'
-import { type Plan, type Snapshot, serviceKey } from '@carillon/model'
+import type { Plan, Snapshot } from '@carillon/model'
+import { serviceKey } from '@carillon/model/unstable'
 import { aboutService } from '../events/event-draft.ts'
 import type { EventRecorder } from '../events/event-recorder.ts'
 import { eventReasons } from '../events/reasons.ts'

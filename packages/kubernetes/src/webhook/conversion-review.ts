@@ -1,4 +1,4 @@
-import { bgpPeerToV1beta1, bgpPeerToV1beta2 } from '@carillon/model'
+import { bgpPeerToV1beta1, bgpPeerToV1beta2 } from '@carillon/model/unstable'
 import { type Fields, fieldsOf, isFields, textOf } from '../fields.ts'
 import { badReview, readReview } from './review.ts'
 

@@ -1,11 +1,5 @@
-import {
-  type Assignment,
-  annotationPrefix,
-  deprecatedPrefix,
-  type Service,
-  serviceKey,
-} from '@carillon/model'
-import { formerAnnotation } from '@carillon/model/unstable'
+import type { Assignment, Service } from '@carillon/model'
+import { annotationPrefix, deprecatedPrefix, formerAnnotation, serviceKey } from '@carillon/model/unstable'
 import { diffLists, sameList } from '@carillon/runtime/unstable'
 import type { Client } from '../client/client.ts'
 import type { KubeObject } from '../client/object.ts'

@@ -1,5 +1,4 @@
-import { TimerQueue } from '@carillon/runtime'
-import { backOffMs as exponentialBackOff } from '@carillon/runtime/unstable'
+import { backOffMs as exponentialBackOff, TimerQueue } from '@carillon/runtime/unstable'
 
 /** Result of an attempt. */
 export type Outcome =

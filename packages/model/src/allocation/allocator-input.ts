@@ -28,7 +28,7 @@ export interface AllocatorInput {
    */
   readonly expiredPrefixes?: ReadonlySet<string>
   /**
-   * Unstable. With `standalone`: the only pools from which a Service gets an address that it has neither requested nor reserved.
+   * @internal With `standalone`: the only pools from which a Service gets an address that it has neither requested nor reserved.
    * @default all pools
    */
   readonly automaticPools?: ReadonlySet<string>

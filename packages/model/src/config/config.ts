@@ -139,7 +139,7 @@ export interface Peer {
 /** A validated BFDProfile with defaults. Times in milliseconds. */
 export interface BfdProfile {
   readonly name: string
-  /** Unstable. Takes the session down while the main thread has been blocked for this long. @default never */
+  /** @internal Takes the session down while the main thread has been blocked for this long. @default never */
   readonly stallTimeoutMs?: number
   /**
    * The minimum interval between received packets, 10 to 60,000. The slower side determines the rate.

@@ -103,6 +103,7 @@ export class ServicePlan {
     recordOf = service => service.#record
   }
 
+  /** @internal */
   constructor(state: PlanState, record: ServiceRecord) {
     this.#state = state
     this.#record = record
@@ -133,7 +134,7 @@ export class ServicePlan {
     return (origin === 'host' && assignment.addresses[0]) || this.refusedVip || key
   }
 
-  /** Unstable: the IP of a host's VIP that could not be assigned. */
+  /** @internal The IP of a host's VIP that could not be assigned. */
   get refusedVip(): string | undefined {
     const { service, origin, assignment } = this.#record
     if (origin !== 'host' || assignment.pool !== undefined) return undefined
@@ -441,6 +442,7 @@ export class Plan {
     stateOf = plan => plan.#state
   }
 
+  /** @internal */
   constructor(state: PlanState, changed: readonly string[]) {
     this.services = new ServicePlans(state)
     this.addresses = state.addresses

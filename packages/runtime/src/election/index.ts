@@ -3,12 +3,4 @@
  *
  * @packageDocumentation
  */
-export {
-  better,
-  type Candidate,
-  elect,
-  failoverOrder,
-  type RankedCandidate,
-  rank,
-  type Winner,
-} from './election.ts'
+export { type Candidate, elect, failoverOrder, type RankedCandidate, type Winner } from './election.ts'

@@ -1,5 +1,5 @@
-import { encodeMessage } from '@carillon/core/internal'
 import type { NodeReport, SessionReport } from '@carillon/core/unstable'
+import { encodeMessage } from '@carillon/core/unstable'
 import { definedFields, isRecord, type UnknownRecord } from '@carillon/runtime/unstable'
 import { isText, messageVersion, truncateText } from './message-format.ts'
 

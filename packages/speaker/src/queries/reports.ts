@@ -1,5 +1,5 @@
-import { SpeakerMessages } from '@carillon/core/internal'
 import type { NodeReport } from '@carillon/core/unstable'
+import { SpeakerMessages } from '@carillon/core/unstable'
 import type { Clock, Metrics } from '@carillon/runtime'
 import type { UnknownRecord } from '@carillon/runtime/unstable'
 import { encodeReportMessage, limitReport, readReportMessage } from './report-message.ts'

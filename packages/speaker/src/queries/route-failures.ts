@@ -1,5 +1,5 @@
 import type { ServiceStatus, SilentStatus, Speaker, SpeakerStatus } from '@carillon/core'
-import { encodeMessage, SpeakerMessages } from '@carillon/core/internal'
+import { encodeMessage, SpeakerMessages } from '@carillon/core/unstable'
 import type { Clock } from '@carillon/runtime'
 import { isRecord, sleep, type UnknownRecord } from '@carillon/runtime/unstable'
 import { isText, messageVersion, truncateText } from './message-format.ts'

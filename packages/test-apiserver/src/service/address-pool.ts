@@ -1,5 +1,5 @@
 import { isIP } from 'node:net'
-import { addressToNumber, numberToAddress, parseAddressEntry, rangeOf } from '@carillon/model'
+import { addressToNumber, numberToAddress, parseAddressEntry, rangeOf } from '@carillon/model/unstable'
 import { CarillonError, familyOf, formatAddress, parseAddress } from '@carillon/runtime'
 import type { codes } from '../codes.ts'
 import type { Family } from './service.ts'

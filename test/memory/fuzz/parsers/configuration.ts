@@ -1,13 +1,13 @@
 import { mkdtemp, rm, writeFile } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
-import { parseAddressEntry } from '@carillon/core'
 import { migrate } from '@carillon/openelb'
 import { tryParseDuration } from '@carillon/runtime'
 import { parseChecks } from '../../../../packages/host/src/health/checks.ts'
 import { parseHook } from '../../../../packages/host/src/hooks/notifiers.ts'
 import { loadContext } from '../../../../packages/kubernetes/src/client/kubeconfig/load.ts'
 import { readPassword } from '../../../../packages/model/src/config/peers/password-text.ts'
+import { parseAddressEntry } from '../../../../packages/model/src/resources/ranges.ts'
 import { assertUnpolluted, coded, jsonOf, kindsOf, type Parser, textOf } from '../parser.ts'
 
 /** Reads the input from a temporary YAML file. */

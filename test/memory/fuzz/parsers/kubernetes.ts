@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict'
 import { emptySnapshot } from '@carillon/core'
 import { FakeClock } from '@carillon/core/testing'
-import { Client, resourceTypes, type Transport, validateChange } from '@carillon/kubernetes'
+import { Client, resourceTypes, type Transport } from '@carillon/kubernetes'
 import {
   readCertificates,
   readKey,
@@ -24,6 +24,7 @@ import {
   convert,
   readConversionReview,
 } from '../../../../packages/kubernetes/src/webhook/conversion-review.ts'
+import { validateChange } from '../../../../packages/kubernetes/src/webhook/validate-change.ts'
 import { assertUnpolluted, coded, jsonOf, kindsOf, type Parser, textOf } from '../parser.ts'
 
 /** A transport that responds to every request with `bytes`, in 100-byte chunks. */

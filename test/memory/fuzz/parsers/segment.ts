@@ -1,8 +1,10 @@
 import { decodeArp, decodeEthernet, decodeIpv6, decodeNdp, etherTypes } from '@carillon/arp'
-import { parseAddress } from '@carillon/core'
-import { dhcp4, dhcp6, type Protocol } from '@carillon/dhcp'
-import { decodePacket } from '@carillon/vrrp'
+import { parseAddress } from '@carillon/runtime'
 import { icmp6Checksum } from '../../../../packages/arp/src/wire/icmp6.ts'
+import { dhcp4 } from '../../../../packages/dhcp/src/dhcp4.ts'
+import { dhcp6 } from '../../../../packages/dhcp/src/dhcp6.ts'
+import type { Protocol } from '../../../../packages/dhcp/src/protocol.ts'
+import { decodePacket } from '../../../../packages/vrrp/src/wire/packet.ts'
 import { coded, kindsOf, type Parser } from '../parser.ts'
 
 const dhcp = (name: string, protocol: Protocol): Parser => ({

@@ -1,5 +1,5 @@
 import { setTimeout as pause } from 'node:timers/promises'
-import { defaultBfdSettings } from '@carillon/bgp/bfd'
+import { defaultBfdSettings } from '@carillon/bgp/unstable'
 import { expect, it } from 'vitest'
 import { describeLab } from '../../../support/lab/needs.ts'
 import { Bird } from '../../../support/peers/routers/bird.ts'

@@ -1,4 +1,4 @@
-import type { BpfInstruction, Frames } from '@carillon/core'
+import type { BpfInstruction, Frames } from '@carillon/runtime'
 import { systemNetwork } from '@carillon/sockets'
 import { afterEach, beforeEach, expect, test } from 'vitest'
 import { eventually } from '../../../support/eventually.ts'

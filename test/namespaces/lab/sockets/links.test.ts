@@ -1,5 +1,6 @@
 import { execFileSync } from 'node:child_process'
-import { formatMac, type Link, type Links } from '@carillon/core'
+import { formatMac, type Link } from '@carillon/core'
+import type { Links } from '@carillon/runtime'
 import { systemNetwork } from '@carillon/sockets'
 import { afterEach, beforeEach, expect, test } from 'vitest'
 import { eventually } from '../../../support/eventually.ts'

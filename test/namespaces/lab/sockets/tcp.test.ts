@@ -1,6 +1,6 @@
 import { Socket } from 'node:net'
 import { text } from 'node:stream/consumers'
-import type { Endpoint, Md5Key, SocketOptions, Stream, Streams } from '@carillon/core'
+import type { Endpoint, Md5Key, SocketOptions, Stream, Streams } from '@carillon/runtime'
 import { signalOfHost } from '@carillon/runtime/unstable'
 import { type ConnectOptions, systemNetwork } from '@carillon/sockets'
 import { listeningSockets } from '@carillon/sockets/unstable'

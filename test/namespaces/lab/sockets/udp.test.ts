@@ -1,4 +1,4 @@
-import type { Datagrams, Endpoint, SocketOptions } from '@carillon/core'
+import type { Datagrams, Endpoint, SocketOptions } from '@carillon/runtime'
 import { systemNetwork } from '@carillon/sockets'
 import { afterAll, afterEach, beforeAll, beforeEach, expect, test } from 'vitest'
 import { eventually } from '../../../support/eventually.ts'

@@ -70,7 +70,7 @@ async function perform(line: string): Promise<unknown> {
       gossip.takePart(first === 'yes')
       return true
     case 'meta':
-      gossip.updateMeta(Buffer.from(rest))
+      gossip.publish(Buffer.from(rest))
       return true
     case 'state':
       state = Buffer.from(rest)

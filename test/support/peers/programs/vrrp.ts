@@ -1,7 +1,8 @@
 // Runs VRRP for one address until SIGTERM. The argument is a `VrrpArguments` in JSON. Prints each state
 // change of the address as a JSON line.
 import { arp, ndp } from '@carillon/arp'
-import { announcerContext, familyOf } from '@carillon/core'
+import { announcerContext } from '@carillon/core'
+import { familyOf } from '@carillon/runtime'
 import { systemNetwork } from '@carillon/sockets'
 import { type VrrpOptions, vrrp } from '@carillon/vrrp'
 

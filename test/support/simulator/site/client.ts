@@ -1,5 +1,6 @@
-import { type Clock, formatAddress, parseAddress } from '@carillon/core'
+import { type Clock, formatAddress } from '@carillon/core'
 import type { MemoryLink, MemoryMachine } from '@carillon/core/testing'
+import { parseAddress } from '@carillon/runtime'
 import { sumWords } from '@carillon/runtime/unstable'
 
 /** An ARP or NDP frame in which a host claims an address. */

@@ -1,5 +1,6 @@
-import type { Clock, Datagrams, Stream } from '@carillon/core'
+import type { Clock } from '@carillon/core'
 import type { MemoryMachine } from '@carillon/core/testing'
+import type { Datagrams, Stream } from '@carillon/runtime'
 import { bestPaths, type ImportPolicy, type Path } from './router/best-paths.ts'
 import { BfdSession, bfdPort } from './router/bfd.ts'
 import { Neighbour } from './router/neighbour.ts'

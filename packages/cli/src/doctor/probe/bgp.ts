@@ -1,4 +1,4 @@
-import { probePeer } from '@carillon/bgp'
+import { probePeer } from '@carillon/bgp/unstable'
 import type { Peer, SessionDocument } from '@carillon/model'
 import { type Clock, formatEndpoint, type Network } from '@carillon/runtime'
 import { definedFields } from '@carillon/runtime/unstable'

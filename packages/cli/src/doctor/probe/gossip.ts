@@ -1,4 +1,5 @@
-import { answerPings, type Keyring, type NonMemberOptions, probeMember } from '@carillon/gossip'
+import type { Keyring, NonMemberOptions } from '@carillon/gossip'
+import { answerPings, probeMember } from '@carillon/gossip/unstable'
 import {
   CarillonError,
   type Clock,

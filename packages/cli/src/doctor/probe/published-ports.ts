@@ -1,4 +1,5 @@
-import { type Service, serviceKey } from '@carillon/model'
+import type { Service } from '@carillon/model'
+import { serviceKey } from '@carillon/model/unstable'
 import { canonicalAddress, type Link } from '@carillon/runtime'
 import type { PublishedPort } from '../published-ports.ts'
 import { holderOf } from './proc.ts'

@@ -319,9 +319,7 @@ export class AnnouncerSet implements AsyncDisposable {
 
   /** See `Speaker.prepareShutdown`. */
   prepareShutdown(shutdown?: Shutdown): void {
-    for (const { announcer } of this.runners)
-      if (announcer.prepareShutdown) announcer.prepareShutdown(shutdown)
-      else announcer.retire?.()
+    for (const { announcer } of this.runners) announcer.prepareShutdown?.(shutdown)
   }
 
   /** Withdraws everything, except what peers keep for a graceful restart. */

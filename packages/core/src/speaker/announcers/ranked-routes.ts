@@ -56,9 +56,8 @@ export class RankedRoutes implements RoutesView {
   }
 
   hasSingleOwner(address: string, plan: Plan | undefined = this.#plan): boolean {
-    const { rankRoutes, singleOwners } = this.#options
-    if (!plan || !rankRoutes) return false
-    return factsOf(plan, address).singleOwner === true || singleOwners?.().has(address) === true
+    if (!plan || !this.#options.rankRoutes) return false
+    return factsOf(plan, address).singleOwner === true
   }
 
   singleOwnerVips(): readonly string[] {

@@ -1,4 +1,5 @@
-import { isAliveMember, type Member } from '@carillon/runtime'
+import type { Member } from '@carillon/runtime'
+import { isAliveMember } from '@carillon/runtime/unstable'
 
 /**
  * Remembers every member that was ever alive. Without Node objects, gossip is the only source of a host's IP,

@@ -8,7 +8,7 @@ import type { NodeInputs } from '../inputs/node-inputs.ts'
 import type { RouteRanks } from '../inputs/ranks/route-ranks.ts'
 import type { Vips } from '../inputs/vip-inputs.ts'
 import type { Messages } from '../messages.ts'
-import type { ImpliedLayer2, SpeakerEvents, SpeakerOptions } from '../options.ts'
+import type { SpeakerEvents, SpeakerOptions } from '../options.ts'
 import { announcementProblems } from './announcement-problems.ts'
 import { ConfigTracker } from './config-tracker.ts'
 import { EligibilityReport } from './eligibility/eligibility-report.ts'
@@ -18,7 +18,6 @@ import { HealthReport } from './health-report.ts'
 import type { Journal } from './journal.ts'
 import { NodeReport } from './node-report.ts'
 import { ClusterOutcomes, type ClusterOutcomesOptions } from './outcomes/cluster-outcomes.ts'
-import { noAddresses } from './outcomes/routed-only.ts'
 import { OwnerTracker } from './owner-tracker.ts'
 import { pendingReason } from './pending-reason.ts'
 import { PreferredHosts } from './preferred-hosts.ts'
@@ -175,7 +174,7 @@ export class Reports implements Disposable {
     this.#appliedVips = vips
     const moves = this.owners.update(plan, { isEdited, hasSameVips, hasLeft: this.#nodes.hasLeft })
     journal.flush()
-    this.outcomes.setPlan(plan, this.#impliedLayer2(vips))
+    this.outcomes.setPlan(plan, this.#mayBeRoutedOnly(vips))
     this.verdicts.setPlan(plan)
     journal.failoverMetrics.endPlan()
     this.#preferredHosts?.update(vips, alive ?? [this.#options.node], this.#options.namedHosts?.())
@@ -186,10 +185,8 @@ export class Reports implements Disposable {
   }
 
   /** See `RoutedOnly.update`. A Service of Kubernetes never has an implied layer 2. */
-  #impliedLayer2({ config }: Vips): ImpliedLayer2 | undefined {
-    if (config.peers.length === 0) return undefined
-    const { impliedLayer2, standalone } = this.#options
-    return impliedLayer2?.() ?? (standalone ? noAddresses : undefined)
+  #mayBeRoutedOnly({ config }: Vips): boolean {
+    return config.peers.length > 0 && this.#options.standalone === true
   }
 
   #reportConfiguration({ config, problems, specs, snapshot }: Vips): void {

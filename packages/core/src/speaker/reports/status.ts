@@ -1,15 +1,22 @@
-import type { Problem, Reason, VipStatus } from '@carillon/model'
+import type {
+  Plan,
+  PlanDocument,
+  Problem,
+  Reason,
+  ServicePlan,
+  SessionDocument,
+  SilentNode,
+  SpeakerRole,
+  VipStatus,
+} from '@carillon/model'
 import {
   describeService,
-  type Plan,
-  type PlanDocument,
+  describeSession,
+  dutyOf,
+  isHostVip,
   rangesHave,
-  type ServicePlan,
-  type SessionDocument,
-  type SilentNode,
-  type SpeakerRole,
-} from '@carillon/model'
-import { describeSession, dutyOf, isHostVip, segmentsOf } from '@carillon/model/unstable'
+  segmentsOf,
+} from '@carillon/model/unstable'
 import { canonicalAddress, familyOf, formatMac, type Link, type Member } from '@carillon/runtime'
 import { byName, compareText } from '@carillon/runtime/unstable'
 import type { AnnouncerRunner } from '../announcers/announcer-runner.ts'

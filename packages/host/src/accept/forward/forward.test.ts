@@ -1,4 +1,5 @@
-import { Allocator, emptySnapshot, type Plan, Planner, parseConfig } from '@carillon/model'
+import { Allocator, emptySnapshot, type Plan, Planner } from '@carillon/model'
+import { parseConfig } from '@carillon/model/unstable'
 import { CarillonError, silentLogger } from '@carillon/runtime'
 import { FakeClock } from '@carillon/runtime/testing'
 import { expect, it } from 'vitest'

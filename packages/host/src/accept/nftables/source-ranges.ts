@@ -1,5 +1,5 @@
-import { type AddressRange, numberToAddress, type Snapshot } from '@carillon/model'
-import { parseSourceRange } from '@carillon/model/unstable'
+import type { AddressRange, Snapshot } from '@carillon/model'
+import { numberToAddress, parseSourceRange } from '@carillon/model/unstable'
 import { type Family, familyOf, formatAddress } from '@carillon/runtime'
 import { portsOf, type ServedAddress, servicesByKey } from '../targets.ts'
 

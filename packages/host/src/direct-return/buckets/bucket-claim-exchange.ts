@@ -1,5 +1,4 @@
-import { encodeMessage, SpeakerMessages } from '@carillon/core/internal'
-import { type Outgoing, PeerDelivery } from '@carillon/core/unstable'
+import { encodeMessage, type Outgoing, PeerDelivery, SpeakerMessages } from '@carillon/core/unstable'
 import type { Clock, Membership } from '@carillon/runtime'
 import { isRecord, sameMap, type UnknownRecord } from '@carillon/runtime/unstable'
 import { type Buckets, bucketCount } from './bucket.ts'

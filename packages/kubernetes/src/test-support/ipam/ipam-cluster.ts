@@ -1,4 +1,5 @@
-import { Allocator, emptySnapshot, parseConfig, type Service } from '@carillon/model'
+import { Allocator, emptySnapshot, type Service } from '@carillon/model'
+import { parseConfig } from '@carillon/model/unstable'
 import type { Clock } from '@carillon/runtime'
 import { FakeClock, RecordingLogger, RecordingMetrics } from '@carillon/runtime/testing'
 import type { Ipam } from '../../ipam/ipam.ts'

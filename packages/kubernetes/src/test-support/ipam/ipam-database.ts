@@ -1,4 +1,4 @@
-import { addressToNumber, numberToAddress, rangesHave } from '@carillon/model'
+import { addressToNumber, numberToAddress, rangesHave } from '@carillon/model/unstable'
 import { formatAddress, parseAddress } from '@carillon/runtime'
 import type { Fields } from '../../fields.ts'
 import { rangeOfBlock } from '../../ipam/block.ts'

@@ -1,5 +1,5 @@
-import { better, type Winner } from '@carillon/runtime'
-import { digestOf, headOf } from '@carillon/runtime/unstable'
+import type { Winner } from '@carillon/runtime'
+import { better, digestOf, headOf } from '@carillon/runtime/unstable'
 import { smallestDigestNode } from './election-group.ts'
 
 /**

@@ -4,8 +4,6 @@ import type { TopCandidates } from './top-candidates.ts'
 /** The node that wins an address if it is among the candidates with the highest score. */
 export interface PreferredOwner {
   readonly node: string
-  /** The node to prefer if `node` is not among those candidates. */
-  readonly backup?: string | undefined
   /** Also overrides a sticky owner, because the choice of `node` already took sticky owners into account. */
   readonly isFinal?: true
 }
@@ -20,18 +18,10 @@ export interface PreferredOwners {
   without?(node: string): PreferredOwners | undefined
 }
 
-/** Scores are integers, so these bonuses break ties but never beat a higher score. */
+/** Scores are integers, so this bonus breaks ties but never beats a higher score. */
 const preferredBonus = 0.5
-const backupBonus = 0.25
 
-/** Returns the preferred owner if it is a top candidate, otherwise its backup if that is a top candidate. */
-export function preferredWinner(
-  { node, backup }: PreferredOwner,
-  candidates: TopCandidates,
-): Winner | undefined {
-  const { score } = candidates
-  if (candidates.has(node)) return { node, score: score + preferredBonus, head: 0 }
-  if (backup !== undefined && candidates.has(backup))
-    return { node: backup, score: score + backupBonus, head: 0 }
-  return undefined
+/** Returns the preferred owner if it is a top candidate. */
+export function preferredWinner({ node }: PreferredOwner, candidates: TopCandidates): Winner | undefined {
+  return candidates.has(node) ? { node, score: candidates.score + preferredBonus, head: 0 } : undefined
 }

@@ -1,4 +1,5 @@
-import { better, type Winner } from '@carillon/runtime'
+import type { Winner } from '@carillon/runtime'
+import { better } from '@carillon/runtime/unstable'
 import { lazyBetter } from './hash-winner.ts'
 
 /** The winner of an address among the nodes with a divergent election config. */

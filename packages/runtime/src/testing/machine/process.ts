@@ -37,6 +37,7 @@ export class MemoryProcess {
   readonly #threads: readonly MemoryThread[]
   readonly #sockets = new SocketTable()
 
+  /** @internal */
   constructor(
     host: MemoryHost,
     loopback: MemoryLoopback,

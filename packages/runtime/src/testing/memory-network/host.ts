@@ -78,6 +78,7 @@ export class MemoryHost implements Network {
   #defaultLink: string | undefined
   #refuseFrames: CarillonError | undefined
 
+  /** @internal */
   constructor(network: HostNetwork, name: string, addresses: readonly string[]) {
     this.#network = network
     this.name = name
@@ -438,29 +439,4 @@ export class MemoryHost implements Network {
   }
 
   // Former names
-
-  /** @deprecated Use `interfaces`. */
-  links_(): readonly MemoryLink[] {
-    return this.#links
-  }
-
-  /** @deprecated Use `transmit`. */
-  send_(index: number, frame: Uint8Array): boolean {
-    return this.#send(index, frame)
-  }
-
-  /** @deprecated Use `transmit` of another host on the segment. */
-  deliver_(name: string, frame: Uint8Array): void {
-    this.#deliver(name, frame)
-  }
-
-  /** @deprecated Send from a socket of another host. */
-  deliverDatagram_(to: Endpoint, from: Endpoint, bytes: Uint8Array, ttl: number): void {
-    this.#deliverDatagram(to, from, bytes, ttl)
-  }
-
-  /** @deprecated Use `connect` of another host. */
-  listener_(at: Endpoint): MemoryStreams | undefined {
-    return this.#listenerAt(at)
-  }
 }

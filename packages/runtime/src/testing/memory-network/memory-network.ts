@@ -198,16 +198,6 @@ export class MemoryNetwork {
     return cut || (loss > 0 && this.#random() < loss)
   }
 
-  /** @deprecated Use `setDefaultPath`. */
-  everywhere(path: Partial<Path>): void {
-    this.setDefaultPath(path)
-  }
-
-  /** @deprecated Use `deliverReliably`. */
-  insist(from: string, to: string, againMs: number, arrive: () => void): void {
-    this.deliverReliably(from, to, againMs, arrive)
-  }
-
   hostAt(address: string): MemoryHost | undefined {
     return this.#byAddress.get(address)
   }

@@ -1,6 +1,6 @@
 import type { CompiledList, ListContext } from '@carillon/core/unstable'
-import { type Assignment, addressToNumber, type Peer, type Pool } from '@carillon/model'
-import { PeerSet } from '@carillon/model/unstable'
+import type { Assignment, Peer, Pool } from '@carillon/model'
+import { addressToNumber, PeerSet } from '@carillon/model/unstable'
 import { familyOf, parseAddress } from '@carillon/runtime'
 import { changedKeys, compareText, sameList, VersionedMap } from '@carillon/runtime/unstable'
 import { parseGenerated } from '../../config-errors.ts'

@@ -1,4 +1,5 @@
-import { type LabelMap, matchesAny, type Pool } from '@carillon/model'
+import type { LabelMap, Pool } from '@carillon/model'
+import { matchesAny } from '@carillon/model/unstable'
 import { sharedPoolName } from '../address-resources.ts'
 import type { CompiledPolicy, PoolMember } from './compiled-policy.ts'
 

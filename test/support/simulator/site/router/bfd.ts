@@ -1,4 +1,5 @@
-import type { Clock, Datagrams } from '@carillon/core'
+import type { Clock } from '@carillon/core'
+import type { Datagrams } from '@carillon/runtime'
 
 export const bfdPort = 3784
 

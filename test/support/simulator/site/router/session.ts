@@ -14,7 +14,8 @@ import {
   safis,
   type UpdateMessage,
 } from '@carillon/bgp/wire'
-import type { Clock, Stream } from '@carillon/core'
+import type { Clock } from '@carillon/core'
+import type { Stream } from '@carillon/runtime'
 
 export const families: readonly RouteFamily[] = ['ipv4', 'ipv6']
 const dialect = { fourOctetAs: true, extendedMessage: false }

@@ -1,16 +1,22 @@
-import type { Allocation, Assignment, Config, L2Ad, Pool, Selector, Snapshot } from '@carillon/model'
-import {
-  annotationPrefix,
-  deprecatedPrefix,
-  type EndpointSlice,
-  type Node,
-  type Service,
+import type {
+  Allocation,
+  Assignment,
+  Config,
+  EndpointSlice,
+  L2Ad,
+  Node,
+  Pool,
+  Selector,
+  Service,
+  Snapshot,
 } from '@carillon/model'
 import {
+  annotationPrefix,
   annotationsWith,
   type CompiledSelector,
   cachedServiceKey,
   compiled,
+  deprecatedPrefix,
   type Requirement,
   readResource,
 } from '@carillon/model/unstable'

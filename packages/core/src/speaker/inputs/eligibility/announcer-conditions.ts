@@ -1,6 +1,13 @@
-import type { Config, L2Ad, LabelMap, NodeConditions, SpeakerRole } from '@carillon/model'
-import { type Announcer, type AnnouncerCapability, matchesAny } from '@carillon/model'
-import { roleOf, withAddressesOf } from '@carillon/model/unstable'
+import type {
+  Announcer,
+  AnnouncerCapability,
+  Config,
+  L2Ad,
+  LabelMap,
+  NodeConditions,
+  SpeakerRole,
+} from '@carillon/model'
+import { matchesAny, roleOf, withAddressesOf } from '@carillon/model/unstable'
 import type { Family } from '@carillon/runtime'
 
 /** The part of an `AnnouncerRunner` that reports whether the announcer works. */
@@ -127,7 +134,6 @@ export function announcerConditions(
   if (why !== undefined) unable.bgp = why
   // A subnet is not down while another interface still reaches it.
   for (const prefixes of reachableSubnets.values()) for (const prefix of prefixes) downSubnets.delete(prefix)
-  for (const entry of announcers) for (const prefix of entry.ability().lost ?? []) downSubnets.add(prefix)
   const announced = config.pools.filter(({ l2Advertisements }) => l2Advertisements.length > 0)
   const linkDown = new Set(withAddressesOf(announced, downSubnets))
   const subnets = subnetsFor(config, labels, reachableSubnets)

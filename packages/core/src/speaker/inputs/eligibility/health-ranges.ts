@@ -1,5 +1,5 @@
-import { type AddressRange, addressToNumber, type NodeConditions, numberToAddress } from '@carillon/model'
-import { compareRanges, segmentsOf } from '@carillon/model/unstable'
+import type { AddressRange, NodeConditions } from '@carillon/model'
+import { addressToNumber, compareRanges, numberToAddress, segmentsOf } from '@carillon/model/unstable'
 import { familyOf, formatAddress, parseAddress } from '@carillon/runtime'
 
 /**

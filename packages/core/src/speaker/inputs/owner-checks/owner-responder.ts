@@ -1,4 +1,4 @@
-import { parseAddressEntry, rangeOf, rangesHave } from '@carillon/model'
+import { parseAddressEntry, rangeOf, rangesHave } from '@carillon/model/unstable'
 import { type Clock, familyOf, formatMac, type Link } from '@carillon/runtime'
 import { type AnnouncerView, layer2Runner } from '../../feedback.ts'
 import { rangeText } from '../eligibility/health-ranges.ts'

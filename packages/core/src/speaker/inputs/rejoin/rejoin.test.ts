@@ -1,4 +1,4 @@
-import { encodeNodeMetadata } from '@carillon/model'
+import { encodeNodeMetadata } from '@carillon/model/unstable'
 import type { Member } from '@carillon/runtime'
 import { FakeClock, MemoryMembership, RecordingLogger, settle } from '@carillon/runtime/testing'
 import { describe, expect, it } from 'vitest'

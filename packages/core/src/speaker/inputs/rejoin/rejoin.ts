@@ -1,6 +1,6 @@
 import type { NodeMetadata } from '@carillon/model'
-import type { Clock, Logger } from '@carillon/runtime'
-import { drive, type Machine, type Membership } from '@carillon/runtime'
+import type { Clock, Logger, Membership } from '@carillon/runtime'
+import { drive, type Machine } from '@carillon/runtime/unstable'
 import type { Source } from '../../../source/source.ts'
 import type { SpeakerEvent } from '../../speaker-event.ts'
 import { maxTakeoverMs, reannounceMs } from '../../timeouts.ts'

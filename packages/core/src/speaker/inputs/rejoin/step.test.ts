@@ -1,5 +1,5 @@
-import { drive } from '@carillon/runtime'
 import { FakeClock } from '@carillon/runtime/testing'
+import { drive } from '@carillon/runtime/unstable'
 import { describe, expect, it } from 'vitest'
 import { announcePolicyOf } from './policy.ts'
 import { initialState, type NodeState, type PeerSummary } from './state.ts'

@@ -1,4 +1,4 @@
-import type { Effect, Step, TimerEvent } from '@carillon/runtime'
+import type { Effect, Step, TimerEvent } from '@carillon/runtime/unstable'
 import {
   kubeProxySyncMs,
   maxKubeProxyWaitMs,

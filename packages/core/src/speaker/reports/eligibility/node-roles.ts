@@ -1,6 +1,5 @@
-import type { Config, L2Ad, LabelMap, Pool } from '@carillon/model'
-import { matchesAny, type NodeConditions, type SpeakerRole } from '@carillon/model'
-import { dutyOf } from '@carillon/model/unstable'
+import type { Config, L2Ad, LabelMap, NodeConditions, Pool, SpeakerRole } from '@carillon/model'
+import { dutyOf, matchesAny } from '@carillon/model/unstable'
 import type { Family } from '@carillon/runtime'
 
 /** The roles (IPv4 layer 2, IPv6 layer 2, BGP) that the configuration gives a node, each with its L2Advertisements. */

@@ -1,4 +1,5 @@
-import type { Plan, Unannounced } from '@carillon/model'
+import type { Plan } from '@carillon/model'
+import type { Unannounced } from '@carillon/model/unstable'
 import { describeUnannounced } from '@carillon/model/unstable'
 import type { Clock, Member, Membership } from '@carillon/runtime'
 import { Debounce } from '@carillon/runtime/unstable'

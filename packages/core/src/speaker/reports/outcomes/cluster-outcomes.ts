@@ -2,7 +2,6 @@ import type { Plan, SessionStatus } from '@carillon/model'
 import { factsOf } from '@carillon/model/unstable'
 import type { Clock, Membership } from '@carillon/runtime'
 import { cooldownFactor, Debounce, sameList, sameMap, VersionedMap } from '@carillon/runtime/unstable'
-import type { ImpliedLayer2 } from '../../options.ts'
 import { replannedAddresses } from '../replanned-addresses.ts'
 import {
   type LocalOutcome,
@@ -126,10 +125,10 @@ export class ClusterOutcomes implements SpeakerOutcomes, Disposable {
   }
 
   /** Call with each plan, once the announcers have it. */
-  setPlan(plan: Plan, impliedLayer2?: ImpliedLayer2): void {
+  setPlan(plan: Plan, mayBeRoutedOnly = false): void {
     const before = this.#plan
     this.#plan = plan
-    const mayAllHaveChanged = this.#routedOnly.update(plan, impliedLayer2)
+    const mayAllHaveChanged = this.#routedOnly.update(plan, mayBeRoutedOnly)
     if (mayAllHaveChanged) this.invalidate([...plan.addresses.keys()])
 
     const wasImplied = (address: string): boolean =>

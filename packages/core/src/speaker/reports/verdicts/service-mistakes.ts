@@ -1,12 +1,5 @@
-import {
-  type EndpointSlice,
-  type Plan,
-  type Service,
-  type ServicePlan,
-  type Snapshot,
-  serviceKey,
-} from '@carillon/model'
-import { chosenEndpoints, SegmentIndex, serviceOf } from '@carillon/model/unstable'
+import type { EndpointSlice, Plan, Service, ServicePlan, Snapshot } from '@carillon/model'
+import { chosenEndpoints, SegmentIndex, serviceKey, serviceOf } from '@carillon/model/unstable'
 import { type VipVerdict, verdictSeverity } from './vip-verdict.ts'
 
 /** Why clients may not reach a Kubernetes Service, although its VIP is announced. */

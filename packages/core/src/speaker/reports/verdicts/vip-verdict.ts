@@ -1,4 +1,4 @@
-import type { Unannounced } from '@carillon/model'
+import type { Unannounced } from '@carillon/model/unstable'
 import { isDeclined, isForwardingSign, listed, signOf } from '@carillon/runtime/unstable'
 import type { AddressFault } from '../../fault-message.ts'
 import { describeSign, signAdvice } from '../../forwarding-signs.ts'
