@@ -176,7 +176,7 @@ await systemNetwork().frames(1, 0x806).catch(error => console.log(error instance
   })
 })
 
-it('the addon compiles from the headers in its tarball', async context => {
+it('without a prebuilt addon, the command in the error compiles it from the headers in the tarball', async context => {
   const why = missing('g++')
   context.skip(why !== undefined, why)
   const cwd = projectOf('@carillon/group')
@@ -186,11 +186,14 @@ it('the addon compiles from the headers in its tarball', async context => {
   const compiler = join(cwd, 'compiler')
   writeFileSync(compiler, '#!/bin/sh\necho "$@" >> "$0.log"\nexec g++ "$@" -O0\n', { mode: 0o755 })
   const env = { ...process.env, CXX: compiler, NODE_PATH: undefined }
-  const { printed } = await run('npm', ['run', 'install'], { cwd: sockets, env })
-  expect(printed).toMatch(/^built /m)
-  expect(readFileSync(`${compiler}.log`, 'utf8')).toContain(`-I${join(sockets, 'include')} `)
   const program = `import { systemNetwork } from '@carillon/sockets'
 console.log(Array.isArray(await systemNetwork().neighbours()))`
+  const failure = await run(process.execPath, ['--input-type=module', '--eval', program], { cwd })
+  expect(failure.printed).toContain('SOCKETS_UNAVAILABLE')
+  const [, command = 'false'] = /it is not built; run "(node \/[^"]+)"/.exec(failure.printed) ?? []
+  const { printed } = await run('sh', ['-c', command], { cwd, env })
+  expect(printed).toMatch(/^built /m)
+  expect(readFileSync(`${compiler}.log`, 'utf8')).toContain(`-I${join(sockets, 'include')} `)
   expect(await must(process.execPath, ['--input-type=module', '--eval', program], cwd)).toBe('true\n')
 })
 

@@ -66,6 +66,16 @@ describe.each(packages)('the tarball of $name', published => {
     expect(missing).toEqual([])
   })
 
+  // pnpm 11 fails on an install script that the user has not approved. A binding.gyp implies such a script.
+  it('has no install script', () => {
+    const text = execFileSync('tar', ['-xzOf', published.tarball, 'package/package.json'], {
+      encoding: 'utf8',
+    })
+    const scripts = Object.keys(JSON.parse(text).scripts ?? {})
+    expect(scripts.filter(name => /^(pre|post)?install$/.test(name))).toEqual([])
+    expect(filesOf(published)).not.toContain('binding.gyp')
+  })
+
   it('has exact versions for all dependencies, no workspace references', () => {
     const text = execFileSync('tar', ['-xzOf', published.tarball, 'package/package.json'], {
       encoding: 'utf8',
