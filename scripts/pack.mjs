@@ -1,10 +1,10 @@
-// npm run pack [-- FOLDER]: builds one tarball with all packages, and one for each package in npm/, and prints
-// how to install them.
+// npm run pack [-- FOLDER]: builds one tarball with all packages, and one for each single package in npm/,
+// and prints how to install them.
 import './lib/node-version.mjs'
 import { writeFileSync } from 'node:fs'
 import { join, resolve } from 'node:path'
 import { build } from './lib/build.mjs'
-import { libraries, packPackages, published, withSiblings } from './lib/pack.mjs'
+import { libraries, packPackages, singlePackages, withSiblings } from './lib/pack.mjs'
 import { packJoined } from './lib/pack-joined.mjs'
 import { isLinux } from './lib/platform.mjs'
 import { at } from './lib/project.mjs'
@@ -33,7 +33,7 @@ await main(async () => {
     return `${name}:\n  npm install ${paths.join(' ')}\n`
   }
   const list = join(folder, 'npm', 'install.txt')
-  writeFileSync(list, published().map(instructions).join('\n'))
+  writeFileSync(list, singlePackages().map(instructions).join('\n'))
   if (!isLinux) console.log('Skipped: making the tarballs reproducible, which needs GNU tar and gzip.\n')
   console.log('To install one package, without the dependencies of the command line:\n')
   for (const name of libraries()) console.log(instructions({ name }))

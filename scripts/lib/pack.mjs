@@ -26,6 +26,7 @@ import { run, Stop } from './run.mjs'
  * @property {string} name
  * @property {string} version
  * @property {string} license
+ * @property {boolean} [private]
  * @property {Record<string, string>} [dependencies]
  * @property {Record<string, string>} [peerDependencies]
  * @property {Record<string, string>} [bin]
@@ -33,7 +34,7 @@ import { run, Stop } from './run.mjs'
  */
 
 /**
- * Returns the workspace packages that are not private.
+ * Returns the workspace packages. The package `carillon` publishes each of them, including the private ones.
  *
  * @returns {Package[]}
  */
@@ -41,7 +42,9 @@ export const published = () =>
   readdirSync(at('packages'))
     .sort()
     .map(name => ({ folder: at('packages', name), ...readJson(at('packages', name, 'package.json')) }))
-    .filter(json => !json.private)
+
+/** Returns the workspace packages that are also published under their own name. */
+export const singlePackages = () => published().filter(pkg => !pkg.private)
 
 /**
  * Returns a package's name, followed by the workspace packages that it depends on, directly or not. Only the
@@ -50,7 +53,7 @@ export const published = () =>
  * @param {string} name
  */
 export function withSiblings(name) {
-  const all = new Map(published().map(pkg => [pkg.name, pkg]))
+  const all = new Map(singlePackages().map(pkg => [pkg.name, pkg]))
   const names = new Set([name])
   for (const next of names) {
     const { dependencies, peerDependencies } = all.get(next) ?? {}
@@ -62,7 +65,7 @@ export function withSiblings(name) {
 
 /** Returns the names of the packages that most programs import: gossip, and the libraries that are built on it. */
 export const libraries = () =>
-  published()
+  singlePackages()
     .filter(({ name, bin }) => !bin && withSiblings(name).includes('@carillon/gossip'))
     .map(({ name }) => name)
 
@@ -102,7 +105,7 @@ function digest() {
       else if (!/\.test\.ts$|\.tsbuildinfo$/.test(entry.name)) hash.update(file).update(readFileSync(file))
     }
   }
-  for (const { folder } of published()) {
+  for (const { folder } of singlePackages()) {
     for (const file of ['package.json', 'README.md']) hash.update(readFileSync(join(folder, file)))
     for (const part of ['bin', 'dist', 'native', 'prebuilds', 'scripts', 'src'])
       if (existsSync(join(folder, part))) add(join(folder, part))
@@ -111,7 +114,7 @@ function digest() {
 }
 
 /**
- * Packs every built package into a reproducible tarball in `folder`. Returns the paths by package name.
+ * Packs every single package into a reproducible tarball in `folder`. Returns the paths by package name.
  *
  * @param {string} folder
  * @param {import('./publication.mjs').Publication} [publication]
@@ -121,19 +124,20 @@ export async function packPackages(folder, publication) {
   for (const name of bundlingPackages)
     writeFileSync(at('packages', name, noticesFile), noticesOf(bundledInto(name)))
   mkdirSync(folder, { recursive: true })
-  const args = ['--yes', manifest.packageManager, '--recursive', '--filter', './packages/*', 'pack']
+  const filters = singlePackages().flatMap(({ name }) => ['--filter', name])
+  const args = ['--yes', manifest.packageManager, '--recursive', ...filters, 'pack']
   const options = { cwd: at(), capture: true, env: { CI: 'true' } }
   const { code, output } = await run('npx', [...args, '--pack-destination', folder], options)
   if (code !== 0) throw new Stop(`The packages could not be packed.\n${output}`)
-  const tarballs = Object.fromEntries(published().map(pkg => [pkg.name, join(folder, tarballOf(pkg))]))
+  const tarballs = Object.fromEntries(singlePackages().map(pkg => [pkg.name, join(folder, tarballOf(pkg))]))
   if (isLinux)
-    for (const pkg of published())
+    for (const pkg of singlePackages())
       await finishTarball(tarballs[pkg.name], `packages/${basename(pkg.folder)}`, publication)
   return tarballs
 }
 
 /**
- * Packs every package and installs all tarballs with npm into an empty project. The result is cached by
+ * Packs every single package and installs all tarballs with npm into an empty project. The result is cached by
  * content; `fresh` is false on a cache hit.
  */
 export async function packAndInstall() {

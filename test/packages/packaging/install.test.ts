@@ -31,7 +31,7 @@ describe.each(nodes)('under Node $release, without a compiler', ({ release, path
 
     // Packages with many third-party dependencies are installed only once, under the Node version that runs
     // the tests.
-    const light = packages.filter(({ short }) => !['cli', 'group', 'kubernetes', 'library'].includes(short))
+    const light = packages.filter(({ short }) => !['cli', 'group', 'kubernetes'].includes(short))
 
     it('npm installs the packages into an empty project', async () => {
       await install({ project: folder, tarballs: light.map(one => one.tarball), node: await path() })

@@ -1,4 +1,4 @@
-import { cpSync, mkdtempSync, readFileSync, rmSync } from 'node:fs'
+import { cpSync, mkdtempSync, readdirSync, readFileSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { fileURLToPath } from 'node:url'
@@ -38,6 +38,12 @@ describe('the carillon package', () => {
       console.log([main, core, runtime].every(({ CarillonError }) => error instanceof CarillonError), main.Group === group.Group)`
     expect(await must(process.execPath, ['--input-type=module', '--eval', program], cwd)).toBe('true true\n')
   })
+})
+
+it('every package but @carillon/library has a tarball of its own', () => {
+  const names = readdirSync(join(repository, 'packages')).filter(name => name !== 'library')
+  const tarballs = readdirSync(join(folder, 'npm')).filter(file => file.endsWith('.tgz'))
+  expect(tarballs.sort()).toEqual(names.map(name => `carillon-${name}-${version}.tgz`).sort())
 })
 
 it('the printed command installs @carillon/group with the packages that it needs', async () => {

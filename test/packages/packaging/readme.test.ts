@@ -5,7 +5,7 @@ import { createInterface } from 'node:readline'
 import { fileURLToPath } from 'node:url'
 import { beforeAll, describe, expect, it } from 'vitest'
 import { describeLab } from '../../support/lab/needs.ts'
-import { compile, packages, readersProject, run } from './support/packed.ts'
+import { compile, joinedPackages, readersProject, run } from './support/packed.ts'
 import { type Snippet, snippetsOf, standalone } from './support/snippets.ts'
 
 const root = fileURLToPath(new URL('../../../', import.meta.url))
@@ -109,7 +109,7 @@ const guides: readonly Page[] = guidePaths.map(path =>
 const pages: readonly Page[] = [
   page('README.md', 'carillon', read('README.md')),
   ...guides,
-  ...packages.map(({ name, short, readme }) => {
+  ...joinedPackages.map(({ name, short, readme }) => {
     const whole = page(`the README of ${name}`, short, readme)
     // standalone.test.ts runs the other examples.
     return standalone.includes(short) ? forOnePackage(whole) : whole
@@ -117,7 +117,7 @@ const pages: readonly Page[] = [
   ...examples.map(name =>
     page(`the README of the example ${name}`, name, read('examples', name, 'README.md')),
   ),
-  ...packages.map(({ name, short }) => page(`the types of ${name}`, `types-of-${short}`, comments(short))),
+  ...joinedPackages.map(({ name, short }) => page(`the types of ${name}`, `types-of-${short}`, comments(short))),
 ]
 const blocks = pages.flatMap(one => one.blocks)
 const programs = blocks.filter(({ language }) => language === 'ts')
@@ -164,7 +164,7 @@ beforeAll(() => {
     .filter(line => line.includes('error') && !line.includes('/isomorphic-ws/'))
 })
 
-describe.each(packages)('the README of $name', ({ name, short, readme }) => {
+describe.each(joinedPackages)('the README of $name', ({ name, short, readme }) => {
   it('starts with the package name and a one-paragraph description', () => {
     expect(readme).toMatch(new RegExp(`^# ${name}\n\n[A-Z][^#]*?[.!]\n`))
   })

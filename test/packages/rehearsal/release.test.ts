@@ -103,7 +103,8 @@ describeLab('a release', programs, () => {
     images = await ImageRegistry.create(at('registry'), address)
     clone = await Clone.create(at('clone'))
     version = clone.version
-    names = ['carillon', ...readdirSync(at('clone/packages')).map(name => `@carillon/${name}`)]
+    const single = readdirSync(at('clone/packages')).filter(name => name !== 'library')
+    names = ['carillon', ...single.map(name => `@carillon/${name}`)]
     await clone.run(`git tag --annotate --message 'Release ${version}' v${version}
       npm run release -- --without-checks --repository ${repository} --registry ${images.name}`)
 

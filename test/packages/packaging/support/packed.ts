@@ -19,34 +19,42 @@ export const project: string = join(folder, 'project')
 /** A project outside the repository, like a reader's, with the `carillon` tarball and `@kubernetes/client-node` installed. */
 export const readersProject: string = inject('carillon')
 
-/** A published package. */
+/** A workspace package. */
 export interface Published {
   /** The package's directory name. */
   readonly short: string
   readonly name: string
+  /** A private package is published only as a part of `carillon`, and has no tarball. */
+  readonly isPrivate: boolean
   readonly tarball: string
   readonly readme: string
   readonly exports: readonly string[]
 }
 
-/** Every package that is published. */
-export const packages: readonly Published[] = readdirSync(join(root, 'packages'))
+/** Every package that `carillon` contains. */
+export const joinedPackages: readonly Published[] = readdirSync(join(root, 'packages'))
   .sort()
   .map(short => {
     const read = (file: string): string => readFileSync(join(root, 'packages', short, file), 'utf8')
-    const { name, version, exports } = JSON.parse(read('package.json')) as {
+    const manifest = JSON.parse(read('package.json')) as {
       readonly name: string
       readonly version: string
+      readonly private?: boolean
       readonly exports: object
     }
+    const { name, version, exports } = manifest
     return {
       short,
       name,
+      isPrivate: manifest.private === true,
       tarball: join(folder, `carillon-${short}-${version}.tgz`),
       readme: read('README.md'),
       exports: Object.keys(exports),
     }
   })
+
+/** Every package that is published under its own name. */
+export const packages: readonly Published[] = joinedPackages.filter(({ isPrivate }) => !isPrivate)
 
 /** The paths of the files in a tarball. */
 export const filesOf = ({ tarball }: Published): readonly string[] =>
