@@ -1,5 +1,5 @@
 import { execFileSync } from 'node:child_process'
-import { cpSync, mkdtempSync, readdirSync, rmSync, symlinkSync, writeFileSync } from 'node:fs'
+import { cpSync, mkdtempSync, readdirSync, rmSync, symlinkSync, utimesSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { execPath } from 'node:process'
@@ -41,6 +41,9 @@ it('the program starts from its bundle unless a package was recompiled later', (
     join(copy, 'cli/dist/bundle/program.cjs'),
     "(function (exports) { exports.runProgram = () => console.log('the bundle') })",
   )
+  expect(help()).toBe('the bundle\n')
+  // Reproducible images date every file 1970-01-01.
+  utimesSync(join(copy, 'cli/dist/bundle/program.cjs'), 0, 0)
   expect(help()).toBe('the bundle\n')
   writeFileSync(join(copy, 'core/dist/.tsbuildinfo'), '')
   expect(help()).toBe(text)
