@@ -13,30 +13,15 @@ importers:
       chokidar:
         specifier: 5.0.0
         version: 5.0.0
-      commander:
-        specifier: 14.0.3
-        version: 14.0.3
       eventemitter3:
         specifier: 5.0.4
         version: 5.0.4
-      fastify:
-        specifier: 5.12.10
-        version: 5.12.10
       ip-address:
         specifier: 10.7.8
         version: 10.7.8
       js-yaml:
         specifier: 5.6.2
         version: 5.6.2
-      light-my-request:
-        specifier: 6.6.0
-        version: 6.6.0
-      pino:
-        specifier: 10.4.0
-        version: 10.4.0
-      pino-pretty:
-        specifier: 13.0.0
-        version: 13.0.0
       prom-client:
         specifier: 15.1.3
         version: 15.1.3
@@ -490,6 +475,9 @@ importers:
       kubernetes-models:
         specifier: 4.5.1
         version: 4.5.1
+      pino:
+        specifier: 10.4.0
+        version: 10.4.0
       playwright-core:
         specifier: 1.65.1
         version: 1.65.1

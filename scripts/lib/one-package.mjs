@@ -5,7 +5,7 @@ import { bundledFiles, noticesFile, noticesOf } from './notices.mjs'
 import { copyHeaders, published } from './pack.mjs'
 import { at, readJson } from './project.mjs'
 
-// The package `carillon` contains all published packages in lib/ and exports them as carillon/core and so on.
+// The package `carillon` contains all workspace packages in lib/ and exports the libraries as carillon/core and so on.
 // It can be installed from git or a single tarball, whereas the separate packages need a registry to resolve
 // each other.
 
@@ -16,8 +16,28 @@ const shortName = name => basename(name)
 /** Shorthand export paths of the package `carillon`, in addition to the per-package paths. */
 const shortPaths = { '.': '@carillon/library', './testing': '@carillon/core/testing' }
 
-/** `exports` of package.json: `./core` for `@carillon/core`, `./core/testing` for `@carillon/core/testing`. */
-export function joinedExports() {
+/** The paths that `carillon` does not export. Its main entry point covers `library`, `speaker` and `group`. */
+const unexportedPath = /\/unstable$|^\.\/(cli|library|speaker|group)(\/|$)/
+
+/** Former paths that the single packages still export. */
+const formerPath = /^\.\/(core\/(internal|election|x509)|kubernetes\/testing|sockets\/mapped-text)$/
+
+/** The dependencies that the program's bundle does not contain, and loads from node_modules. */
+const programDependencies = ['prom-client']
+
+/** The modules of the program that must exist as files. */
+const programModules = [
+  'bundle.js',
+  // The network thread answers /healthz only if `threadModule` finds this file. The code runs from the bundle.
+  'http/thread/serve.js',
+  // The lab's child processes, and the module that they import.
+  'lab/web-client.js',
+  'lab/web-server.js',
+  'shutdown/signals.js',
+]
+
+/** The files of every entry point: `./core` for `@carillon/core`, `./core/testing` for `@carillon/core/testing`. */
+function entryPoints() {
   const entries = published().flatMap(({ name, exports }) =>
     Object.entries(exports).map(([path, { types, default: program }]) => {
       /** @param {string} target */
@@ -25,20 +45,33 @@ export function joinedExports() {
       return [`./${posix.join(shortName(name), path)}`, { types: file(types), default: file(program) }]
     }),
   )
-  const all = Object.fromEntries(entries)
+  return Object.fromEntries(entries)
+}
+
+/**
+ * `exports` of package.json.
+ *
+ * @returns {Record<string, { types: string, default: string }>}
+ */
+export function joinedExports() {
+  const all = entryPoints()
   const short = Object.entries(shortPaths).map(([path, name]) => [
     path,
     all[name.replace('@carillon/', './')],
   ])
-  return { ...Object.fromEntries(short), ...all }
+  const exported = Object.entries(all).filter(
+    ([path]) => !unexportedPath.test(path) && !formerPath.test(path),
+  )
+  return Object.fromEntries([...short, ...exported])
 }
 
-/** `dependencies` of package.json: the third-party dependencies of all packages, except the bundled ones. */
+/** `dependencies` of package.json: the third-party dependencies that are not bundled. */
 export function joinedDependencies() {
-  const all = published().flatMap(({ dependencies = {} }) => Object.entries(dependencies))
-  return Object.fromEntries(
-    all.filter(([name]) => !name.startsWith('@carillon/') && !bundledDependencies.includes(name)).sort(),
+  const all = published().flatMap(({ dependencies = {}, bin }) =>
+    Object.entries(dependencies).filter(([name]) => !bin || programDependencies.includes(name)),
   )
+  const installed = all.filter(([name]) => !name.startsWith('@carillon/') && !bundledDependencies.includes(name))
+  return Object.fromEntries(installed.sort())
 }
 
 const specifier = /(\bfrom\s*|\bimport\s*\(?\s*|\bimport\.meta\.resolve\(\s*)(['"])(@carillon\/[^'"]+)\2/g
@@ -50,7 +83,7 @@ const specifier = /(\bfrom\s*|\bimport\s*\(?\s*|\bimport\.meta\.resolve\(\s*)(['
 export async function joinPackages() {
   rmSync(lib, { recursive: true, force: true })
   copyHeaders()
-  const files = joinedExports()
+  const files = entryPoints()
   for (const { folder, name, version, bin } of published()) {
     const to = join(lib, shortName(name))
     mkdirSync(to, { recursive: true })
@@ -63,6 +96,7 @@ export async function joinPackages() {
     for (const part of ['bin', 'dist', 'prebuilds', 'include', 'native', 'scripts'])
       if (existsSync(join(folder, part)))
         cpSync(join(folder, part), join(to, part), { recursive: true, filter: isShipped })
+    if (bin) removeBundledModules(join(to, 'dist'))
     copySources(folder, to)
   }
   for (const name of readdirSync(lib, { recursive: true, encoding: 'utf8' }).filter(file =>
@@ -80,12 +114,21 @@ export async function joinPackages() {
   }
   // The program has a bundle of its own.
   const libraries = published().flatMap(({ name, bin }) => (bin ? [] : shortName(name)))
-  const entries = Object.values(files).map(file => posix.relative('lib', file.default))
-  const inputs = await bundleLibrary(
-    libraries,
-    entries.filter(entry => libraries.includes(entry.split('/')[0])),
-  )
+  // The other entry points keep only their declarations, which those of the exported ones import.
+  const entries = Object.values(joinedExports()).map(file => posix.relative('lib', file.default))
+  const inputs = await bundleLibrary(libraries, entries)
   writeFileSync(at(noticesFile), noticesOf([...bundledFiles(), ...inputs]))
+}
+
+/**
+ * Removes the program's declarations, and the modules that only its bundle uses.
+ *
+ * @param {string} dist
+ */
+function removeBundledModules(dist) {
+  const kept = programModules.flatMap(module => [join(module), join(`${module}.map`)])
+  for (const file of readdirSync(dist, { recursive: true, encoding: 'utf8' }))
+    if (/\.(js|d\.ts)(\.map)?$/.test(file) && !kept.includes(file)) rmSync(join(dist, file))
 }
 
 /**

@@ -8,14 +8,14 @@ import { readersProject } from './support/packed.ts'
 const typeRoots = fileURLToPath(new URL('../../../node_modules/@types', import.meta.url))
 
 // Every 1.x supports this version. Without `skipLibCheck`, it also checks the declarations of dependencies.
-it('every stable entry point compiles with TypeScript 5.6', async () => {
+it('every entry point compiles with TypeScript 5.6', async () => {
   const { exports } = JSON.parse(
     readFileSync(join(readersProject, 'node_modules/carillon/package.json'), 'utf8'),
   )
-  const stable = Object.keys(exports).filter(path => !path.endsWith('/unstable'))
+  const paths = Object.keys(exports)
   const cwd = join(readersProject, 'oldest-typescript')
   mkdirSync(cwd)
-  writeFileSync(join(cwd, 'program.ts'), stable.map(path => `import 'carillon${path.slice(1)}'\n`).join(''))
+  writeFileSync(join(cwd, 'program.ts'), paths.map(path => `import 'carillon${path.slice(1)}'\n`).join(''))
 
   const options = [
     '--noEmit',

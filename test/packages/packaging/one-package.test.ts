@@ -29,14 +29,24 @@ describe('the carillon package', () => {
     expect(await must('npm', ['install', '--engine-strict', tarball], cwd)).not.toMatch(/warn/i)
   })
 
+  it('adds at most 12 packages, and none has an install script', async () => {
+    const cwd = project(join(folder, 'count'))
+    await must('npm', ['install', tarball], cwd)
+    const { packages } = JSON.parse(readFileSync(join(cwd, 'package-lock.json'), 'utf8'))
+    const added = Object.keys(packages).filter(path => path !== '')
+    expect(added).toContain('node_modules/carillon')
+    expect(added.length, added.join(' ')).toBeLessThanOrEqual(12)
+    expect(added.filter(path => packages[path].hasInstallScript)).toEqual([])
+  })
+
   it('has the same classes through every entry point', async () => {
     const cwd = project(join(folder, 'classes'))
     await must('npm', ['install', tarball], cwd)
     const program = `
-      const [main, core, runtime, group] = await Promise.all(['', '/core', '/runtime', '/group'].map(path => import('carillon' + path)))
+      const [main, core, runtime] = await Promise.all(['', '/core', '/runtime'].map(path => import('carillon' + path)))
       const error = await import('carillon/arp').then(({ decodeArp }) => decodeArp(new Uint8Array(1))).catch(error => error)
-      console.log([main, core, runtime].every(({ CarillonError }) => error instanceof CarillonError), main.Group === group.Group)`
-    expect(await must(process.execPath, ['--input-type=module', '--eval', program], cwd)).toBe('true true\n')
+      console.log([main, core, runtime].every(({ CarillonError }) => error instanceof CarillonError))`
+    expect(await must(process.execPath, ['--input-type=module', '--eval', program], cwd)).toBe('true\n')
   })
 })
 

@@ -117,7 +117,9 @@ const pages: readonly Page[] = [
   ...examples.map(name =>
     page(`the README of the example ${name}`, name, read('examples', name, 'README.md')),
   ),
-  ...joinedPackages.map(({ name, short }) => page(`the types of ${name}`, `types-of-${short}`, comments(short))),
+  ...joinedPackages.map(({ name, short }) =>
+    page(`the types of ${name}`, `types-of-${short}`, comments(short)),
+  ),
 ]
 const blocks = pages.flatMap(one => one.blocks)
 const programs = blocks.filter(({ language }) => language === 'ts')

@@ -8,7 +8,7 @@ const { joinedDependencies, joinedExports } = (await import(at('scripts/lib/one-
   joinedExports(): unknown
 }
 
-it('the root package, installed from git, has the exports and dependencies of all packages', () => {
+it('the root package, installed from git, has the exports and dependencies that follow from the packages', () => {
   const { exports, dependencies } = JSON.parse(readFileSync(at('package.json'), 'utf8'))
   expect(exports).toEqual(joinedExports())
   expect(dependencies).toEqual(joinedDependencies())

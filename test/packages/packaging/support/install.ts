@@ -32,6 +32,8 @@ export async function expectWorking(cwd: string, node = process.execPath): Promi
   expect(await must(node, ['program.js'], cwd)).toBe('function a true\n')
   const carillon = join(cwd, 'node_modules', '.bin', 'carillon')
   expect(await must(node, [carillon, '--version'], cwd)).toMatch(/^\d+\.\d+\.\d+(-[\w.]+)?\+[0-9a-f]{7}\n$/)
+  const plugin = join(cwd, 'node_modules', '.bin', 'kubectl-carillon')
+  expect(await must(node, [plugin, '--help'], cwd)).toContain('Usage: kubectl-carillon')
 }
 
 /** Checks that each entry point has exports, and that the addon of the `sockets` entry point finds the loopback interface. */
