@@ -3,8 +3,9 @@ import { join } from 'node:path'
 import { fileURLToPath } from 'node:url'
 import { announcerContract } from '@carillon/core/testing'
 import { beforeAll, describe, expect, it } from 'vitest'
+import { compile } from '../../support/compile.ts'
 import { nodes } from '../../support/nodes.ts'
-import { compile, readersProject, run } from './support/packed.ts'
+import { readersProject, run } from './support/packed.ts'
 
 const example = fileURLToPath(new URL('../../../examples/custom-announcer/', import.meta.url))
 const installed = join(readersProject, 'custom-announcer')

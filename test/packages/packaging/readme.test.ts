@@ -4,8 +4,9 @@ import { basename, delimiter, dirname, join } from 'node:path'
 import { createInterface } from 'node:readline'
 import { fileURLToPath } from 'node:url'
 import { beforeAll, describe, expect, it } from 'vitest'
+import { compile, compilerOptions } from '../../support/compile.ts'
 import { describeLab } from '../../support/lab/needs.ts'
-import { compile, joinedPackages, readersProject, run } from './support/packed.ts'
+import { joinedPackages, readersProject, run } from './support/packed.ts'
 import { type Snippet, snippetsOf, standalone } from './support/snippets.ts'
 
 const root = fileURLToPath(new URL('../../../', import.meta.url))
@@ -148,14 +149,6 @@ let compileErrors: readonly string[] = []
 beforeAll(() => {
   rmSync(where, { recursive: true, force: true })
   mkdirSync(where)
-  const compilerOptions = {
-    target: 'es2023',
-    lib: ['es2023', 'esnext.disposable'],
-    module: 'node20',
-    types: ['node'],
-    strict: true,
-    rewriteRelativeImportExtensions: true,
-  }
   writeFileSync(join(where, 'tsconfig.json'), JSON.stringify({ compilerOptions }))
   writeFileSync(join(where, 'cluster.ts'), cluster)
   writeFileSync(join(where, 'backend.ts'), backend)

@@ -5,10 +5,11 @@ import type { AddressInfo } from 'node:net'
 import { tmpdir } from 'node:os'
 import { dirname, join } from 'node:path'
 import { afterAll, beforeAll, describe, expect, it } from 'vitest'
+import { compile } from '../../support/compile.ts'
 import { freePort } from '../../support/free-port.ts'
 import { missing } from '../../support/missing.ts'
 import { must } from './support/install.ts'
-import { compile, packages, project, readersProject, run } from './support/packed.ts'
+import { packages, project, readersProject, run } from './support/packed.ts'
 
 const script = (name: string): string => new URL(`../../../scripts/lib/${name}`, import.meta.url).href
 const { libraries, withSiblings } = (await import(script('pack.mjs'))) as {

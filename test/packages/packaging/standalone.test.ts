@@ -8,10 +8,11 @@ import { tmpdir } from 'node:os'
 import { dirname, join } from 'node:path'
 import { setTimeout } from 'node:timers/promises'
 import { afterAll, afterEach, beforeAll, beforeEach, describe, expect, it } from 'vitest'
+import { compile, compilerOptions } from '../../support/compile.ts'
 import { cable, Namespace, ready } from '../../support/lab/namespace.ts'
 import { describeLab } from '../../support/lab/needs.ts'
 import { must } from './support/install.ts'
-import { compile, packages, run } from './support/packed.ts'
+import { packages, run } from './support/packed.ts'
 import { type Snippet, snippetsOf, standalone } from './support/snippets.ts'
 
 interface Example extends Snippet {
@@ -29,14 +30,6 @@ const examples: readonly Example[] = readmes.flatMap(({ short, readme }) =>
 
 /** An empty registry for the scope `@carillon`: a package that the install command omits cannot come from elsewhere. */
 const registry = createServer((_, response) => response.writeHead(404).end())
-const compilerOptions = {
-  strict: true,
-  noEmit: true,
-  module: 'node20',
-  target: 'es2023',
-  lib: ['es2023', 'esnext.disposable'],
-  types: ['node'],
-}
 
 beforeAll(async () => {
   await once(registry.listen(0, '127.0.0.1'), 'listening')
@@ -47,7 +40,10 @@ beforeAll(async () => {
     mkdirSync(cwd)
     writeFileSync(join(cwd, 'package.json'), '{ "private": true }')
     writeFileSync(join(cwd, '.npmrc'), settings)
-    writeFileSync(join(cwd, 'tsconfig.json'), JSON.stringify({ compilerOptions }))
+    writeFileSync(
+      join(cwd, 'tsconfig.json'),
+      JSON.stringify({ compilerOptions: { ...compilerOptions, noEmit: true } }),
+    )
     const commands = snippetsOf(readme).flatMap(({ language, text }) => (language === 'sh' ? text : []))
     await must('sh', ['-ec', commands.join('').replace('/path/to/clone/npm', dirname(tarball))], cwd)
   }

@@ -1,7 +1,8 @@
 import { cpSync, mkdirSync, readdirSync, rmSync } from 'node:fs'
 import { join } from 'node:path'
 import { fileURLToPath } from 'node:url'
-import { compile, readersProject } from './packed.ts'
+import { compile } from '../../../support/compile.ts'
+import { readersProject } from './packed.ts'
 
 /** The directory of an example in the repository. */
 export const exampleFolder = (name: string): string =>

@@ -64,18 +64,6 @@ export const filesOf = ({ tarball }: Published): readonly string[] =>
     .map(path => path.replace(/^package\//, ''))
     .sort()
 
-/** Compiles a folder of the project with this repository's compiler, as users would; returns the errors. */
-export function compile(where: string): string {
-  const tsc = join(root, 'node_modules', 'typescript', 'bin', 'tsc')
-  const types = ['--typeRoots', join(root, 'node_modules', '@types')]
-  try {
-    const args = [tsc, '--project', where, ...types]
-    return execFileSync(process.execPath, args, { cwd: where, encoding: 'utf8' })
-  } catch (error) {
-    return (error as { readonly stdout: string }).stdout
-  }
-}
-
 /** Generous, because other tests' clusters can slow these programs thirtyfold. Only a hang exceeds it. */
 const timeoutMs = 1_200_000
 
