@@ -57,6 +57,7 @@ it('exports are identical across entry points exactly where they are in the sepa
   const packages = new URL('../../../packages/', import.meta.url).href
   const bundled = await identitiesOf(entries.map(([path]) => `carillon${path.slice(1)}`))
   const separate = await identitiesOf(entries.map(([, file]) => file.default.replace('./lib/', packages)))
-  expect(bundled.length).toBeGreaterThan(500)
+  const withExports = new Set(bundled.filter(Boolean).map(line => line.split(' ')[0]))
+  expect([...withExports]).toEqual(Object.keys(entries))
   expect(bundled).toEqual(separate)
 })
