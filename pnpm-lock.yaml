@@ -249,10 +249,6 @@ importers:
       socks:
         specifier: 2.8.11
         version: 2.8.11
-    devDependencies:
-      '@carillon/test-apiserver':
-        specifier: 1.0.0-rc.1
-        version: link:../test-apiserver
 
   packages/library:
     dependencies:
@@ -262,6 +258,9 @@ importers:
       '@carillon/group':
         specifier: 1.0.0-rc.1
         version: link:../group
+      '@carillon/model':
+        specifier: 1.0.0-rc.1
+        version: link:../model
       '@carillon/runtime':
         specifier: 1.0.0-rc.1
         version: link:../runtime

@@ -3,8 +3,7 @@ import { createServer } from 'node:http'
 import { env, exit } from 'node:process'
 import { setInterval, setTimeout as sleep } from 'node:timers/promises'
 import * as k8s from '@kubernetes/client-node'
-import { createSpeaker, followInformer, join } from 'carillon'
-import { AddressPool } from 'carillon'
+import { AddressPool, createSpeaker, followInformer, join } from 'carillon'
 import { entriesOf, reconcile, type VirtualIP } from './reconciler.ts'
 
 const { NODE_NAME: name, KEY_FILE: keyFile = 'gossip.key', RANGES: ranges = '' } = env

@@ -1,7 +1,6 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { createSpeaker } from 'carillon'
-import { AddressPool } from 'carillon'
+import { AddressPool, createSpeaker } from 'carillon'
 import { FakeClock, MemoryNetwork, RecordingLogger, seededRandom } from 'carillon/testing'
 import { entriesOf, reconcile, type VirtualIP } from './reconciler.ts'
 

@@ -1,7 +1,6 @@
 // The controller's logic. It does no I/O, so that it can be tested in memory.
 import { isDeepStrictEqual } from 'node:util'
-import type { AddressEntry, VipSpeaker } from 'carillon'
-import type { AddressPool } from 'carillon'
+import type { AddressEntry, AddressPool, VipSpeaker } from 'carillon'
 
 type Condition = Record<'type' | 'status' | 'reason' | 'message' | 'lastTransitionTime', string>
 

@@ -6,9 +6,9 @@ import { after, test } from 'node:test'
 import { setImmediate } from 'node:timers/promises'
 import { createSpeaker, defineAnnouncer } from 'carillon'
 import type { AnnouncementStatus } from 'carillon/core'
-import { announcerContext } from 'carillon/testing'
 import {
   type AnnouncerUnderTest,
+  announcerContext,
   announcerContract,
   FakeClock,
   MemoryNetwork,

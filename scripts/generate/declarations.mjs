@@ -54,7 +54,9 @@ export class Declarations {
    */
   membersOf(entryPoint, name) {
     const type = this.checker.getDeclaredTypeOfSymbol(this.exported(entryPoint, name))
-    return this.checker.getPropertiesOfType(type)
+    return this.checker
+      .getPropertiesOfType(type)
+      .filter(member => !member.getJsDocTags(this.checker).some(tag => tag.name === 'internal'))
   }
 
   /**

@@ -19,9 +19,6 @@ const shortPaths = { '.': '@carillon/library', './testing': '@carillon/core/test
 /** The paths that `carillon` does not export. Its main entry point covers `library`, `speaker` and `group`. */
 const unexportedPath = /\/unstable$|^\.\/(cli|library|speaker|group)(\/|$)/
 
-/** Former paths that the single packages still export. */
-const formerPath = /^\.\/(core\/(internal|election|x509)|kubernetes\/testing|sockets\/mapped-text)$/
-
 /** The dependencies that the program's bundle does not contain, and loads from node_modules. */
 const programDependencies = ['prom-client']
 
@@ -59,9 +56,7 @@ export function joinedExports() {
     path,
     all[name.replace('@carillon/', './')],
   ])
-  const exported = Object.entries(all).filter(
-    ([path]) => !unexportedPath.test(path) && !formerPath.test(path),
-  )
+  const exported = Object.entries(all).filter(([path]) => !unexportedPath.test(path))
   return Object.fromEntries([...short, ...exported])
 }
 
@@ -70,7 +65,9 @@ export function joinedDependencies() {
   const all = published().flatMap(({ dependencies = {}, bin }) =>
     Object.entries(dependencies).filter(([name]) => !bin || programDependencies.includes(name)),
   )
-  const installed = all.filter(([name]) => !name.startsWith('@carillon/') && !bundledDependencies.includes(name))
+  const installed = all.filter(
+    ([name]) => !name.startsWith('@carillon/') && !bundledDependencies.includes(name),
+  )
   return Object.fromEntries(installed.sort())
 }
 

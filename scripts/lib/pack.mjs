@@ -28,7 +28,6 @@ import { run, Stop } from './run.mjs'
  * @property {string} license
  * @property {boolean} [private]
  * @property {Record<string, string>} [dependencies]
- * @property {Record<string, string>} [peerDependencies]
  * @property {Record<string, string>} [bin]
  * @property {Record<string, { types: string, default: string }>} exports
  */
@@ -47,8 +46,7 @@ export const published = () =>
 export const singlePackages = () => published().filter(pkg => !pkg.private)
 
 /**
- * Returns a package's name, followed by the workspace packages that it depends on, directly or not. Only the
- * package's own optional peers are included.
+ * Returns a package's name, followed by the workspace packages that it depends on, directly or not.
  *
  * @param {string} name
  */
@@ -56,9 +54,8 @@ export function withSiblings(name) {
   const all = new Map(singlePackages().map(pkg => [pkg.name, pkg]))
   const names = new Set([name])
   for (const next of names) {
-    const { dependencies, peerDependencies } = all.get(next) ?? {}
-    for (const needed of Object.keys({ ...dependencies, ...(next === name && peerDependencies) }))
-      if (all.has(needed)) names.add(needed)
+    const { dependencies = {} } = all.get(next) ?? {}
+    for (const needed of Object.keys(dependencies)) if (all.has(needed)) names.add(needed)
   }
   return [...names]
 }

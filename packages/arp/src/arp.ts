@@ -1,5 +1,5 @@
 import type { AnnouncerContext, BuiltInFactory, StandaloneAnnouncer } from '@carillon/model'
-import { withLayer2Recipe } from '@carillon/model/unstable'
+import { withLayer2Recipe } from '@carillon/runtime/unstable'
 import { Layer2Announcer } from './announcer.ts'
 import { checkOptionNames, type Layer2Options, parseOptions } from './options.ts'
 import { arpProtocol } from './protocols.ts'

@@ -1,6 +1,5 @@
 import type { AnnouncerContext, BuiltInFactory, StandaloneAnnouncer } from '@carillon/model'
-import { withLayer2Recipe } from '@carillon/model/unstable'
-import { definedFields } from '@carillon/runtime/unstable'
+import { definedFields, withLayer2Recipe } from '@carillon/runtime/unstable'
 import { Layer2Announcer } from './announcer.ts'
 import { checkOptionNames, type Layer2Options, parseOptions } from './options.ts'
 import { ndpProtocol } from './protocols.ts'

@@ -25,6 +25,7 @@ export {
   type TermEnd,
   TokenRefused,
 } from '@carillon/group'
+export { AddressPool } from '@carillon/model'
 export {
   CarillonError,
   type Endpoint,
@@ -90,4 +91,3 @@ export {
   type VirtualAddressGroup,
 } from '@carillon/speaker'
 export { codes } from './codes.ts'
-export { AddressPool } from '@carillon/model'

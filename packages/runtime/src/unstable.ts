@@ -27,6 +27,7 @@ export {
 } from './interface-vips.ts'
 export { dnsLookup, isNegativeAnswer, type JoinTarget, parseJoinTarget } from './join-target.ts'
 export { checkKnownOptions, checkSwitch } from './known-options.ts'
+export { layer2RecipeOf, withLayer2Recipe } from './layer2-recipe.ts'
 export { localAddressFor } from './local-address.ts'
 export { toLogger } from './logger.ts'
 export type {

@@ -1,5 +1,5 @@
 import { arp, ndp } from '@carillon/arp'
-import { layer2RecipeOf, withLayer2Recipe } from '@carillon/model/unstable'
+import { layer2RecipeOf, withLayer2Recipe } from '@carillon/runtime/unstable'
 import { expect, it, vi } from 'vitest'
 import { withOwnLayer2 } from './own-layer2.ts'
 

@@ -1,6 +1,6 @@
 import { arp, ndp } from '@carillon/arp'
 import type { AnnouncerFactory } from '@carillon/model'
-import { layer2RecipeOf } from '@carillon/model/unstable'
+import { layer2RecipeOf } from '@carillon/runtime/unstable'
 
 const builders = { arp, ndp }
 

@@ -64,3 +64,22 @@ it('unstable entry points are marked as unstable in their doc comment', () => {
   expect(unstable.length).toBeGreaterThan(0)
   for (const [name, text] of unstable) expect(text, name).toMatch(/^\/\*\*\n \* Unstable: /)
 })
+
+it('the stable entry points have at most 1,000 exports in all', () => {
+  const stable = [...entryPoints].filter(([name]) => !name.endsWith('/unstable'))
+  const names = stable.flatMap(([, text]) =>
+    statementsOf(text).flatMap(statement => listedNames(statement) ?? []),
+  )
+  expect(names.length).toBeGreaterThan(stable.length)
+  expect(names.length).toBeLessThanOrEqual(1000)
+})
+
+it('no source file deprecates a name', () => {
+  const sources = readdirSync(packages).flatMap(folder =>
+    readdirSync(new URL(`${folder}/src`, packages), { recursive: true, encoding: 'utf8' })
+      .filter(name => /\.tsx?$/.test(name))
+      .map(name => `${folder}/src/${name}`),
+  )
+  expect(sources.length).toBeGreaterThan(entryPoints.size)
+  expect(sources.filter(path => read(path).includes('@deprecated'))).toEqual([])
+})

@@ -26,6 +26,7 @@ export class BfdSession extends EventEmitter<BfdSessionEvents> implements AsyncD
   readonly #owner: SessionOwner
   #closing: Promise<void> | undefined
 
+  /** @internal */
   constructor(owner: SessionOwner) {
     super()
     this.#owner = owner

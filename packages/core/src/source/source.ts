@@ -55,7 +55,7 @@ export interface Source extends AsyncDisposable {
   /** Resolves with the first complete snapshot. Rejects on a permanent failure. */
   start(): Promise<Snapshot>
   current(): Snapshot
-  /** Only in the source behind `setAddresses`. */
+  /** @internal Only in the source behind `setAddresses`. */
   readonly addressList?: SourceList | undefined
   /**
    * Called when this node rejoins after a network partition. Resolves once `current` is at least as recent as

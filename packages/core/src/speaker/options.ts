@@ -129,7 +129,7 @@ export interface SpeakerOptions {
   /** @internal Where `rankRoutes` stores its state. */
   readonly rankStore?: RankStore
   /**
-   * The words of logs, faults and the status.
+   * @internal The words of logs, faults and the status.
    * @default those of the `carillon` program
    */
   readonly messages?: Messages

@@ -477,12 +477,7 @@ export class Speaker implements AsyncDisposable {
     return describeOverview(this.#reports.statusParts(undefined))
   }
 
-  /** Returns when this node saw the current owner of a Service (`namespace/name`) elected. */
-  ownedSince(service: string): Date | undefined {
-    return this.#reports.owners.since(service)
-  }
-
-  /** Like `ownedSince`, for the entry at index `place` of the Service's `placements`. */
+  /** Returns when this node saw the current owner elected, for the entry at index `place` of the Service's `placements`. */
   placedSince(service: string, place: number): Date | undefined {
     return this.#reports.owners.since(service, place)
   }

@@ -8,9 +8,6 @@ const COMPOUND_HEADER = 2
 /** Overhead of each broadcast: its length in a compound. */
 export const PART_OVERHEAD = 2
 
-/** Overhead of each user broadcast: that length and the type byte. */
-export const USER_OVERHEAD = 3
-
 /**
  * Bytes available for broadcasts in a packet of `packetBytes` (memberlist's default is 1400). Each broadcast
  * costs its length plus `PART_OVERHEAD`. As in memberlist, compression and the checksum are ignored, so a

@@ -40,6 +40,7 @@ export class LocalDelivery implements Delivery {
   readonly #settling = new Map<string, Set<() => void>>()
 
   /** @param lock released after the backend has closed */
+  /** @internal */
   constructor(backend: DeliveryBackend, lock?: Disposable) {
     this.#backend = backend
     const update = (): void => this.#update()

@@ -12,6 +12,7 @@ interface Queue extends AsyncDisposable {
 export abstract class Writer implements AsyncDisposable {
   readonly #queue: Queue
 
+  /** @internal */
   constructor(queue: Queue) {
     this.#queue = queue
   }

@@ -1,18 +1,11 @@
 import { sameList } from '@carillon/runtime/unstable'
-import type { Problem } from '../problem.ts'
 import type { Snapshot } from '../snapshot.ts'
 import type { ActiveConfig } from './active-config.ts'
-import type { Config } from './config.ts'
 import type { ConfigObjects } from './config-objects.ts'
 import { deepFreeze } from './freeze.ts'
 import { NodeOverlap } from './node-overlap.ts'
 import { Secrets } from './peers/password.ts'
 import { type LastValid, noLastValid, type ParseOutcome, readConfig } from './read-config.ts'
-
-/** A parse result whose configuration may be missing. The parser itself always returns an `ActiveConfig`. */
-export type ParsedConfig =
-  | { readonly config: Config; readonly problems: readonly Problem[] }
-  | { readonly config: undefined; readonly problems: readonly Problem[] }
 
 /** Nodes change often, but only their names and labels matter here. */
 function sameLabels(a: Snapshot['nodes'], b: Snapshot['nodes']): boolean {

@@ -88,8 +88,3 @@ export function describePlan(
     problems,
   }
 }
-
-/** The JSON form for an invalid configuration: no plan, only its problems. */
-export function describeInvalid(problems: readonly Problem[]): PlanDocument {
-  return { services: [], pools: [], problems }
-}

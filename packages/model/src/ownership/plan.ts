@@ -536,7 +536,7 @@ export class Plan {
     )
   }
 
-  /** Whether the plan has exactly this state. */
+  /** @internal Whether the plan has exactly this state. */
   shows(state: PlanState): boolean {
     const own = this.#state
     return (

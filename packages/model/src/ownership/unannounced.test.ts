@@ -14,7 +14,7 @@ import {
 } from '../test-support/plan-fixtures.ts'
 import type { NodeConditions } from './node-conditions.ts'
 import { plan } from './planner.ts'
-import { whyUnannounced } from './unannounced.ts'
+import { causeText, describeUnannounced } from './unannounced.ts'
 
 /** Why no node announces each address of the Service `web`. */
 function reasonsIn(
@@ -24,7 +24,7 @@ function reasonsIn(
   const planned = plan({ ...inputs(sketch), ...(inabilities && { inabilities }) })
   const web = planned.services.get('default/web')
   return (web?.unannounced ?? []).map(address => {
-    const why = web && whyUnannounced(planned, web, address)
+    const why = web && describeUnannounced(planned, web, address, causeText)
     return `${address} ${why?.because}: ${why?.message}`
   })
 }

@@ -113,7 +113,10 @@ const reasonsByCode = {
   cannotAnnounce: 'cannotAnnounce',
 } as const
 
-/** `whyUnannounced`, with the words of any front end, and for any part of the Service's protocols. */
+/**
+ * Explains why no node announces an address in `service.unannounced` by these protocols. Returns undefined if a node that this
+ * plan does not know may be announcing it.
+ */
 export function describeUnannounced(
   plan: Plan,
   service: ServicePlan,
@@ -135,12 +138,4 @@ export function describeUnannounced(
     advice,
     ...(cause.code === 'noNodes' && { isIntended: true }),
   }
-}
-
-/**
- * Explains why no node announces an address in `service.unannounced`. Returns undefined if a node that this
- * plan does not know may be announcing it.
- */
-export function whyUnannounced(plan: Plan, service: ServicePlan, address: string): Unannounced | undefined {
-  return describeUnannounced(plan, service, address, causeText)
 }

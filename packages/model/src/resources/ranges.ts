@@ -162,30 +162,6 @@ export function joinRanges(ranges: readonly AddressRange[]): readonly AddressRan
   return joined
 }
 
-/**
- * Finds overlapping items in O(n log n). Each item that overlaps an earlier-starting item is paired with the
- * earlier item that extends farthest. The result is empty exactly if no items overlap.
- */
-export function findOverlaps<T>(
-  items: readonly T[],
-  range: (item: T) => AddressRange,
-): readonly (readonly [T, T])[] {
-  const sorted = items
-    .map((item, order) => ({ item, order, ...range(item) }))
-    .sort(
-      (a, b) => a.family - b.family || (a.first < b.first ? -1 : a.first > b.first ? 1 : a.order - b.order),
-    )
-  const pairs: (readonly [T, T])[] = []
-  let widest = sorted[0]
-  for (const next of sorted.slice(1)) {
-    if (widest && widest.family === next.family && next.first <= widest.last) {
-      pairs.push([widest.item, next.item])
-      if (next.last > widest.last) widest = next
-    } else widest = next
-  }
-  return pairs
-}
-
 /** Whether any of the ranges contains the address. False for an invalid address. */
 export function rangesHave(ranges: readonly AddressRange[], address: string): boolean {
   const bytes = tryParseAddress(address)

@@ -1,7 +1,7 @@
 import { describe, expect, it } from 'vitest'
 import { collect } from '../collect.ts'
 import { parseResource } from './parse.ts'
-import { type Secret, secretText } from './secret.ts'
+import type { Secret } from './secret.ts'
 
 const secret = (fields: object) => ({
   apiVersion: 'v1',
@@ -18,11 +18,7 @@ describe('a Secret', () => {
     ) ?? { resource: undefined }
     const read = resource as Secret
     expect(read.type).toBe('kubernetes.io/basic-auth')
-    expect(secretText(read, 'password')).toBe('new')
-    expect(secretText(read, 'user')).toBe('root')
-    expect(secretText(read, 'empty')).toBe('')
-    expect(secretText(read, 'missing')).toBeUndefined()
-    expect(secretText(read, 'constructor')).toBeUndefined()
+    expect(read.data).toEqual({ password: btoa('new'), user: btoa('root'), empty: '' })
   })
 
   it.each(['=', '==', 'a===', 'abc', 'ab=c', 'a=bc', 'abcd=', 'ab!='])('rejects %s as base64', text => {

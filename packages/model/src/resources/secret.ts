@@ -61,9 +61,3 @@ export function generatedSecret(apiVersion: string, kind: string, object: Fields
   const metadata = { name, namespace: own.namespace ?? 'default', labels: {}, annotations: {} }
   return { apiVersion: 'v1', kind: 'Secret', metadata, type: 'Opaque', data: {}, isSealed: true }
 }
-
-/** The value of a key as UTF-8 text; undefined when the Secret does not have it. */
-export function secretText(secret: Secret, key: string): string | undefined {
-  const value = Object.hasOwn(secret.data, key) ? secret.data[key] : undefined
-  return value === undefined ? undefined : Buffer.from(value, 'base64').toString()
-}

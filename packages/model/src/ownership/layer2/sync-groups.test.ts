@@ -3,7 +3,7 @@ import { ad, assigned, config, inputs, node, service, slice } from '../../test-s
 import { everyAddress, type NodeConditions } from '../node-conditions.ts'
 import type { PlanInputs } from '../plan-inputs.ts'
 import { Planner, plan } from '../planner.ts'
-import { whyUnannounced } from '../unannounced.ts'
+import { causeText, describeUnannounced } from '../unannounced.ts'
 
 const names = ['a', 'b', 'c']
 const vips = { lan: '10.0.0.1', wan: '192.0.2.1', dmz: '10.0.1.1', six: 'fd00::1' }
@@ -173,6 +173,6 @@ describe('a sync group', () => {
     const disjoint = plan(on(['a'], ['b']))
     expect(all.map(address => disjoint.addresses.get(address)?.node)).toEqual(['a', undefined, 'a', 'a'])
     const wan = disjoint.services.get('default/wan')
-    expect(wan && whyUnannounced(disjoint, wan, vips.wan)?.because).toBe('syncGroup')
+    expect(wan && describeUnannounced(disjoint, wan, vips.wan, causeText)?.because).toBe('syncGroup')
   })
 })

@@ -1,5 +1,3 @@
-import type { AnnouncerFactory } from './announcer.ts'
-
 /** The call of `arp` or `ndp` that has returned a factory. */
 export interface Layer2Recipe {
   readonly name: 'arp' | 'ndp'
@@ -12,11 +10,8 @@ export interface Layer2Recipe {
 const key = Symbol.for('carillon.layer2Recipe')
 
 /** Lets a speaker repeat the call with its own copy of the engine. */
-export const withLayer2Recipe = <Factory extends AnnouncerFactory>(
-  factory: Factory,
-  recipe: Layer2Recipe,
-): Factory => Object.assign(factory, { [key]: recipe })
+export const withLayer2Recipe = <Factory extends object>(factory: Factory, recipe: Layer2Recipe): Factory =>
+  Object.assign(factory, { [key]: recipe })
 
 /** Undefined unless `arp` or `ndp` has returned the factory. */
-export const layer2RecipeOf = (factory: AnnouncerFactory): Layer2Recipe | undefined =>
-  Reflect.get(factory, key)
+export const layer2RecipeOf = (factory: object): Layer2Recipe | undefined => Reflect.get(factory, key)
