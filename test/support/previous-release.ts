@@ -3,10 +3,12 @@ import { existsSync, renameSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { execPath } from 'node:process'
-import { fileURLToPath } from 'node:url'
+import { fileURLToPath, pathToFileURL } from 'node:url'
 import { promisify } from 'node:util'
 
 const commit = 'fdfc7307'
+/** The commits that introduced a format of stored data. Their builds never run alongside the current one. */
+const storedDataCommits = ['961a7d8', '420cbd9d', '2bc3f564', '65b9505a', 'dbd49fee', '3c8d4dc1', '8763a1d0']
 const repository = fileURLToPath(new URL('../../', import.meta.url))
 /** Outside the repository, where the checkout could resolve the current packages. Later runs reuse the build. */
 export const folderOf = (release: string): string => join(tmpdir(), `carillon-release-${release}`)
@@ -14,7 +16,7 @@ const folder = folderOf(commit)
 const archiveOf = (release: string): string => join(folderOf(release), '.git', 'image.tar')
 
 /** The program of a release, once `buildRelease` has built it. */
-export const programOf = (release: string): string => join(folderOf(release), 'packages/cli/bin/carillon.js')
+const programOf = (release: string): string => join(folderOf(release), 'packages/cli/bin/carillon.js')
 
 const run = (command: string, args: readonly string[], cwd: string): Promise<unknown> =>
   promisify(execFile)(command, args, { cwd, timeout: 15 * 60_000, maxBuffer: 1 << 26 })
@@ -42,6 +44,12 @@ export async function buildRelease(release: string): Promise<string> {
   return programOf(release)
 }
 
+/** Builds a release, and imports a compiled module of one of its packages. The module has no types. */
+export async function importFrom(release: string, name: string, module = 'index') {
+  await buildRelease(release)
+  return import(pathToFileURL(join(folderOf(release), 'packages', name, 'dist', `${module}.js`)).href)
+}
+
 /** Builds a release with its image. Returns the image archive and the folder of its chart. */
 async function buildReleaseImage(
   release: string,
@@ -62,6 +70,5 @@ export async function setup(): Promise<void> {
   if (process.getuid?.() !== 0) return
   await buildReleaseImage(commit)
   // A build can take longer than the test that needs it may.
-  for (const release of ['420cbd9d', '2bc3f564', '65b9505a', 'dbd49fee', '3c8d4dc1', '8763a1d0', 'a4287757'])
-    await buildRelease(release)
+  for (const release of storedDataCommits) await buildRelease(release)
 }

@@ -34,15 +34,19 @@ export class MockIpam extends IpamDatabase {
 
   /** The real adapter on a transport in memory. */
   connect(clock: Clock): Ipam {
-    const { open, headers } = drivers[this.#kind]
-    const credentials = headers(this.token)
-    const transport: Transport = {
+    return drivers[this.#kind].open(new IpamClient(this.transport(), clock), clock)
+  }
+
+  /** A transport in memory that adds the token and `headers` to each request. */
+  transport(headers: Readonly<Record<string, string>> = {}): Transport {
+    const credentials = drivers[this.#kind].headers(this.token)
+    return {
       server: 'https://ipam.test',
       send: async request => {
         const reply = this.handle(
           request.method,
           request.path,
-          { ...request.headers, ...credentials },
+          { ...request.headers, ...headers, ...credentials },
           request.body,
         )
         const bytes = Buffer.from(bodyOf(reply))
@@ -54,7 +58,6 @@ export class MockIpam extends IpamDatabase {
       renew: () => {},
       [Symbol.asyncDispose]: async () => {},
     }
-    return open(new IpamClient(transport, clock), clock)
   }
 
   /** Serves the API under the path `/base`. */
