@@ -16,11 +16,12 @@ const kubeProxy = `table ip kube-proxy {
   chain masquerading { type nat hook postrouting priority srcnat; meta mark 0x4000 masquerade; }
 }`
 
-describeLab('an upgrade with DSR', ['kubectl', 'nft', 'iptables', 'conntrack'], () => {
-  it.each(['420cbd9d', '65b9505a', 'dbd49fee', '3c8d4dc1', '8763a1d0', 'a4287757', previousRelease.commit])(
-    'from %s fails no new connection, and keeps established TCP and UDP flows',
-    async release => {
-      const program = await buildRelease(release)
+describeLab(
+  'an upgrade from the previous release with DSR',
+  ['kubectl', 'nft', 'iptables', 'conntrack'],
+  () => {
+    it('fails no new connection, and keeps established TCP and UDP flows', async () => {
+      const program = await buildRelease(previousRelease.commit)
       await using lab = await buildDsrCluster('dsr-upgrade')
       const { net } = lab.speakers
       lab.speakers.program = program
@@ -60,6 +61,6 @@ describeLab('an upgrade with DSR', ['kubectl', 'nft', 'iptables', 'conntrack'], 
       await clients.expectNoLoss('after the upgrade')
       for (const node of nodes)
         expect((await net.exec(node, 'nft', ['list chain netdev carillon-direct route'])).code, node).toBe(0)
-    },
-  )
-})
+    })
+  },
+)

@@ -7,17 +7,17 @@ import { createSpeaker, type VipSpeaker } from '@carillon/speaker'
 import { expect, it, onTestFinished } from 'vitest'
 // @ts-expect-error: plain JavaScript, which the benchmarks also run
 import { listOf, startCluster } from '../../support/memory/listing-cluster.mjs'
-import { buildRelease } from '../../support/previous-release.ts'
+import { buildRelease, previousRelease } from '../../support/previous-release.ts'
 
 const ownersOn = (speaker: VipSpeaker, list: readonly { key: string }[]) =>
   list.map(({ key }) => speaker.state(key)?.owner)
 
 it.each(['plain', 'preferred', 'selector', 'dual'])(
-  'embedded speakers of 0.2.0 and of this version agree on the hash and the owners of a %s list',
+  'embedded speakers of the previous release and of this version agree on the hash and the owners of a %s list',
   { timeout: 20 * 60_000 },
   async shape => {
     const released = await import(
-      pathToFileURL(join(await buildRelease('65b9505a'), '../../../speaker/dist/index.js')).href
+      pathToFileURL(join(await buildRelease(previousRelease.commit), '../../../speaker/dist/index.js')).href
     )
     const versionOf = (node: number) => ({
       ...testing,

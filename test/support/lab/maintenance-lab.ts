@@ -104,15 +104,6 @@ export class MaintenanceLab implements AsyncDisposable {
     expect(await this.speakers.carillon(host, 'drain', host, flag)).toMatchObject({ code: 0 })
   }
 
-  /** Prevents a host from establishing BGP sessions until `body` has finished. */
-  async withoutBgp(host: Host, body: () => Promise<void>): Promise<void> {
-    // The routers see no packet. Their retransmitted SYN-ACKs would count as lost SYNs.
-    const chain = 'type filter hook output priority 0; tcp dport 179 reject with tcp reset;'
-    await this.speakers.run(host, 'nft', `table inet lab { chain output { ${chain} }; }`)
-    await body()
-    await this.speakers.run(host, 'nft', 'delete table inet lab')
-  }
-
   async [Symbol.asyncDispose](): Promise<void> {
     await this.speakers[Symbol.asyncDispose]()
     vi.unstubAllEnvs()
