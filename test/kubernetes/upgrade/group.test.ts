@@ -1,8 +1,8 @@
+import { once } from 'node:events'
 import { Keyring } from '@carillon/gossip'
 import { type Group, join } from '@carillon/group'
-import { seededRandom } from '@carillon/runtime/testing'
+import { FakeClock, MemoryNetwork, RecordingLogger, seededRandom } from '@carillon/runtime/testing'
 import { describe, expect, it } from 'vitest'
-import { endless, MemoryGroups } from '../../../packages/group/src/test-support/memory-groups.ts'
 import { importFrom, previousRelease } from '../../support/previous-release.ts'
 
 type Version = 'previous' | 'current'
@@ -13,8 +13,17 @@ const secret = new Uint8Array(32).fill(7)
 
 /** The members n1 and n3 run one version, and n2 and n4 the other. */
 async function mixedGroup(odd: Version, options: { readonly quorum?: readonly string[] } = {}) {
-  const cluster = new MemoryGroups()
-  const { clock, network } = cluster
+  const clock = new FakeClock()
+  const network = new MemoryNetwork({ clock, random: seededRandom(1) })
+  network.setDefaultPath({ delayMs: 0.3 })
+  /** Advances the clock until a promise is settled. */
+  async function settle<T>(promise: Promise<T>): Promise<T> {
+    let isSettled = false
+    void Promise.allSettled([promise]).then(() => (isSettled = true))
+    for (let i = 0; i < 6000 && !isSettled; i++) await clock.advanceAsync(10)
+    expect(isSettled, 'settled within a simulated minute').toBe(true)
+    return promise
+  }
   const versions = {
     current: { join, Keyring },
     previous: {
@@ -35,13 +44,13 @@ async function mixedGroup(odd: Version, options: { readonly quorum?: readonly st
       keyring: new version.Keyring([secret]),
       clock,
       random: seededRandom(i + 1),
-      log: cluster.log,
+      log: new RecordingLogger(),
     })
   })
-  const groups = (await cluster.run(Promise.all(joining))) as [Group, Group, Group, Group]
+  const groups = (await settle(Promise.all(joining))) as [Group, Group, Group, Group]
   await clock.advanceAsync(3000)
   for (const group of groups) expect(group.members.map(({ name }) => name).sort()).toEqual(names)
-  return { cluster, clock, groups }
+  return { settle, clock, groups }
 }
 
 /** The members that own any key. Fails unless all members agree on the owners of each key. */
@@ -54,33 +63,33 @@ function ownersIn(groups: readonly Group[]): string[] {
 
 describe.each(['previous', 'current'] as const)('a mixed group in which n1 runs the %s version', odd => {
   it('agrees on the owner of each key, while a member is unready, and after it has left', async () => {
-    const { cluster, clock, groups } = await mixedGroup(odd)
+    const { settle, clock, groups } = await mixedGroup(odd)
     const [first, ...others] = groups
     expect(ownersIn(groups)).toEqual(names)
 
-    await cluster.run(first.setReady(false))
+    await settle(first.setReady(false))
     await clock.advanceAsync(1000)
     expect(ownersIn(groups)).toEqual(['n2', 'n3', 'n4'])
-    await cluster.run(first.setReady(true))
+    await settle(first.setReady(true))
     await clock.advanceAsync(1000)
     expect(ownersIn(groups)).toEqual(names)
 
-    await cluster.run(first.leave())
+    await settle(first.leave())
     await clock.advanceAsync(1000)
     expect(ownersIn(others)).toEqual(['n2', 'n3', 'n4'])
   })
 
   it('delivers messages and named requests to the other version', async () => {
-    const { cluster, groups } = await mixedGroup(odd)
+    const { settle, groups } = await mixedGroup(odd)
     const received: string[] = []
     for (const group of groups) {
       group.on('message', (message, from) => received.push(`${from} to ${group.name}: ${message}`))
       group.handle('greet', (request, from) => `${request} ${from}, from ${group.name}`)
     }
     const [first] = groups
-    expect(await cluster.run(first.send('n2', 'one'))).toBe(true)
-    expect(await cluster.run(first.broadcast('all'))).toBe(true)
-    expect(await cluster.run(first.request('n2', 'greet', 'hello'))).toBe('hello n1, from n2')
+    expect(await settle(first.send('n2', 'one'))).toBe(true)
+    expect(await settle(first.broadcast('all'))).toBe(true)
+    expect(await settle(first.request('n2', 'greet', 'hello'))).toBe('hello n1, from n2')
     expect(received.sort()).toEqual(['n1 to n2: all', 'n1 to n2: one', 'n1 to n3: all', 'n1 to n4: all'])
   })
 
@@ -88,7 +97,7 @@ describe.each(['previous', 'current'] as const)('a mixed group in which n1 runs 
     ['without a quorum', {}],
     ['with a quorum', { quorum: ['n1', 'n2', 'n3'] }],
   ])('runs a task on one leader through handovers, %s', async (_, options) => {
-    const { cluster, clock, groups } = await mixedGroup(odd, options)
+    const { settle, clock, groups } = await mixedGroup(odd, options)
     const [first, second] = groups
     const running = new Set<string>()
     const terms: { token: number; overlap: number }[] = []
@@ -96,7 +105,7 @@ describe.each(['previous', 'current'] as const)('a mixed group in which n1 runs 
       group.lead('mail', async term => {
         terms.push({ token: term.token, overlap: running.size })
         running.add(group.name)
-        await endless(term)
+        await once(term.signal, 'abort')
         // The next leader must wait for a task that stops slowly.
         await new Promise<void>(resolve => clock.after(500, resolve))
         running.delete(group.name)
@@ -112,13 +121,13 @@ describe.each(['previous', 'current'] as const)('a mixed group in which n1 runs 
       ])
     }
     await expectLeader('n1')
-    await cluster.run(first.handOver('mail', { to: 'n2' }))
+    await settle(first.handOver('mail', { to: 'n2' }))
     await expectLeader('n2')
-    await cluster.run(second.setReady(false))
+    await settle(second.setReady(false))
     await expectLeader('n1')
-    await cluster.run(second.setReady(true))
+    await settle(second.setReady(true))
     await expectLeader('n1')
-    await cluster.run(first.leave())
+    await settle(first.leave())
     await clock.advanceAsync(5000)
     expect([[...running], second.leader('mail')]).toEqual([['n2'], 'n2'])
 
