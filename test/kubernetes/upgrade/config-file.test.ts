@@ -9,7 +9,7 @@ import { FileHosts } from '../../support/lab/file-hosts.ts'
 import { describeLab } from '../../support/lab/needs.ts'
 import { bin } from '../../support/lab/speaker-lab.ts'
 import { serveWeb } from '../../support/lab/web.ts'
-import { buildRelease } from '../../support/previous-release.ts'
+import { buildRelease, previousRelease } from '../../support/previous-release.ts'
 
 const observer = fileURLToPath(new URL('../../support/programs/config-hashes.mjs', import.meta.url))
 const poll = { timeout: 60_000, interval: 200 }
@@ -56,11 +56,11 @@ function randomFile(seed: number): string {
     .join('\n')
 }
 
-describeLab('the configuration file, beside 0.3.0', ['curl', 'nft'], () => {
+describeLab('the configuration file', ['curl', 'nft'], () => {
   it.each([1, 2, 3, 4, 5, 6, 7, 8])(
-    'gives the same output and the same hash for the random file %i',
+    'gives the output of dbd49fee and the hash of the previous release for the random file %i',
     async seed => {
-      const released = await buildRelease('dbd49fee')
+      const old = await buildRelease('dbd49fee')
       await using site = await FileHosts.build('same')
       await site.write(randomFile(seed))
       const print = async (program: string, flag: string) =>
@@ -75,14 +75,14 @@ describeLab('the configuration file, beside 0.3.0', ['curl', 'nft'], () => {
             flag,
           ])
         ).stdout
-      expect(await print(bin, '--print-config')).toBe(await print(released, '--print-config'))
+      expect(await print(bin, '--print-config')).toBe(await print(old, '--print-config'))
       const withoutNames = (await print(bin, '--print-manifests')).replaceAll(
         '    carillon.io/sync-group-name: pair\n',
         '',
       )
-      expect(withoutNames).toBe(await print(released, '--print-manifests'))
+      expect(withoutNames).toBe(await print(old, '--print-manifests'))
 
-      site.launch('node-a', released)
+      site.launch('node-a', await buildRelease(previousRelease.commit))
       site.launch('node-b')
       await site.lab.waitForCluster()
       const { stdout } = await site.lab.client(
@@ -96,10 +96,10 @@ describeLab('the configuration file, beside 0.3.0', ['curl', 'nft'], () => {
     },
   )
 
-  it('loses no request and leaves no wrong role while a named sync group is upgraded', {
+  it('loses no request and leaves no wrong role while a named sync group is upgraded from the previous release', {
     timeout: 300_000,
   }, async () => {
-    const released = await buildRelease('dbd49fee')
+    const released = await buildRelease(previousRelease.commit)
     await using site = await FileHosts.build('named')
     const { lab } = site
     const entries = ['10.77.0.240', '10.77.0.241'].map(
@@ -136,5 +136,21 @@ describeLab('the configuration file, beside 0.3.0', ['curl', 'nft'], () => {
     )
     site.launch(owner)
     await expect.poll(async () => (await site.calls())[owner]?.at(-1), poll).toBe('backup 10.77.0.240')
+  })
+
+  it('and the role file of dbd49fee lead to the release hook of an owner that has crashed', async () => {
+    await using site = await FileHosts.build('roles')
+    const { lab } = site
+    const fileFor = (owner: string) =>
+      `${site.roleHooks}\naddresses:\n  - { address: 10.77.0.240, nodes: [${owner}] }`
+    const lastCallOf = async (node: string) => (await site.calls())[node]?.at(-1)
+    await site.start(fileFor('node-a'), await buildRelease('dbd49fee'))
+    await expect.poll(() => lastCallOf('node-a'), poll).toMatch(/^master 10\.77\.0\.240/)
+    await lab.stop('node-b')
+    await lab.stop('node-a', 'SIGKILL')
+
+    await site.start(fileFor('node-b'))
+    await expect.poll(() => lastCallOf('node-a'), poll).toBe('backup 10.77.0.240')
+    await expect.poll(() => site.holders('10.77.0.240'), poll).toEqual(['node-b'])
   })
 })
