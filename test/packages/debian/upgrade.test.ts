@@ -8,11 +8,12 @@ import { describeLab } from '../../support/lab/needs.ts'
 import { releasedPackage } from '../../support/lab/released-package.ts'
 import { SystemdHost } from '../../support/lab/systemd-host.ts'
 import { serveWeb } from '../../support/lab/web.ts'
+import { previousRelease } from '../../support/previous-release.ts'
 
 const polling = { timeout: 60_000, interval: 500 }
 /** The first run builds a release. */
 const timeout = 900_000
-const rc1 = 'fdfc7307'
+const rc1 = previousRelease.commit
 const configuration = 'cd /etc/carillon && find . -type f | sort | xargs sha256sum'
 
 /** Two hosts after the README's quick start with `installed`. Each also has `other` in /srv. */
@@ -64,13 +65,28 @@ async function expectNoDowntime(
   expect(failures).toEqual([])
 }
 
+async function expectSameFiles(host: SystemdHost, line: string): Promise<void> {
+  const before = await host.must(configuration)
+  await host.must(`${line} </dev/null`)
+  expect(await host.must(configuration)).toBe(before)
+}
+
 /** Runs a command on one host at a time. No request may fail, and no file in /etc/carillon may change. */
 const expectHarmless = (net: LabNet, hosts: readonly SystemdHost[], line: string): Promise<void> =>
-  expectNoDowntime(net, hosts, async host => {
-    const before = await host.must(configuration)
-    await host.must(`${line} </dev/null`)
-    expect(await host.must(configuration)).toBe(before)
-  })
+  expectNoDowntime(net, hosts, host => expectSameFiles(host, line))
+
+/** Stops all hosts, and then runs a command on each. The VIP must return, and no file in /etc/carillon may change. */
+async function expectHarmlessAfterStop(
+  net: LabNet,
+  hosts: readonly SystemdHost[],
+  line: string,
+): Promise<void> {
+  for (const host of hosts) await host.must('systemctl stop carillon')
+  for (const host of hosts) await expectSameFiles(host, line)
+  await expectServing(hosts)
+  const request = () => net.exec('client', 'curl', ['--fail', '--max-time', '2', 'http://192.168.1.240/'])
+  await expect.poll(request, polling).toMatchObject({ code: 0 })
+}
 
 const mainPid = (host: SystemdHost): Promise<string> =>
   host.must('systemctl show --value -p MainPID carillon')
@@ -99,7 +115,9 @@ describeLab('upgrades of the Debian package', ['dpkg-deb', 'curl', 'nsenter'], (
       systemctl daemon-reload`
     const hosts = await quickStart(net, released, current, edits)
 
-    await expectHarmless(net, hosts, `apt-get install -y /srv/${basename(current)}`)
+    // Only the previous release may run alongside this version.
+    const upgrade = release === rc1 ? expectHarmless : expectHarmlessAfterStop
+    await upgrade(net, hosts, `apt-get install -y /srv/${basename(current)}`)
     for (const host of hosts) {
       expect(await host.must('dpkg -s carillon | grep ^Version')).toBe('Version: 99.0')
       await host.must('apt-get purge -y carillon && ! test -e /etc/carillon')
@@ -153,7 +171,11 @@ describeLab('upgrades of the Debian package', ['dpkg-deb', 'curl', 'nsenter'], (
 
     // dpkg leaves the files of the old package beside the kept ones.
     const rollBack = `dpkg --force-confold --install /srv/${basename(released)}`
-    await expectHarmless(net, hosts, `{ ${rollBack} && find /etc/carillon -name '*.dpkg-dist' -delete; }`)
+    await expectHarmlessAfterStop(
+      net,
+      hosts,
+      `{ ${rollBack} && find /etc/carillon -name '*.dpkg-dist' -delete; }`,
+    )
     for (const host of hosts) expect(await host.must('dpkg -s carillon')).toContain('Version: 0.5.0')
   })
 })
