@@ -1,8 +1,8 @@
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
-import { afterAll, beforeAll, describe, expect, it } from 'vitest'
-import { asYaml, type CommandResult, runOnFiles } from './carillon.ts'
+import { afterAll, beforeAll, describe, expect, it, onTestFinished } from 'vitest'
+import { asYaml, type CommandResult, carillon, runOnFiles } from './carillon.ts'
 import { type Manifest, peer } from './manifests.ts'
 
 const password = 'only-in-the-file'
@@ -61,4 +61,34 @@ describe('--bgp-password-file', () => {
       expect(answer.err).not.toContain(password)
     })
   })
+})
+
+it.each([
+  ['accepts a password', Buffer.from(password), 0, 'valid'],
+  [
+    'refuses UTF-16 without a byte order mark',
+    Buffer.from(password, 'utf16le'),
+    1,
+    'it contains NUL characters',
+  ],
+  ['refuses an empty file', Buffer.alloc(0), 1, 'it is empty'],
+  ['accepts a file that only the host has', undefined, 0, 'valid'],
+])('carillon validate, for the passwordFile of a configuration file, %s', async (_, content, code, text) => {
+  const folder = mkdtempSync(join(tmpdir(), 'carillon-password-'))
+  onTestFinished(() => rmSync(folder, { recursive: true }))
+  const passwordFile = join(folder, 'tor')
+  if (content) writeFileSync(passwordFile, content)
+  const peers = [{ address: '10.0.0.1', asn: 65_000, passwordFile }]
+  const config = {
+    bind: '127.0.0.1',
+    bgp: { asn: 65_001, peers },
+    addresses: ['10.0.0.100'],
+    peers: ['127.0.0.1'],
+  }
+  const path = join(folder, 'carillon.yaml')
+  writeFileSync(path, JSON.stringify(config))
+
+  const result = await carillon('validate', path)
+  expect([result.code, result.out]).toEqual([code, expect.stringContaining(text)])
+  expect(result.out).not.toContain(password)
 })

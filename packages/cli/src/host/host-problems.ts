@@ -1,6 +1,7 @@
 import type { Problem } from '@carillon/model'
 import { type Config, hasErrors } from '../config/read-config.ts'
 import { keyProblems } from './key-problems.ts'
+import { passwordProblems } from './password-problems.ts'
 import { unsafeSettings } from './unsafe-settings.ts'
 import { withinLimits } from './vip-limits.ts'
 
@@ -15,7 +16,11 @@ export interface HostProblems {
 
 /** @param isStart this process has the permissions of the speaker, so a file that it cannot read is an error */
 export async function hostProblems(config: Config, isStart: boolean): Promise<HostProblems> {
-  const refusals = [...(await keyProblems(config, isStart)), ...(await unsafeSettings(config))]
+  const refusals = [
+    ...(await keyProblems(config, isStart)),
+    ...(await passwordProblems(config)),
+    ...(await unsafeSettings(config)),
+  ]
   const pastLimit = config.settings ? withinLimits(config.settings, config.placeOf).refusals : []
   return {
     problems: [...config.problems, ...refusals, ...pastLimit],

@@ -20,7 +20,8 @@ export interface Passwords {
 
 const nothing: Passwords = { passwords: new Map(), problems: [] }
 
-function split(text: string): Partial<PasswordFile> {
+/** Splits `PEER=FILE`. */
+export function splitPasswordFile(text: string): Partial<PasswordFile> {
   const [, peer, path] = /^([^=]+)=(.+)$/.exec(text) ?? []
   return definedFields({ peer, path })
 }
@@ -41,7 +42,7 @@ export class PasswordFiles {
     this.#setting = setting
     const files = new Map<string, PasswordFile>()
     for (const each of given) {
-      const { peer, path } = typeof each === 'string' ? split(each) : each
+      const { peer, path } = typeof each === 'string' ? splitPasswordFile(each) : each
       // The argument may be the password itself, so it is not shown.
       if (peer === undefined || path === undefined)
         throw this.#refused('expects PEER=FILE, such as tor-1=/etc/carillon/tor-1')
@@ -73,7 +74,7 @@ export class PasswordFiles {
     const passwords = new Map<string, string>()
     const problems: Problem[] = []
     for (const { peer, path } of this.#files) {
-      const { text, error } = await readFileOf(path)
+      const { text, error } = await readPasswordFile(path)
       const password = text ?? last.passwords.get(peer)
       if (password !== undefined) passwords.set(peer, password)
       if (error !== undefined)
@@ -98,12 +99,14 @@ export class PasswordFiles {
 }
 
 /** The password in a file, or the reason why there is none. */
-async function readFileOf(path: string): Promise<PasswordText> {
+export async function readPasswordFile(
+  path: string,
+): Promise<PasswordText & { readonly isUnreadable?: true }> {
   try {
     const read = readPassword(await readFile(path))
     if (read.text === '') return { error: 'it is empty' }
     return read.error === undefined ? read : { error: `it ${read.error}` }
   } catch (error) {
-    return { error: whyUnreadable(error) }
+    return { error: whyUnreadable(error), isUnreadable: true }
   }
 }
