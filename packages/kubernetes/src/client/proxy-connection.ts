@@ -41,7 +41,8 @@ async function connectByHttp(proxy: URL, host: string, port: number, signal: Abo
 /** Opens a tunnel through a SOCKS5 proxy. The proxy resolves host names. */
 async function connectBySocks(proxy: URL, host: string, port: number, signal: AbortSignal): Promise<Socket> {
   const { SocksClient } = await import('socks')
-  const [userId, password] = [percentDecode(proxy.username), percentDecode(proxy.password)]
+  const userId = percentDecode(proxy.username)
+  const password = percentDecode(proxy.password)
   // For a longer field, `socks` throws in a listener of the socket, which would end the process.
   if ([userId, password, host].some(field => Buffer.byteLength(field) > 255))
     throw new Error('SOCKS5 limits the user name, password and host name to 255 bytes each')

@@ -10,6 +10,7 @@ it.each<[string, Buffer]>([
   ['UTF-8 with a byte order mark', Buffer.from(`\ufeff${text}`)],
   ['files with a mark each, put together', Buffer.from(`\ufeff${text.replace('---\n', '---\n\ufeff')}`)],
   ['UTF-16 of Windows', wide(text.replaceAll('\n', '\r\n'))],
+  ['UTF-16 to which a shell has appended a newline', Buffer.concat([wide(text), Buffer.from('\n')])],
   ['UTF-16 big endian', wide(text).swap16()],
   ['line ends of Windows', Buffer.from(text.replaceAll('\n', '\r\n'))],
   ['line ends of old Macs', Buffer.from(text.replaceAll('\n', '\r'))],
