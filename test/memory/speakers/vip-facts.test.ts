@@ -41,7 +41,6 @@ async function hosts(objects: readonly object[], options: DaemonOptions = {}) {
   return {
     nextHops: () => router.nextHops(vip).length,
     displayName: () => speaker.plan?.services.get('default/address-dns')?.displayName,
-    isHostVip: () => speaker.status('default/address-dns').services[0]?.isHostVip,
     isDown: () => speaker.verdicts.get(vip)?.state === 'down',
     cutRouter: () => cutRouter(site),
     async reload(next: readonly object[]) {
@@ -54,7 +53,6 @@ async function hosts(objects: readonly object[], options: DaemonOptions = {}) {
 it('applies a reload that changes only singleOwner', async () => {
   const site = await hosts(objectsWith({}))
   expect([site.nextHops(), site.displayName()]).toEqual([3, vip])
-  expect(site.isHostVip()).toBe(true)
   await site.reload(objectsWith({ singleOwner: true }))
   expect(site.nextHops()).toBe(1)
   await site.reload(objectsWith({}))
@@ -138,7 +136,6 @@ it("keeps the facts out of manifests, and does not guess them from a user's name
   expect(text).toBe(JSON.stringify(objectsWith({})))
   const site = await hosts(JSON.parse(text))
   expect([site.nextHops(), site.displayName()]).toEqual([3, 'default/address-dns'])
-  expect(site.isHostVip()).toBeUndefined()
 })
 
 it('passes a changed fact through the cache of a manifest source', async () => {

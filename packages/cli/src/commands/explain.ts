@@ -7,7 +7,7 @@ import type { QueryOptions } from '../command-line/flags/queries.ts'
 import { faultText } from '../faults.ts'
 import { listedReasons } from '../host/reasons.ts'
 import { byOwner } from '../placements.ts'
-import { groupName, hostVipOf, serviceName } from '../service-name.ts'
+import { groupName, hostVipOf, isGeneratedPool, serviceName } from '../service-name.ts'
 import { sessionLine } from '../sessions.ts'
 import { apiOutage, apiOutageAdvice } from '../source-failure.ts'
 import { type Printer, paint } from '../terminal.ts'
@@ -59,7 +59,7 @@ export async function explain(what: string, options: QueryOptions, terminal: Pri
   line(
     'Addresses',
     service.addresses.length > 0
-      ? `${service.addresses.join(', ')}${service.pool && !service.isHostVip ? ` from pool ${service.pool}` : ''}`
+      ? `${service.addresses.join(', ')}${service.pool && !isGeneratedPool(service.pool) ? ` from pool ${service.pool}` : ''}`
       : 'none',
   )
   if (service.syncGroup !== undefined) {
@@ -85,7 +85,7 @@ export async function explain(what: string, options: QueryOptions, terminal: Pri
   for (const fault of faults) line('Fault', paint(terminal, 'red', faultText(fault)))
   const unknown = service.announcements.filter(({ node }) => service.unconfirmed?.includes(node))
   for (const text of announcementLines(service.announcements.filter(entry => !unknown.includes(entry))))
-    line('Announced', service.isHostVip ? text.replace(', interfaces all', '') : text)
+    line('Announced', isGeneratedPool(service.pool) ? text.replace(', interfaces all', '') : text)
   for (const text of announcementLines(unknown))
     line('Unknown', `${text}: planned, but not confirmed by the node`)
   if (service.state === 'assigned' && !announced && service.silent.length === 0) {
@@ -120,10 +120,11 @@ function reasonOf(part: ServiceStatus): string {
   if (decision === 'claim' && placements) return 'so that the addresses of the Service are on different nodes'
   if (decision === 'claim' && part.namespace === '') return 'kept by the option sticky or placed by spread'
   if (decision === 'preference' && part.namespace === '') return 'preferred by preferredNodes'
-  if (decision === 'preference' && part.isHostVip) return 'the preferred host'
+  if (decision === 'preference' && isGeneratedPool(part.pool)) return 'the preferred host'
   if (decision === 'place' && part.syncGroup !== undefined)
     return 'because the other nodes have a lower priority for the sync group'
-  if (decision === 'claim' && part.isHostVip) return 'kept as the sticky owner, or placed by spreading'
+  if (decision === 'claim' && isGeneratedPool(part.pool))
+    return 'kept as the sticky owner, or placed by spreading'
   if (decision === 'claim') return 'kept by --sticky or placed by --spread'
   if (decision === 'preference') return 'preferred by the preferredNodeSelectors of an L2Advertisement'
   if (decision === 'place')
@@ -145,11 +146,11 @@ function egressText({ pods, because }: EgressStatus): string {
 }
 
 /** One line for each reason why nodes do not announce the Service, with the nodes and the advice. */
-function* silentLines({ silent, announcements, addresses, isHostVip }: ServiceStatus): Iterable<string> {
+function* silentLines({ silent, announcements, addresses, pool }: ServiceStatus): Iterable<string> {
   const nodes = new Map<string, string[]>()
   for (const { node, protocol, because, detail, isWitness } of silent) {
     if (isWitness) continue
-    const { sentence, advice } = rewordedReason(isHostVip ? listedReasons : {}, because, protocol)
+    const { sentence, advice } = rewordedReason(isGeneratedPool(pool) ? listedReasons : {}, because, protocol)
     const text = `${protocol}: ${because} (${detail ?? `${sentence}; ${advice}`})`
     const others = nodes.get(text)
     if (others) others.push(node)

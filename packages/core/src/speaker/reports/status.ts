@@ -9,14 +9,7 @@ import type {
   SpeakerRole,
   VipStatus,
 } from '@carillon/model'
-import {
-  describeService,
-  describeSession,
-  dutyOf,
-  isHostVip,
-  rangesHave,
-  segmentsOf,
-} from '@carillon/model/unstable'
+import { describeService, describeSession, dutyOf, rangesHave, segmentsOf } from '@carillon/model/unstable'
 import { canonicalAddress, familyOf, formatMac, type Link, type Member } from '@carillon/runtime'
 import { byName, compareText } from '@carillon/runtime/unstable'
 import type { AnnouncerRunner } from '../announcers/announcer-runner.ts'
@@ -147,8 +140,6 @@ export type ServiceStatus = Omit<PlanDocument['services'][number], 'silent'> &
      * What clients get, for each of `addresses`. `service` is set if the cause lies in this Service, and not in its VIP.
      */
     readonly verdicts?: readonly (VipVerdict & { readonly address: string; readonly service?: string })[]
-    /** @internal The Service and its pool stand for a VIP from `--address` or the configuration file. */
-    readonly isHostVip?: true
     /** The IP of a host's VIP that could not be assigned; see `reason`. */
     readonly refusedVip?: string
     /** A probable mistake that Carillon cannot confirm, with advice. */
@@ -340,7 +331,6 @@ function servicesOf(parts: StatusParts): readonly ServiceStatus[] {
     return {
       ...described,
       ...(service.syncGroup !== undefined && { syncGroup: service.syncGroup }),
-      ...(isHostVip(service) && { isHostVip: true as const }),
       ...(service.refusedVip !== undefined && { refusedVip: service.refusedVip }),
       reason,
       silent: described.silent.map(entry => detail(entry, described.addresses)),
