@@ -12,7 +12,7 @@
  *   requests: { stock: (item: string) => number }
  * }
  *
- * const group = await join<Shop>({ data: { http: 8080 } })
+ * const group = await join<Shop>({ data: { http: 8080 }, keyFile: 'gossip.key' })
  * group.on('message', ({ invalidate }) => console.log(invalidate))
  * group.handle('stock', item => item.length)
  * ```

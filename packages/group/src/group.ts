@@ -324,7 +324,7 @@ export class Group<Schema extends GroupSchema = GroupSchema>
    * ```ts
    * import { join } from 'carillon'
    *
-   * const group = await join<{ requests: { size: (customer: string) => number } }>({ peers: ['10.0.0.2'] })
+   * const group = await join<{ requests: { size: (customer: string) => number } }>({ keyFile: 'gossip.key' })
    * group.handle('size', customer => customer.length)
    *
    * console.log(await group.request(group.owner('customer-42'), 'size', 'customer-42'))

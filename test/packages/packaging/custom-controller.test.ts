@@ -32,7 +32,7 @@ describeLab('the custom-controller example, installed outside the repository', [
 
   const kubeconfig = (): string => join(lab.folder, 'kubeconfig')
   const start = (host: string, ...program: readonly string[]): void => {
-    const env = { ...process.env, NODE_NAME: host, KUBECONFIG: kubeconfig() }
+    const env = { ...process.env, NODE_NAME: host, KUBECONFIG: kubeconfig(), KEY_FILE: lab.keyFile }
     const child = lab.net.spawn(host, execPath, program, { env })
     for (const stream of [child.stdout, child.stderr])
       stream?.on('data', (chunk: Buffer) => {

@@ -67,7 +67,7 @@ const byAge = ({ service: a }: ServiceCandidates, { service: b }: ServiceCandida
  *
  * @example
  * ```ts
- * import { emptySnapshot, type Node, parseResource, type Service } from 'carillon/core'
+ * import { emptySnapshot, type Node, parseResource, type Service } from 'carillon/model'
  * import { NodeBalancer } from 'carillon/kubernetes/servicelb'
  *
  * const node = parseResource({
