@@ -78,15 +78,14 @@ it.each([
   onTestFinished(() => rmSync(folder, { recursive: true }))
   const passwordFile = join(folder, 'tor')
   if (content) writeFileSync(passwordFile, content)
-  const peers = [{ address: '10.0.0.1', asn: 65_000, passwordFile }]
-  const config = {
-    bind: '127.0.0.1',
-    bgp: { asn: 65_001, peers },
-    addresses: ['10.0.0.100'],
-    peers: ['127.0.0.1'],
-  }
   const path = join(folder, 'carillon.yaml')
-  writeFileSync(path, JSON.stringify(config))
+  writeFileSync(
+    path,
+    `bind: 127.0.0.1
+addresses: [10.0.0.100]
+peers: [127.0.0.1]
+bgp: { asn: 65001, peers: [{ address: 10.0.0.1, asn: 65000, passwordFile: ${passwordFile} }] }`,
+  )
 
   const result = await carillon('validate', path)
   expect([result.code, result.out]).toEqual([code, expect.stringContaining(text)])

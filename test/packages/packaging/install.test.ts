@@ -60,6 +60,9 @@ it('the core packages have only the expected third-party dependencies', () => {
     'js-yaml',
     'readdirp',
   ])
-  for (const name of ['gossip', 'arp', 'bgp', 'sockets'])
+  for (const name of ['gossip', 'sockets'])
     expect(foreign(`@carillon/${name}`)).toEqual(['eventemitter3', 'ip-address'])
+  // These two depend on the model, which decodes passwords.
+  for (const name of ['arp', 'bgp'])
+    expect(foreign(`@carillon/${name}`)).toEqual(['@exodus/bytes', 'eventemitter3', 'ip-address'])
 })
