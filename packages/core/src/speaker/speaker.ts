@@ -32,6 +32,7 @@ import type { SpeakerOutcomes } from './reports/outcomes/cluster-outcomes.ts'
 import { Reports } from './reports/reports.ts'
 import {
   configurationOf,
+  describeAddress,
   describeOverview,
   describeSpeaker,
   type SpeakerOverview,
@@ -470,6 +471,12 @@ export class Speaker implements AsyncDisposable {
    */
   status(of?: string): SpeakerStatus {
     return describeSpeaker(this.#reports.statusParts(of))
+  }
+
+  /** @internal The Services and faults of each address. Unlike `status`, it does not grow with the number of all addresses. */
+  statusesAt(addresses: readonly string[]): readonly Pick<SpeakerStatus, 'services' | 'faults'>[] {
+    const parts = this.#reports.statusParts(undefined)
+    return addresses.map(address => describeAddress(parts, address))
   }
 
   /** The status without the parts that grow with the number of addresses. Cheap enough to poll every second. */

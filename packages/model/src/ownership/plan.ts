@@ -2,6 +2,7 @@ import { elect, type RankedCandidate, type Winner } from '@carillon/runtime'
 import { type ChangeTracking, changedKeys } from '@carillon/runtime/unstable'
 import type { Allocation, Assignment } from '../allocation/assignment.ts'
 import { type Advertisement, type AnnouncerRole, roleOf } from '../announcer.ts'
+import type { LabelMap } from '../config/config.ts'
 import { noFacts, type VipFacts } from '../vip-facts.ts'
 import { advertisementOf } from './advertisement.ts'
 import type { AdvertisementLists } from './advertisement-lists.ts'
@@ -202,6 +203,13 @@ export class ServicePlan {
   get endpointNodes(): readonly string[] {
     const { layer2, bgp } = this.#record
     return [...(layer2?.locals ?? bgp?.locals ?? [])].sort()
+  }
+
+  /** @internal Whether an advertisement of the Service selects a node with these labels. */
+  selects(labels: LabelMap | undefined, protocol: Protocol): boolean {
+    const { layer2, bgp } = this.#record
+    if (protocol === 'bgp') return bgp !== undefined && bgp.policy.obstacle(labels) === undefined
+    return layer2?.ads.some(({ matcher }) => matcher.score(labels) !== undefined) ?? false
   }
 
   /** The assigned addresses that no node announces by any protocol. */

@@ -1,3 +1,5 @@
+import { listed } from '@carillon/runtime/unstable'
+import { hostLabelsOf, type NodeFacts } from './cluster.ts'
 import { type ReasonText, reasonText, type SilenceReason } from './node-verdict.ts'
 import type { Plan, ServicePlan } from './plan.ts'
 import type { Protocol } from './protocol.ts'
@@ -113,9 +115,42 @@ const reasonsByCode = {
   cannotAnnounce: 'cannotAnnounce',
 } as const
 
+/** Maximum number of nodes listed in a message. */
+const maxNodes = 4
+
+/** The text for a Service whose advertisements select only nodes that are down. Undefined for any other cause. */
+function downNodesText(
+  plan: Plan,
+  service: ServicePlan,
+  cause: UnannouncedCause,
+  downMembers: readonly string[],
+): ReasonText | undefined {
+  if (cause.code !== 'noEligibleNode') return undefined
+  // In BGP, `notOwner` means that no advertisement selects the node.
+  if (cause.because !== 'noMatchingAdvertisement' && cause.because !== 'notOwner') return undefined
+
+  const labelsByNode = new Map<string, NodeFacts['labels']>(
+    downMembers.map(name => [name, hostLabelsOf(name)]),
+  )
+  for (const { name, alive, labels } of plan.nodes.values()) {
+    if (alive) labelsByNode.delete(name)
+    else labelsByNode.set(name, labels)
+  }
+  const selected = [...labelsByNode].filter(([, labels]) => service.selects(labels, cause.protocol))
+  if (selected.length === 0) return undefined
+
+  const names = listed(selected.map(([name]) => name).sort(), maxNodes)
+  return {
+    sentence: selected.length === 1 ? `its only node, ${names}, is down` : `its nodes ${names} are down`,
+    advice: `start the speaker on ${selected.length === 1 ? names : 'one of them'}`,
+  }
+}
+
 /**
  * Explains why no node announces an address in `service.unannounced` by these protocols. Returns undefined if a node that this
  * plan does not know may be announcing it.
+ *
+ * @param downMembers the members that have failed or left. The plan lacks those without a Node object.
  */
 export function describeUnannounced(
   plan: Plan,
@@ -123,10 +158,11 @@ export function describeUnannounced(
   address: string,
   word: (cause: UnannouncedCause) => ReasonText,
   protocols: ServicePlan['protocols'] = service.protocols,
+  downMembers: readonly string[] = [],
 ): Unannounced | undefined {
   const cause = unannouncedCause(plan, service, address, protocols)
   if (!cause) return undefined
-  const { sentence, advice } = word(cause)
+  const { sentence, advice } = downNodesText(plan, service, cause, downMembers) ?? word(cause)
   const subject =
     cause.code === 'cannotAnnounce'
       ? `no node can announce ${address} by layer2`

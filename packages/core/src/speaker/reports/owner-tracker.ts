@@ -97,10 +97,12 @@ export class OwnerTracker {
         const key = keyOf(service, place)
         const before = this.#owners.get(key)?.owner
         const { owner, addresses = [] } = placements[place] ?? {}
+        // The event of a Service that has lost its VIPs names those that it had.
+        const subjects = addresses.length > 0 ? addresses : (old?.placements[place]?.addresses ?? [])
         const event =
           owner === before || !named
             ? undefined
-            : this.#eventOf(plan, planned, named, { before, owner, addresses })
+            : this.#eventOf(plan, planned, named, { before, owner, addresses: subjects })
         if (owner !== before) {
           if (owner === undefined) this.#owners.delete(key)
           else this.#owners.set(key, ownerships.of(owner, { owner, since }))

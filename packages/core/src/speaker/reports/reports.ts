@@ -22,7 +22,7 @@ import { OwnerTracker } from './owner-tracker.ts'
 import { pendingReason } from './pending-reason.ts'
 import { PreferredHosts } from './preferred-hosts.ts'
 import { SpeakerMetrics } from './speaker-metrics.ts'
-import type { StatusParts } from './status.ts'
+import { downMembersAmong, type StatusParts } from './status.ts'
 import { findServiceMistakes, type ServiceMistake } from './verdicts/service-mistakes.ts'
 import { VipVerdicts } from './verdicts/verdicts.ts'
 
@@ -86,6 +86,7 @@ export class Reports implements Disposable {
       peers,
       messages,
       report,
+      downMembers: this.#downMembers,
       announces: (name, address) => this.outcomes.of(name, address)?.state === 'announced',
       changed: () => {
         this.#faultMetrics.within(0)
@@ -119,6 +120,7 @@ export class Reports implements Disposable {
       metrics,
       messages,
       outcomes: this.outcomes,
+      downMembers: this.#downMembers,
       hasSingleOwner: address => announcers.ranked.hasSingleOwner(address),
       leasedVips: options.leasedVips,
       faults: () => this.faultMonitor.faults.all(),
@@ -145,6 +147,9 @@ export class Reports implements Disposable {
       leasedVips: options.leasedVips,
     })
   }
+
+  readonly #downMembers = (): readonly string[] =>
+    downMembersAmong(this.#nodes.withReaped(this.#options.membership?.members() ?? []))
 
   /** Call before the election. */
   beforePlan(alive: ReadonlySet<string> | undefined): void {

@@ -11,7 +11,7 @@ import type {
 } from '@carillon/model'
 import { describeService, describeSession, dutyOf, rangesHave, segmentsOf } from '@carillon/model/unstable'
 import { canonicalAddress, familyOf, formatMac, type Link, type Member } from '@carillon/runtime'
-import { byName, compareText } from '@carillon/runtime/unstable'
+import { byName, compareText, isAliveMember } from '@carillon/runtime/unstable'
 import type { AnnouncerRunner } from '../announcers/announcer-runner.ts'
 import { type AddressFault, type FaultReport, faultReport } from '../fault-message.ts'
 import type { SpeakerEvent } from '../speaker-event.ts'
@@ -292,6 +292,10 @@ function detailAdder({
   }
 }
 
+/** The names of the members that have failed or left. */
+export const downMembersAmong = (members: readonly Member[]): readonly string[] =>
+  members.filter(member => !isAliveMember(member)).map(({ name }) => name)
+
 function servicesOf(parts: StatusParts): readonly ServiceStatus[] {
   const { plan, owners, node, of } = parts
   if (!plan) return []
@@ -305,7 +309,9 @@ function servicesOf(parts: StatusParts): readonly ServiceStatus[] {
     const own = mistakeVerdict(mistakes?.get(service), verdict)
     return [own ? { address, service, ...own } : { address, ...verdict }]
   }
-  const all = [...plan.nodes.keys()].sort(compareText)
+  // The plan lacks the hosts that are down, but an explanation must name them.
+  const down = of === undefined ? [] : downMembersAmong(parts.members ?? [])
+  const all = [...new Set([...plan.nodes.keys(), ...down])].sort(compareText)
   const complete = of !== undefined || selected.length * all.length <= maxNodeVerdicts
   const nodes = complete ? all : [node]
   return selected.map(service => {
@@ -365,6 +371,15 @@ function faultsOf({ faults, plan, of }: StatusParts): FaultReport {
   }
   const addresses = new Set(plan ? select(plan, of).flatMap(service => service.addresses) : [])
   return { faults: all.filter(({ address }) => addresses.has(address)), more: 0 }
+}
+
+/** The Services of one address with their faults, without the mistakes of Kubernetes Services, which cost a pass over all Services. Pure. */
+export function describeAddress(
+  parts: StatusParts,
+  address: string,
+): Pick<SpeakerStatus, 'services' | 'faults'> {
+  const selected = { ...parts, mistakes: undefined, of: address }
+  return { services: servicesOf(selected), faults: faultsOf(selected).faults }
 }
 
 /** Assembles the parts of a status that do not grow with the number of addresses. Pure. */

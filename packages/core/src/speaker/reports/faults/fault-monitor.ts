@@ -23,6 +23,8 @@ interface FaultMonitorContext {
   readonly report: (event: Omit<SpeakerEvent, 'at'>) => void
   /** Whether a node reports that it announces an address. */
   readonly announces: (node: string, address: string) => boolean
+  /** See `Observations.downMembers`. */
+  readonly downMembers: () => readonly string[]
   /** Called when `faults` has changed. */
   readonly changed: () => void
 }
@@ -84,7 +86,11 @@ export class FaultMonitor implements Disposable {
     }
     const isExclusive = (address: string): boolean => layer2Runner(runners, address) !== undefined
     this.#announcements = new AnnouncementFaults(shared)
-    this.#unannounced = new UnannouncedAddresses({ ...shared, announces: context.announces })
+    this.#unannounced = new UnannouncedAddresses({
+      ...shared,
+      announces: context.announces,
+      downMembers: context.downMembers,
+    })
     this.#bgpSessions = new BgpSessionFaults(shared)
     this.#misplaced = new MisplacedAddresses({ ...shared, isExclusive })
     this.releases = new PeerReleases(membership, faults)

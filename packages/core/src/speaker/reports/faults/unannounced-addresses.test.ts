@@ -46,6 +46,7 @@ function cluster() {
     changed = () => finder.peersChanged()
     const planner = new Planner()
     const finder = new UnannouncedAddresses({
+      downMembers: () => [],
       announces: () => false,
       messages: operatorMessages(true),
       node: name,

@@ -17,6 +17,8 @@ export interface UnannouncedAddressesOptions {
   readonly isReader: (member: Member) => boolean
   /** Whether a node reports that it announces an address. */
   readonly announces: (node: string, address: string) => boolean
+  /** See `Observations.downMembers`. */
+  readonly downMembers: () => readonly string[]
 }
 
 /** Delay between a change and the check, so that the check does not slow down announcing. */
@@ -137,7 +139,7 @@ export class UnannouncedAddresses {
 
   /** Updates the entries of one Service, and resolves the faults that no longer apply. */
   #checkService(plan: Plan, key: string): void {
-    const { clock, faults, messages, announces } = this.#options
+    const { clock, faults, messages, announces, downMembers } = this.#options
     const service = plan.services.get(key)
     const before = this.#found.get(key)
     const addresses = service?.unannouncedWithout(this.#lostPeers) ?? []
@@ -148,7 +150,8 @@ export class UnannouncedAddresses {
       const isPlanned = this.#lostPeers.size > 0 && service?.unannounced.includes(address) === false
       const why = isPlanned
         ? this.#withoutSession(address)
-        : service && describeUnannounced(plan, service, address, messages.unannounced)
+        : service &&
+          describeUnannounced(plan, service, address, messages.unannounced, service.protocols, downMembers())
       // A program that passes an empty `nodes` wants no node to announce the address.
       if (!why || why.isIntended) continue
       const known = before?.get(address)

@@ -9,7 +9,7 @@ import { findingsFor, type Observations } from './vip-findings.ts'
 import { type VipFindings, type VipVerdict, verdictOf, withQuorum } from './vip-verdict.ts'
 
 export interface VipVerdictsOptions
-  extends Pick<Observations, 'node' | 'messages' | 'outcomes' | 'hasSingleOwner'> {
+  extends Pick<Observations, 'node' | 'messages' | 'outcomes' | 'hasSingleOwner' | 'downMembers'> {
   readonly clock: Clock
   readonly metrics: Metrics
   readonly faults: () => readonly AddressFault[]

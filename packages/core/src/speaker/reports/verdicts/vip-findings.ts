@@ -17,6 +17,8 @@ export interface Observations {
   readonly messages: Messages
   readonly outcomes: Pick<ClusterOutcomes, 'of' | 'routeOf' | 'isRoutedOnly' | 'areExchanged'>
   readonly hasSingleOwner: (address: string) => boolean
+  /** The names of the members that have failed or left. */
+  readonly downMembers: () => readonly string[]
   /** By address. */
   readonly faults: ReadonlyMap<string, readonly AddressFault[]>
   /** This node is isolated, or was paused. */
@@ -69,7 +71,7 @@ export function findingsFor(address: string, observations: Observations): VipFin
     standby: standby && standbyFindings(standby, findingsOf),
     unhealthy: checks.filter(({ node }) => !names.includes(node)).map(({ node }) => findingsOf(node)),
     unannounced: isUnannounced
-      ? describeUnannounced(plan, first, address, messages.unannounced, protocols)
+      ? describeUnannounced(plan, first, address, messages.unannounced, protocols, observations.downMembers())
       : undefined,
     impairedRoute: usesBgp ? impairedRouteTo(address, observations) : undefined,
     faults: observations.faults.get(address) ?? [],
