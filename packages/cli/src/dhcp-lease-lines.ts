@@ -1,5 +1,4 @@
 import type { LeaseStatus, SpeakerStatus } from '@carillon/core'
-import { type Printer, paint } from './terminal.ts'
 
 const textOf = ({ name, address, until, failing, problem }: LeaseStatus): string => {
   if (problem !== undefined)
@@ -14,10 +13,5 @@ const textOf = ({ name, address, until, failing, problem }: LeaseStatus): string
 }
 
 /** One warning for each DHCP lease that is missing or cannot be renewed. */
-export const dhcpLeaseLines = (
-  { leases = [] }: Pick<SpeakerStatus, 'leases'>,
-  terminal: Printer,
-): readonly string[] =>
-  leases
-    .filter(({ address, failing }) => failing || address === null)
-    .map(lease => `${paint(terminal, 'yellow', 'warning')}: ${textOf(lease)}`)
+export const dhcpLeaseWarnings = ({ leases = [] }: Pick<SpeakerStatus, 'leases'>): readonly string[] =>
+  leases.filter(({ address, failing }) => failing || address === null).map(textOf)

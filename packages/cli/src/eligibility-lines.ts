@@ -3,7 +3,7 @@ import { abbreviate } from './announcement-lines.ts'
 import { groupBy } from './group-by.ts'
 import { type Printer, paint } from './terminal.ts'
 import { unreportedReasons } from './unreported-reasons.ts'
-import { maxProblemLines, problemGroups, verdictsIn } from './verdict-lines.ts'
+import { maxProblemLines, type ProblemGroup, problemGroups, verdictsIn } from './verdict-lines.ts'
 
 /** Ineligibility reasons that are intentional or temporary. */
 export const expectedReasons: ReadonlySet<string> = new Set([
@@ -25,21 +25,30 @@ export function mergedByResult(reasons: readonly IneligibleReason[]): readonly I
   })
 }
 
-/** One warning with advice for each reason why nodes are ineligible, unless `verdictLines` reports that reason. */
+/** A reason why some nodes are ineligible. */
+export interface EligibilityWarning extends IneligibleReason {
+  readonly nodes: readonly string[]
+}
+
+/** Each unexpected reason why nodes are ineligible, unless one of `problems` reports that reason. */
+export function eligibilityWarnings(
+  members: SpeakerStatus['members'],
+  problems: readonly ProblemGroup[],
+): readonly EligibilityWarning[] {
+  const reasons = members.flatMap(({ name, obstacles = [] }) =>
+    mergedByResult(unreportedReasons(name, obstacles, problems))
+      .filter(({ because }) => !expectedReasons.has(because))
+      .map(reason => ({ name, reason })),
+  )
+  const groups = groupBy(reasons, ({ reason }) => `${reason.message}; ${reason.advice}`)
+  return Array.from(groups.values(), group => ({ ...group[0].reason, nodes: group.map(({ name }) => name) }))
+}
+
+/** One line for each of the `eligibilityWarnings`. */
 export function eligibilityLines({ members, services }: SpeakerStatus, terminal: Printer): readonly string[] {
   const problems = problemGroups(verdictsIn(services)).slice(0, maxProblemLines)
-  const groups = new Map<string, string[]>()
-  for (const { name, obstacles = [] } of members) {
-    for (const { because, message, advice } of mergedByResult(unreportedReasons(name, obstacles, problems))) {
-      if (expectedReasons.has(because)) continue
-      const text = `${message}; ${advice}`
-      const names = groups.get(text)
-      if (names) names.push(name)
-      else groups.set(text, [name])
-    }
-  }
-  return [...groups].map(
-    ([text, names]) =>
-      `${paint(terminal, 'yellow', 'warning')}: ${abbreviate(names)}${names.length === 1 ? '' : ': each'} ${text}`,
+  return eligibilityWarnings(members, problems).map(
+    ({ nodes, message, advice }) =>
+      `${paint(terminal, 'yellow', 'warning')}: ${abbreviate(nodes)}${nodes.length === 1 ? '' : ': each'} ${message}; ${advice}`,
   )
 }

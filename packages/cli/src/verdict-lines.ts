@@ -72,6 +72,14 @@ export interface ProblemGroup {
   readonly addresses: readonly string[]
   /** Such as `192.0.2.1, 192.0.2.2 are down`. */
   readonly subject: string
+  /** The cause, for all of `addresses`. */
+  readonly message: string
+}
+
+/** The message of one VIP, reworded so that it can follow a list of several VIPs with the same problem. */
+export function messageForAll(message: string, address: string): string {
+  const wholeAddress = new RegExp(`(?<![\\w.:])${address.replaceAll('.', '\\.')}(?![\\w/]|[.:]\\w)`, 'g')
+  return message.replace(`no node announces ${address}: `, '').replace(wholeAddress, 'these VIPs')
 }
 
 /** The problems, worst first. Messages that differ only in the VIP count as the same. */
@@ -87,7 +95,14 @@ export function problemGroups(verdicts: Iterable<AddressVerdict>): readonly Prob
       const addresses = group.map(({ address }) => address)
       const verb = verdict.service || addresses.length === 1 ? 'is' : 'are'
       const state = verdict.state === 'unknown' ? 'in an unknown state' : verdict.state
-      return { verdict, addresses, subject: `${verdict.service ?? abbreviate(addresses)} ${verb} ${state}` }
+      const message =
+        addresses.length === 1 ? verdict.message : messageForAll(verdict.message, verdict.address)
+      return {
+        verdict,
+        addresses,
+        message,
+        subject: `${verdict.service ?? abbreviate(addresses)} ${verb} ${state}`,
+      }
     })
 }
 
@@ -102,10 +117,11 @@ export function verdictLines(
 ): readonly string[] {
   const printedFaults = new Set(faults.map(({ message }) => message))
   const groups = problemGroups(verdictsIn(services))
-  const lines = groups.slice(0, maxProblemLines).map(({ verdict: { state, message, advice }, subject }) => {
+  const lines = groups.slice(0, maxProblemLines).map(({ verdict, subject, message }) => {
+    const { state, advice } = verdict
     const label = state === 'down' ? paint(terminal, 'red', 'error') : paint(terminal, 'yellow', 'warning')
     // The line of the fault follows.
-    if (printedFaults.has(message)) return `${label}: ${subject}`
+    if (printedFaults.has(verdict.message)) return `${label}: ${subject}`
     return `${label}: ${subject}: ${message}; ${advice}`
   })
   return groups.length > maxProblemLines

@@ -63,6 +63,8 @@ export interface Alert {
   readonly advice?: string
   /** Search term that filters the dashboard to the affected objects. */
   readonly search?: string
+  /** The table of the affected objects. Absent: the addresses. */
+  readonly view?: 'nodes' | 'bgp' | 'pools'
   /** Number of similar problems. */
   readonly count: number
 }
@@ -80,6 +82,10 @@ export interface TimelineEntry {
   readonly to?: readonly { readonly node?: string; readonly count: number }[]
   /** A sample of the affected addresses. */
   readonly addresses?: readonly string[]
+  /** The names and all IPs of the Services behind `addresses`. */
+  readonly searchTerms?: readonly string[]
+  /** More addresses are affected than `addresses` lists. */
+  readonly isSample?: true
   /** For `moved`: the number of moves. Otherwise the number of times that the event occurred. */
   readonly count?: number
   readonly because?: SilenceReason
@@ -101,6 +107,14 @@ export interface SpeakerInfo {
   readonly plan: number
 }
 
+/** The latest Services that moved from one node to another together. */
+export interface LastMove {
+  readonly at: string
+  readonly count: number
+  /** The previous owners. */
+  readonly from: readonly string[]
+}
+
 /** Cluster-wide counts of Services and addresses. */
 export interface Totals {
   /** All Services and pools are generated, from `--address` or the configuration file. The dashboard then shows only VIPs. */
@@ -112,6 +126,7 @@ export interface Totals {
   readonly announced: number
   /** The number of addresses with each verdict that occurs. */
   readonly verdicts?: Readonly<Partial<Record<VipVerdict['state'], number>>>
+  readonly lastMove?: LastMove
 }
 
 /** The dashboard state other than the address list. Each part is sent when it changes. */
@@ -146,6 +161,17 @@ export interface BeatEvent {
   readonly now: string
 }
 
+/** The nodes that hold an address beside its layer 2 owner, and its standby, as in `carillon status`. */
+export interface AddressHolders {
+  /** The nodes that announce the address by BGP. */
+  readonly routing: readonly string[]
+  /** The node or MAC address that keeps the address because the elected owner is isolated and defers to it. */
+  readonly leftTo?: string
+  readonly standby?: string
+  /** Why the standby has a lower priority for this address, as a sentence that follows its name. */
+  readonly standbyProblem?: string
+}
+
 /**
  * Response of `/api/v1/succession`: the failover order of each requested address, as at most four node names
  * with the owner first.
@@ -153,6 +179,7 @@ export interface BeatEvent {
 export interface FailoverOrderResponse {
   readonly plan: number
   readonly succession: Readonly<Record<string, readonly string[]>>
+  readonly holders: Readonly<Record<string, AddressHolders>>
 }
 
 /** A candidate in the owner election. `aheadBy` is the criterion that ranks it above the next candidate. */
@@ -170,6 +197,8 @@ export interface NotAnnouncedReason {
   readonly because: SilenceReason
   readonly sentence: string
   readonly advice: string
+  /** The specific cause with its advice, if that is known. It replaces `sentence` and `advice`. */
+  readonly detail?: string
 }
 
 /** Response of `/api/v1/explanation`: which nodes announce an address, and why. */
@@ -179,7 +208,13 @@ export interface ExplanationResponse {
   /** The Service whose election determines the owner of the address. */
   readonly decidedBy?: string
   readonly candidates: readonly Candidate[]
+  /** The failover order, starting with the owner. `reason` says why the owner was elected, or why a standby has a lower priority. */
+  readonly order: readonly { readonly node: string; readonly reason?: string }[]
   readonly announcements: readonly PlannedAnnouncement[]
+  /** The announcements of this address, as lines of `carillon explain`. */
+  readonly announced: readonly string[]
+  /** A probable mistake, with advice. */
+  readonly hint?: string
   /** The nodes that do not announce the address, grouped by protocol and reason. */
   readonly silent: readonly NotAnnouncedReason[]
 }

@@ -6,12 +6,14 @@
 
 export type { NodeReport, SessionReport } from '@carillon/core/unstable'
 export type {
+  AddressHolders,
   AddressRow,
   Alert,
   BeatEvent,
   Candidate,
   ExplanationResponse,
   FailoverOrderResponse,
+  LastMove,
   NodeRow,
   NotAnnouncedReason,
   Parts,

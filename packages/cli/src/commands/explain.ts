@@ -1,17 +1,17 @@
 import type { EgressStatus, ServiceStatus } from '@carillon/core'
-import { rangesHave, rewordedReason, segmentsOf } from '@carillon/model/unstable'
+import { rangesHave, segmentsOf } from '@carillon/model/unstable'
 import { CarillonError, canonicalAddress, familyOf } from '@carillon/runtime'
 import { describeVip } from '@carillon/runtime/unstable'
-import { abbreviate, announcementLines, groupRoutes } from '../announcement-lines.ts'
+import { abbreviate, groupRoutes } from '../announcement-lines.ts'
 import type { QueryOptions } from '../command-line/flags/queries.ts'
 import { faultText } from '../faults.ts'
-import { listedReasons } from '../host/reasons.ts'
 import { byOwner } from '../placements.ts'
 import { groupName, hostVipOf, isGeneratedPool, serviceName } from '../service-name.ts'
 import { sessionLine } from '../sessions.ts'
 import { apiOutage, apiOutageAdvice } from '../source-failure.ts'
 import { type Printer, paint } from '../terminal.ts'
 import { paintedVerdict } from '../verdict-lines.ts'
+import { announcementTexts, ownerReason, silentGroups } from '../vip-claims.ts'
 import { findServices } from './where.ts'
 
 /** `carillon explain`: 0 if a node announces the Service, 1 otherwise. */
@@ -76,18 +76,16 @@ export async function explain(what: string, options: QueryOptions, terminal: Pri
   for (const part of byOwner(service)) {
     if (part.owner === null) continue
     const which = service.placements ? `${part.addresses.join(', ')}: ` : ''
-    line('Owner', `${which}${part.owner}, ${reasonOf(part)}`)
+    line('Owner', `${which}${part.owner}, ${ownerReason(part)}`)
     line('Failover', `${which}${part.succession.join(' > ')}`)
   }
   for (const { address, vip } of status.announcers.flatMap(announcer => announcer.status))
     if (vip && service.addresses.includes(address))
       line('VIP', `${address} on ${status.node} is ${describeVip(vip)}`)
   for (const fault of faults) line('Fault', paint(terminal, 'red', faultText(fault)))
-  const unknown = service.announcements.filter(({ node }) => service.unconfirmed?.includes(node))
-  for (const text of announcementLines(service.announcements.filter(entry => !unknown.includes(entry))))
-    line('Announced', isGeneratedPool(service.pool) ? text.replace(', interfaces all', '') : text)
-  for (const text of announcementLines(unknown))
-    line('Unknown', `${text}: planned, but not confirmed by the node`)
+  const { confirmed, unconfirmed } = announcementTexts(service)
+  for (const text of confirmed) line('Announced', text)
+  for (const text of unconfirmed) line('Unknown', text)
   if (service.state === 'assigned' && !announced && service.silent.length === 0) {
     line(
       'Silent',
@@ -111,30 +109,6 @@ export async function explain(what: string, options: QueryOptions, terminal: Pri
   return announced ? 0 : 1
 }
 
-/** Explains why the owner was elected. */
-function reasonOf(part: ServiceStatus): string {
-  const [first] = part.addresses
-  const { decision, silent, electedBy = first, succession, placements } = part
-  const hasOtherSubnets = silent.some(({ because }) => because === 'otherSubnet')
-  if (succession.length < 2) return 'the only eligible node'
-  if (decision === 'claim' && placements) return 'so that the addresses of the Service are on different nodes'
-  if (decision === 'claim' && part.namespace === '') return 'kept by the option sticky or placed by spread'
-  if (decision === 'preference' && part.namespace === '') return 'preferred by preferredNodes'
-  if (decision === 'preference' && isGeneratedPool(part.pool)) return 'the preferred host'
-  if (decision === 'place' && part.syncGroup !== undefined)
-    return 'because the other nodes have a lower priority for the sync group'
-  if (decision === 'claim' && isGeneratedPool(part.pool))
-    return 'kept as the sticky owner, or placed by spreading'
-  if (decision === 'claim') return 'kept by --sticky or placed by --spread'
-  if (decision === 'preference') return 'preferred by the preferredNodeSelectors of an L2Advertisement'
-  if (decision === 'place')
-    return hasOtherSubnets
-      ? 'the only node in the subnet'
-      : 'because the other nodes have a lower priority, for example after a failed health check'
-  const candidates = hasOtherSubnets ? 'the nodes in the subnet' : 'the candidates'
-  return `elected by the smallest SHA-256 of "node#${electedBy}" among ${candidates}`
-}
-
 /** Describes the egress source IPs of a Service's Pods. */
 function egressText({ pods, because }: EgressStatus): string {
   const sources = [...new Set(pods.map(({ source }) => source))]
@@ -146,17 +120,10 @@ function egressText({ pods, because }: EgressStatus): string {
 }
 
 /** One line for each reason why nodes do not announce the Service, with the nodes and the advice. */
-function* silentLines({ silent, announcements, addresses, pool }: ServiceStatus): Iterable<string> {
-  const nodes = new Map<string, string[]>()
-  for (const { node, protocol, because, detail, isWitness } of silent) {
-    if (isWitness) continue
-    const { sentence, advice } = rewordedReason(isGeneratedPool(pool) ? listedReasons : {}, because, protocol)
-    const text = `${protocol}: ${because} (${detail ?? `${sentence}; ${advice}`})`
-    const others = nodes.get(text)
-    if (others) others.push(node)
-    else nodes.set(text, [node])
-  }
-  for (const [text, names] of nodes) yield `${abbreviate(names)}, ${text}`
+function* silentLines(service: ServiceStatus): Iterable<string> {
+  for (const { nodes, protocol, because, sentence, advice, detail } of silentGroups(service))
+    yield `${abbreviate(nodes)}, ${protocol}: ${because} (${detail ?? `${sentence}; ${advice}`})`
+  const { announcements, addresses } = service
   // A node may have a peer for only one address family.
   const families = announcements.flatMap(announcement =>
     announcement.protocol === 'bgp' ? familyOf(announcement.prefix) : [],

@@ -1,4 +1,5 @@
 import { hostname } from 'node:os'
+import type { SpeakerStatus } from '@carillon/core'
 import type { Check } from '@carillon/host'
 import { directReturnStatus } from '@carillon/host/direct-return'
 import { egressStatus } from '@carillon/host/egress'
@@ -6,15 +7,17 @@ import { expireDirectRules, parseHook, parseReleaseHook } from '@carillon/host/u
 import { EventRecorder, KubernetesSource } from '@carillon/kubernetes'
 import { eventReasons, ServiceDhcpLeases, SpeakerReporter } from '@carillon/kubernetes/unstable'
 import { systemClock } from '@carillon/runtime'
-import { definedFields } from '@carillon/runtime/unstable'
+import { definedFields, hasEbpfDataPlane } from '@carillon/runtime/unstable'
 import { systemNetwork } from '@carillon/sockets'
 import { openNode, type SpeakerNode } from '@carillon/speaker/unstable'
 import { announcing } from '../announcers/announcing.ts'
 import type { SpeakerOptions } from '../command-line/flags/in-cluster.ts'
 import { withAnnouncers } from '../compose.ts'
+import type { Feed } from '../dashboard/feed.ts'
 import { openFeed } from '../dashboard/open-feed.ts'
 import { Timeline } from '../dashboard/timeline.ts'
-import { directReturnOn, egressOn } from '../ebpf-data-plane.ts'
+import { dhcpLeaseWarnings } from '../dhcp-lease-lines.ts'
+import { directReturnOn, ebpfWarnings, egressOn } from '../ebpf-data-plane.ts'
 import { servedBy } from '../http/served.ts'
 import { releaseMemoryAfterWork } from '../idle-memory.ts'
 import { BgpWait } from '../kubernetes/bgp-wait.ts'
@@ -112,7 +115,19 @@ export async function speaker(options: SpeakerOptions): Promise<number> {
     isHostStopping: () => host.begun(),
   })
   const { speaker: localSpeaker, egress, direct } = local
-  const feed = openFeed(local, Timeline.of(localSpeaker), {
+  const features = (): Pick<SpeakerStatus, 'egress' | 'directReturn'> => ({
+    egress: egressOn(localSpeaker.links, egressStatus(source.current(), egress?.status())),
+    directReturn: direct
+      ? directReturnOn(localSpeaker.links, direct.status())
+      : directReturnStatus(source.current(), undefined),
+  })
+  const feed: Feed = openFeed(local, Timeline.of(localSpeaker), {
+    status: address => served.status(address),
+    warnings: () => [
+      // `features` reads all Services.
+      ...(hasEbpfDataPlane(localSpeaker.links) ? ebpfWarnings(features()) : []),
+      ...dhcpLeaseWarnings({ leases: leases.status() }),
+    ],
     trouble: () => sourceFailure(source.status()),
     kubernetesSnapshot: () => source.current(),
   })
@@ -127,10 +142,7 @@ export async function speaker(options: SpeakerOptions): Promise<number> {
     waiting: starting?.waiting ?? waitingForKey ?? bgpWait.waiting,
   })
   const served = servedBy(localSpeaker, more, feed, local.routeFailures, () => ({
-    egress: egressOn(localSpeaker.links, egressStatus(source.current(), egress?.status())),
-    directReturn: direct
-      ? directReturnOn(localSpeaker.links, direct.status())
-      : directReturnStatus(source.current(), undefined),
+    ...features(),
     losses: local.reconciler.losses(),
     leases: leases.status(),
     sourceFailure: sourceFailure(source.status()),

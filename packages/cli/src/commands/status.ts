@@ -1,7 +1,7 @@
 import type { ServiceStatus, SpeakerStatus } from '@carillon/core'
-import { abbreviate, groupRoutes } from '../announcement-lines.ts'
+import { abbreviate } from '../announcement-lines.ts'
 import type { QueryOptions } from '../command-line/flags/queries.ts'
-import { dhcpLeaseLines } from '../dhcp-lease-lines.ts'
+import { dhcpLeaseWarnings } from '../dhcp-lease-lines.ts'
 import { ebpfWarnings } from '../ebpf-data-plane.ts'
 import { eligibilityLines } from '../eligibility-lines.ts'
 import { faultLines, leftTo } from '../faults.ts'
@@ -21,6 +21,7 @@ import {
   verdictOf,
   verdictsIn,
 } from '../verdict-lines.ts'
+import { routingNodes, standbysOf } from '../vip-claims.ts'
 import { problemLines } from './problems.ts'
 
 /** `carillon status`: 0 if a configuration is active, 1 otherwise. With `check`, also 1 if a VIP has a problem. */
@@ -49,12 +50,9 @@ function show(current: SpeakerStatus, terminal: Printer): void {
   for (const text of ebpfWarnings(current)) terminal.print(`${paint(terminal, 'yellow', 'warning')}: ${text}`)
   for (const line of membershipLines(current, terminal)) terminal.print(line)
   for (const line of problemLines(current.problems, terminal)) terminal.print(line)
-  if (current.unanswered)
-    terminal.print(
-      `${paint(terminal, 'yellow', 'warning')}: cannot reach the expected members at ${abbreviate(current.unanswered)}; "carillon doctor" shows why`,
-    )
   for (const line of eligibilityLines(current, terminal)) terminal.print(line)
-  for (const line of dhcpLeaseLines(current, terminal)) terminal.print(line)
+  for (const text of dhcpLeaseWarnings(current))
+    terminal.print(`${paint(terminal, 'yellow', 'warning')}: ${text}`)
   for (const { what, by, times, at } of current.restored ?? [])
     terminal.print(
       `${by ?? 'another program'} has removed ${what}, ${times === 1 ? 'once' : `${times} times`}, most recently ${ago(at, current.now)} ago; Carillon restored them`,
@@ -63,20 +61,19 @@ function show(current: SpeakerStatus, terminal: Printer): void {
   const services = current.services.filter(({ state }) => state !== 'ignored')
   if (services.length > 0) {
     terminal.print('')
-    const rows = services.flatMap(byOwner).map(service => [
-      displayName(service),
-      service.addresses.join(', ') || service.refusedVip || '-',
-      leftTo(service, current.faults) ??
-        (announcersOf(service, current.node, terminal) || (service.addresses.length > 0 ? 'none' : '-')),
-      service.since === null ? '-' : ago(service.since, current.now),
-      service.succession
-        .filter(name => name !== service.owner)
-        .slice(0, 2)
-        .join(', ') || '-',
-      service.syncGroup === undefined ? '-' : groupName(service.syncGroup),
-      verdictCell(service, terminal),
-      reasonCell(service),
-    ])
+    const rows = services
+      .flatMap(byOwner)
+      .map(service => [
+        displayName(service),
+        service.addresses.join(', ') || service.refusedVip || '-',
+        leftTo(service, current.faults) ??
+          (announcersOf(service, current.node, terminal) || (service.addresses.length > 0 ? 'none' : '-')),
+        service.since === null ? '-' : ago(service.since, current.now),
+        standbysOf(service).slice(0, 2).join(', ') || '-',
+        service.syncGroup === undefined ? '-' : groupName(service.syncGroup),
+        verdictCell(service, terminal),
+        reasonCell(service),
+      ])
     const titles = ['SERVICE', 'ADDRESSES', 'OWNER', 'FOR', 'NEXT', 'SYNC GROUP', 'VERDICT', 'REASON']
     const hidden = [
       services.every(hostVipOf) && 'SERVICE',
@@ -118,18 +115,10 @@ function reasonCell(service: ServiceStatus): string {
 }
 
 /** The layer 2 owner and the nodes that announce by BGP, as far as the status lists them. */
-function announcersOf(
-  { owner, announcements, verdicts = [] }: ServiceStatus,
-  self: string,
-  terminal: Printer,
-): string {
+function announcersOf(service: ServiceStatus, self: string, terminal: Printer): string {
   const name = (node: string): string => (node === self ? paint(terminal, 'green', node) : node)
-  const serving = verdicts.flatMap(verdict => verdict.nodes)
-  const hasFailures = verdicts.some(({ cause }) => cause === 'announcementFailed')
-  // A planned announcer without a session does not count.
-  const nodes = new Set(
-    hasFailures && owner === null ? serving : groupRoutes(announcements).flatMap(group => group.nodes),
-  )
-  const bgp = nodes.size === 0 ? [] : [`bgp ${abbreviate([...nodes].map(name))}`]
+  const { owner } = service
+  const nodes = routingNodes(service)
+  const bgp = nodes.length === 0 ? [] : [`bgp ${abbreviate(nodes.map(name))}`]
   return [...(owner === null ? [] : [name(owner)]), ...bgp].join('; ')
 }

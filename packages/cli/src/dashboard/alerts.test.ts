@@ -1,11 +1,12 @@
 import type { AddressFault, VipVerdict } from '@carillon/core'
-import type { NodeRow } from '@carillon/web'
+import type { Alert, NodeRow } from '@carillon/web'
 import { expect, it } from 'vitest'
-import { type ProblemGroup, problemGroups } from '../verdict-lines.ts'
+import { messageForAll, type ProblemGroup, problemGroups } from '../verdict-lines.ts'
 import { type AlertContext, findAlerts } from './alerts.ts'
 
 const nothing: AlertContext = {
   node: 'a',
+  members: [],
   problems: [],
   source: undefined,
   pending: [],
@@ -32,8 +33,15 @@ const report = {
   failures: [],
   sessions: [],
 } as const
+/** The nodes that have a speaker are also members. */
+function alertsOf(context: Partial<AlertContext>): readonly Alert[] {
+  const members = (context.nodes ?? []).flatMap(({ name, liveness, obstacles = [] }) =>
+    liveness === 'absent' ? [] : { name, address: '', liveness, obstacles },
+  )
+  return findAlerts({ ...nothing, members, ...context })
+}
 const found = (context: Partial<AlertContext>): readonly (readonly [string, string])[] =>
-  findAlerts({ ...nothing, ...context }).map(({ severity, title }) => [severity, title])
+  alertsOf(context).map(({ severity, title }) => [severity, title])
 
 it('returns no alerts for a healthy cluster', () => {
   expect(
@@ -52,8 +60,8 @@ it('reports ineligible nodes, except those excluded by a label', () => {
     }),
     node('b', { obstacles: [{ because: 'nodeLabeledExcludeBalancers', message: 'labelled', advice: '' }] }),
   ]
-  expect(findAlerts({ ...nothing, nodes })).toMatchObject([
-    { severity: 'warning', detail: `it ${message}`, advice: 'run it as root', search: 'a' },
+  expect(alertsOf({ nodes })).toMatchObject([
+    { severity: 'warning', detail: `it ${message}`, advice: 'run it as root', view: 'nodes', search: 'a,' },
   ])
 })
 
@@ -134,7 +142,8 @@ it('groups VIPs with the same cause and names their Services, also if only some 
   expect(findAlerts({ ...nothing, vipProblems: down([one, two]), faults: [one], servicesOf })).toMatchObject([
     {
       title: 'No node announces 2 addresses',
-      detail: `10.0.0.1 (shop/a), 10.0.0.2 (shop/b). ${one.message}`,
+      detail: '10.0.0.1 (shop/a), 10.0.0.2 (shop/b): all nodes are down',
+      search: '10.0.0.1, 10.0.0.2,',
       count: 2,
     },
   ])
@@ -184,7 +193,7 @@ it('reports nodes, errors first', () => {
 
 it('reports dead VIPs first, and then problems, the API server, sessions and full pools', () => {
   const verdict = { state: 'down', cause: 'healthCheck', message: 'x', advice: 'y', nodes: [] } as const
-  const deadVip = { verdict, addresses: ['10.0.0.9'], subject: '10.0.0.9 is down' }
+  const deadVip = { verdict, addresses: ['10.0.0.9'], subject: '10.0.0.9 is down', message: 'x' }
   const session = {
     peer: 'tor-1',
     at: '10.0.0.1',
@@ -228,7 +237,7 @@ it.each([
   ['unknown', 'warning'],
 ] as const)('gives the verdict %s the severity %s, as status does', (state, severity) => {
   const verdict = { state, cause: 'notReported', message: 'x', advice: 'y', nodes: [] } as const
-  const problem = { verdict, addresses: ['10.0.0.9'], subject: '10.0.0.9' }
+  const problem = { verdict, addresses: ['10.0.0.9'], subject: '10.0.0.9', message: 'x' }
   expect(found({ vipProblems: [problem] })).toEqual([[severity, '10.0.0.9']])
 })
 
@@ -255,16 +264,45 @@ it('names the root cause first in a two-node cluster: a failed peer, or a local 
   const dead = node('b', { liveness: 'dead' })
   const isolated = { ...report, standing: 'isolated' } as const
   const alone = node('a', { report: isolated })
-  expect(findAlerts({ ...nothing, nodes: [alone, dead] })).toMatchObject([
-    { title: 'b is down', detail: 'no other node is left to take over from a' },
+  expect(alertsOf({ nodes: [alone, dead] })).toMatchObject([
+    { title: 'b is down', detail: '', view: 'nodes', search: 'b,' },
   ])
   const message = 'cannot be elected for IPv4 addresses: eth0 has no carrier'
   const obstacles = [{ because: 'cannotAnnounce', duty: 'ipv4', message, advice: 'plug it in' }] as const
   const cut = node('a', { report: isolated, obstacles })
-  expect(found({ nodes: [dead, cut] }).slice(0, 2)).toEqual([
+  expect(found({ nodes: [dead, cut], cutOff: true }).slice(0, 2)).toEqual([
     ['warning', 'a is disconnected'],
-    ['warning', 'b is unreachable'],
+    ['warning', 'a is isolated: either it is cut off itself, or b is down'],
   ])
+})
+
+it('has the warnings of status about the gossip key, the expected members and DHCP leases', () => {
+  const context = {
+    unencrypted: true,
+    unanswered: ['10.0.0.2:7946'],
+    warnings: ['dhcp:web has no lease'],
+  } as const
+  expect(found(context).map(([, title]) => title)).toEqual([
+    expect.stringContaining('gossip has no key'),
+    'cannot reach the expected members at 10.0.0.2:7946',
+    'dhcp:web has no lease',
+  ])
+})
+
+it.each([
+  ['no node announces 10.0.0.1: all are down', '10.0.0.1', 'all are down'],
+  [
+    'b does not answer for 7.0.0.1: ask 127.0.0.1 or 7.0.0.10',
+    '7.0.0.1',
+    'b does not answer for these VIPs: ask 127.0.0.1 or 7.0.0.10',
+  ],
+  [
+    'b cannot announce fd00::1: fd00::1:2 is its IP',
+    'fd00::1',
+    'b cannot announce these VIPs: fd00::1:2 is its IP',
+  ],
+])('rewords "%s" for a group of VIPs', (message, address, expected) => {
+  expect(messageForAll(message, address)).toBe(expected)
 })
 
 it('does not warn about a full pool without autoAssign', () => {

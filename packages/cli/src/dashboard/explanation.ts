@@ -1,61 +1,91 @@
-import type { SpeakerStatus } from '@carillon/core'
-import { explain, type Placement, type Plan, type SilenceReason } from '@carillon/model'
-import { explainRanking, isHostVip, rewordedReason } from '@carillon/model/unstable'
+import type { ServiceStatus, SpeakerStatus } from '@carillon/core'
+import type { Plan } from '@carillon/model'
+import { explainRanking, rangesHave, segmentsOf } from '@carillon/model/unstable'
 import { definedFields } from '@carillon/runtime/unstable'
-import type { AddressRow, ExplanationResponse, NotAnnouncedReason } from '@carillon/web'
-import { listedReasons } from '../host/reasons.ts'
+import type { AddressHolders, AddressRow, ExplanationResponse } from '@carillon/web'
+import { leftTo } from '../faults.ts'
+import { byOwner } from '../placements.ts'
+import { serviceName } from '../service-name.ts'
+import { announcementTexts, ownerReason, routingNodes, silentGroups, standbysOf } from '../vip-claims.ts'
 
-/** Maximum length of a failover order, including the owner. */
-const maxSuccession = 4
+/** The Services that use one address, and their faults. */
+export type AddressStatus = Pick<SpeakerStatus, 'services' | 'faults'>
 
-const placementOf = (plan: Plan, service: string, address: string): Placement | undefined =>
-  plan.services.get(service)?.placements.find(({ addresses }) => addresses.includes(address))
-
-/** The failover order of each address; addresses without an election are omitted. */
-export function successions(
-  plan: Plan,
-  addresses: readonly string[],
-): Readonly<Record<string, readonly string[]>> {
-  return Object.fromEntries(
-    addresses.flatMap(address => {
-      const { decidedBy } = plan.addresses.get(address) ?? {}
-      const line = decidedBy === undefined ? [] : (placementOf(plan, decidedBy, address)?.succession() ?? [])
-      return line.length === 0 ? [] : [[address, line.slice(0, maxSuccession)]]
-    }),
-  )
-}
-
-/** Explains one address; undefined if it is not assigned. Omits witnesses, which are never candidates. */
-export function explanation(
+/** The status of the Service whose election decides an address, narrowed to that address. Undefined if it is not assigned. */
+export function serviceAt(
   plan: Plan,
   address: string,
-  row: AddressRow,
-  { services }: Pick<SpeakerStatus, 'services'>,
-): ExplanationResponse | undefined {
-  const planned = plan.addresses.get(address)
-  const key = planned?.decidedBy ?? planned?.services[0]
-  const service = key === undefined ? undefined : plan.services.get(key)
-  const explained = key === undefined ? undefined : explain(plan, key)
-  if (!service || !explained) return undefined
-  const witnesses = new Set(services[0]?.silent.filter(({ isWitness }) => isWitness).map(({ node }) => node))
-  const rewording = isHostVip(service) ? listedReasons : {}
-  const silent = new Map<string, NotAnnouncedReason & { readonly nodes: string[] }>()
-  for (const { protocol, node, verdict } of explained.nodes) {
-    if (verdict.speak || witnesses.has(node)) continue
-    const { because }: { because: SilenceReason } = verdict
-    const meaning = rewordedReason(rewording, because, protocol)
-    const group = silent.get(`${protocol} ${because}`)
-    if (group) group.nodes.push(node)
-    else silent.set(`${protocol} ${because}`, { protocol, nodes: [node], because, ...meaning })
+  { services }: AddressStatus,
+): ServiceStatus | undefined {
+  const decidedBy = plan.addresses.get(address)?.decidedBy
+  const service = services.find(each => serviceName(each) === decidedBy) ?? services[0]
+  const part = service && byOwner(service).find(({ addresses }) => addresses.includes(address))
+  if (!part) return undefined
+
+  // Any Service that shares the address may announce it.
+  const announcements = services
+    .flatMap(each => each.announcements)
+    .filter(each =>
+      each.protocol === 'bgp' ? rangesHave(segmentsOf([each.prefix]), address) : each.address === address,
+    )
+  const distinct = new Map(announcements.map(each => [JSON.stringify(each), each]))
+  const verdicts = part.verdicts?.filter(verdict => verdict.address === address) ?? []
+  // One address of a dual-stack Service can lack an owner.
+  const hasOwner = plan.addresses.get(address)?.node !== undefined
+  return {
+    ...part,
+    ...(!hasOwner && { owner: null, succession: [] }),
+    announcements: [...distinct.values()],
+    verdicts,
   }
+}
+
+/** Why a standby has a lower priority for the Service. Undefined if it is only outranked. */
+const standbyProblem = ({ silent }: ServiceStatus, name: string): string | undefined =>
+  silent.find(({ node, protocol }) => node === name && protocol === 'layer2')?.detail
+
+/** The columns OWNER and NEXT of `carillon status`. */
+export function holdersOf(service: ServiceStatus, { faults }: AddressStatus): AddressHolders {
+  const [standby] = standbysOf(service)
+  return {
+    routing: routingNodes(service),
+    ...definedFields({
+      leftTo: leftTo(service, faults),
+      standby,
+      standbyProblem: standby && standbyProblem(service, standby),
+    }),
+  }
+}
+
+/** What `carillon explain` says about one address. Undefined if the address is not assigned. */
+export function explanation(
+  plan: Plan,
+  row: AddressRow,
+  status: AddressStatus,
+): ExplanationResponse | undefined {
+  const { address } = row
+  const service = serviceAt(plan, address, status)
+  if (!service) return undefined
+
+  const placements = plan.services.get(serviceName(service))?.placements
+  const tiers = placements?.find(({ addresses }) => addresses.includes(address))?.tiers() ?? []
+  const { confirmed, unconfirmed } = announcementTexts(service)
   return {
     address,
     row,
-    ...(planned?.decidedBy === undefined ? {} : { decidedBy: planned.decidedBy }),
-    candidates: explainRanking(placementOf(plan, service.key, address)?.standings() ?? []).map(
-      ({ node, score, digest, aheadBy }) => ({ node, score, digest, ...definedFields({ aheadBy }) }),
-    ),
-    announcements: service.announcements,
-    silent: [...silent.values()],
+    ...definedFields({ decidedBy: plan.addresses.get(address)?.decidedBy, hint: service.hint }),
+    candidates: tiers
+      .flatMap(explainRanking)
+      .map(({ aheadBy, ...rest }) => ({ ...rest, ...definedFields({ aheadBy }) })),
+    order: service.succession.map(node => ({
+      node,
+      ...definedFields({
+        reason: node === service.owner ? ownerReason(service) : standbyProblem(service, node),
+      }),
+    })),
+    announcements:
+      status.services.find(each => serviceName(each) === serviceName(service))?.announcements ?? [],
+    announced: [...confirmed, ...unconfirmed],
+    silent: silentGroups(service),
   }
 }

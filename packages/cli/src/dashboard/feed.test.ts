@@ -7,7 +7,7 @@ it('uses new plan versions after a restart, so that dashboards refetch', () => {
   const clock = new FakeClock()
   const firstPlan = (): number => {
     const events = new EventEmitter()
-    const speaker = { events, overview: () => ({ events: [] }) }
+    const speaker = { events, overview: () => ({ events: [] }), statusesAt: () => [] }
     using feed = new Feed({ speaker, clock, epoch: 'a' } as unknown as FeedOptions)
     events.emit('plan:changed')
     return feed.successions([]).plan

@@ -1,22 +1,22 @@
-import type { Speaker } from '@carillon/core'
+import type { Speaker, SpeakerStatus } from '@carillon/core'
 import type { Plan, Snapshot } from '@carillon/model'
 import type { Clock } from '@carillon/runtime'
 import type { GossipHealth, Reports } from '@carillon/speaker/unstable'
 import type {
+  AddressHolders,
   AddressRow,
-  Alert,
   ExplanationResponse,
   FailoverOrderResponse,
   Parts,
   PartsEvent,
 } from '@carillon/web'
 import type { SourceFailure } from '../source-failure.ts'
-import { type AddressVerdict, problemGroups } from '../verdict-lines.ts'
+import { isProblem, type ProblemGroup, problemGroups } from '../verdict-lines.ts'
 import { AddressTable } from './address-table.ts'
 import { findAlerts } from './alerts.ts'
 import { EventLog, eventText } from './event-log.ts'
 import { EventStream } from './event-stream.ts'
-import { explanation, successions } from './explanation.ts'
+import { explanation, holdersOf, serviceAt } from './explanation.ts'
 import { nodeRows, sessionRows } from './node-rows.ts'
 import { writtenServices } from './outages.ts'
 import { serviceVerdicts } from './service-verdicts.ts'
@@ -25,6 +25,10 @@ import type { Timeline } from './timeline.ts'
 
 export interface FeedOptions {
   readonly speaker: Speaker
+  /** The status of one address, as `carillon explain` gets it. */
+  readonly status: (address: string) => Promise<SpeakerStatus>
+  /** The warnings of `carillon status` that the speaker does not know, such as those of DHCP leases. */
+  readonly warnings?: () => readonly string[]
   readonly reports: Reports
   /** Absent without gossip. */
   readonly gossip?: GossipHealth
@@ -59,6 +63,8 @@ const suspendAfterMs = 30_000
 const maxLoad = 0.1
 /** Addresses in one event. */
 const rowsPerEvent = 1000
+/** Maximum length of a failover order in `successions`, including the owner. */
+const maxSuccession = 4
 
 /**
  * The dashboard's event feed: a snapshot of the whole cluster, followed by changes. It runs only while there
@@ -78,7 +84,7 @@ export class Feed implements Disposable {
   #plans: number
   #plan: Plan | undefined
   #verdicts: Speaker['verdicts'] | undefined
-  #serviceVerdicts: readonly AddressVerdict[] = []
+  #vipProblems: readonly ProblemGroup[] = []
   #changed = true
   #cancel: (() => void) | undefined
   #next = { tick: 0, parts: 0, beat: 0, poll: 0, sleep: 0 }
@@ -132,19 +138,32 @@ export class Feed implements Disposable {
     this.#next.sleep = this.#options.clock.now() + suspendAfterMs
   }
 
-  /** The failover order of these addresses. */
+  /** The holders and the failover order of these addresses. Those that are not assigned are omitted. */
   successions(addresses: readonly string[]): FailoverOrderResponse {
-    const { plan } = this.#options.speaker
-    return { plan: this.#plans, succession: plan ? successions(plan, addresses) : {} }
+    const { speaker } = this.#options
+    const { plan } = speaker
+    const assigned = addresses.filter(address => plan?.addresses.has(address))
+    const succession: Record<string, readonly string[]> = {}
+    const holders: Record<string, AddressHolders> = {}
+    for (const [i, status] of speaker.statusesAt(assigned).entries()) {
+      const address = assigned[i] as string
+      const service = plan && serviceAt(plan, address, status)
+      if (!service) continue
+      holders[address] = holdersOf(service, status)
+      if (service.succession.length > 0) succession[address] = service.succession.slice(0, maxSuccession)
+    }
+    return { plan: this.#plans, succession, holders }
   }
 
   /** Explains one address; undefined if it is not assigned. */
-  explanation(address: string): ExplanationResponse | undefined {
-    const { plan } = this.#options.speaker
-    if (!plan) return undefined
+  async explanation(address: string): Promise<ExplanationResponse | undefined> {
+    const { speaker, status } = this.#options
+    const { plan } = speaker
+    if (!plan?.addresses.has(address)) return undefined
+    // The stream reports the differences of the table, so only an idle feed may update it here.
     if (!this.#cancel) this.#updateTable()
     const row = this.#table.row(address)
-    return row && explanation(plan, address, row, this.#options.speaker.status(address))
+    return row && explanation(plan, row, await status(address))
   }
 
   /** Takes the newest plan, and returns the differences. */
@@ -155,7 +174,11 @@ export class Feed implements Disposable {
     this.#plan = plan
     this.#verdicts = verdicts
     const snapshot = this.#options.kubernetesSnapshot?.()
-    this.#serviceVerdicts = snapshot ? serviceVerdicts(plan, snapshot, verdicts) : []
+    const problems = [...verdicts].filter(([, verdict]) => isProblem(verdict))
+    this.#vipProblems = problemGroups([
+      ...problems.map(([address, verdict]) => ({ address, ...verdict })),
+      ...(snapshot ? serviceVerdicts(plan, snapshot, verdicts) : []),
+    ])
     return this.#table.update(
       plan,
       (service, place) => speaker.placedSince(service, place),
@@ -166,37 +189,32 @@ export class Feed implements Disposable {
   }
 
   #collectParts(): Parts {
-    const { speaker, gossip, reports, timeline, trouble } = this.#options
-    const { node, version, startedAt, configuration, members, pools, problems, faults, cutOff } =
-      speaker.overview()
+    const { speaker, gossip, reports, timeline, trouble, warnings } = this.#options
+    const overview = speaker.overview()
+    const { node, version, startedAt, configuration, members, pools } = overview
     const standing = gossip?.standing() ?? 'confirmed'
     const { owned, totals, pending } = this.#table
     const nodes = nodeRows({ plan: speaker.plan, members, owned, reportOf: name => reports.of(name) })
     const sessions = sessionRows(nodes)
-    const found: readonly Alert[] = findAlerts({
-      node,
-      problems,
+    const attention = findAlerts({
+      ...overview,
       source: trouble?.(),
+      warnings: warnings?.() ?? [],
       pending,
-      vipProblems: problemGroups([
-        ...Array.from(this.#verdicts ?? [], ([address, verdict]) => ({ address, ...verdict })),
-        ...this.#serviceVerdicts,
-      ]),
+      vipProblems: this.#vipProblems,
       servicesOf: address => writtenServices(speaker.plan, address),
-      isCutOff: cutOff === true,
-      faults,
       nodes,
       sessions,
-      pools,
     })
+    const { lastMove } = timeline
     const areGenerated = pools.length > 0 && this.#options.arePoolsGenerated?.()
     return {
       seen: { node, version, startedAt, configuration, standing, plan: this.#plans },
-      totals: { ...totals, ...(areGenerated && { areGenerated }) },
+      totals: { ...totals, ...(areGenerated && { areGenerated }), ...(lastMove && { lastMove }) },
       nodes,
       sessions,
       pools,
-      attention: found,
+      attention,
       timeline: timeline.list(),
     }
   }
@@ -306,6 +324,9 @@ export class Feed implements Disposable {
     this.eventStream[Symbol.dispose]()
     this.#cancel?.()
     this.#cancel = undefined
+    // A client that has lost events is disconnected.
+    this.#log.clear()
+    for (const subscription of this.#subscriptions) subscription.notify()
     const { events } = this.#options.speaker
     events.off('speaker:event', this.#onChange)
     events.off('plan:changed', this.#onPlanChanged)

@@ -8,7 +8,7 @@ import type { Timeline } from './timeline.ts'
 export function openFeed(
   { speaker, reports, cluster }: SpeakerNode,
   timeline: Timeline,
-  source: Pick<FeedOptions, 'trouble' | 'arePoolsGenerated' | 'kubernetesSnapshot'>,
+  source: Pick<FeedOptions, 'status' | 'warnings' | 'trouble' | 'arePoolsGenerated' | 'kubernetesSnapshot'>,
 ): Feed {
   return new Feed({
     speaker,

@@ -1,4 +1,4 @@
-import { MemorySource, Speaker } from '@carillon/core'
+import { MemorySource, Speaker, type SpeakerStatus } from '@carillon/core'
 import { type Plan, parseResource, type Resource } from '@carillon/model'
 import { withFacts } from '@carillon/model/unstable'
 import { FakeClock, MemoryNetwork, RecordingLogger, seededRandom } from '@carillon/runtime/testing'
@@ -19,8 +19,8 @@ const service = (name: string, address: string): unknown => ({
 })
 
 /** A plan with one VIP whose advertisement selects no node, and one that lies outside the pool. */
-async function outagePlan(origin: 'host' | undefined): Promise<Plan> {
-  const common = { apiVersion: 'metallb.io/v1beta1', metadata: { name: 'lan' } }
+async function outagePlan(origin: 'host' | undefined): Promise<{ plan: Plan; status: SpeakerStatus }> {
+  const common = { apiVersion: 'metallb.io/v1beta1', metadata: { name: origin ? 'host-addresses' : 'lan' } }
   const objects = [
     { ...common, kind: 'IPAddressPool', spec: { addresses: ['10.0.0.0/24'] } },
     { ...common, kind: 'L2Advertisement', spec: { nodeSelectors: [{ matchLabels: { rack: 'none' } }] } },
@@ -43,19 +43,19 @@ async function outagePlan(origin: 'host' | undefined): Promise<Plan> {
   })
   await speaker.start()
   await expect.poll(() => speaker.plan).toBeDefined()
-  return speaker.plan as Plan
+  return { plan: speaker.plan as Plan, status: speaker.status(vip) }
 }
 
 it.each([
   ['the VIPs of a host', 'host', [], '10.9.9.9', 'the host is not in the nodes of the VIP'],
   ['Services', undefined, ['default/web'], 'default/outside', expect.stringContaining('advertisement')],
 ] as const)('words an outage of %s in their own terms', async (_, origin, services, pending, sentence) => {
-  const plan = await outagePlan(origin)
+  const { plan, status } = await outagePlan(origin)
   const table = new AddressTable()
   table.update(plan, () => undefined, new Date(0))
   expect(writtenServices(plan, vip)).toEqual(services)
   expect(table.totals).toEqual({ services: 2, pending: 1, addresses: 1, announced: 0 })
   expect(table.pending).toMatchObject([{ service: pending }])
-  const explained = explanation(plan, vip, table.row(vip) as AddressRow, { services: [] })
+  const explained = explanation(plan, table.row(vip) as AddressRow, status)
   expect(explained?.silent).toMatchObject([{ sentence }])
 })

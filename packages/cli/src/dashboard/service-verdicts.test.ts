@@ -31,6 +31,7 @@ const withVip = (state: VipVerdict['state']) =>
 it('the dashboard shows an error for a Service without endpoints on an IP that serves another Service', () => {
   const alerts = findAlerts({
     node: 'a',
+    members: [],
     problems: [],
     source: undefined,
     pending: [],

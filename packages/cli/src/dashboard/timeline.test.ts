@@ -33,6 +33,8 @@ it('merges the Services of a failed node into one entry, with the new owners and
         { node: 'node-c', count: 10 },
       ],
       addresses: Array.from({ length: 12 }, (_, i) => `10.0.0.${i + 1}`),
+      searchTerms: Array.from({ length: 12 }, (_, i) => `default/s${i + 1}`),
+      isSample: true,
     },
   ])
 })
@@ -48,7 +50,7 @@ it('gives the reason for a move, and separates different reasons and later moves
   timeline.add(move(9002, 5, { from: 'node-b', to: 'node-a', because: 'notAlive' }))
   expect(timeline.list().map(({ message, to, gapMs }) => [message, to, gapMs])).toEqual([
     ['node-b is down', [{ node: 'node-a', count: 1 }], undefined],
-    ['node-b withdrew removed addresses', [{ count: 1 }], undefined],
+    ['removed, and released by node-b', [{ count: 1 }], undefined],
     ['another node has priority over node-b', [{ node: 'node-a', count: 1 }], undefined],
     ['node-a is ineligible: no endpoint of the Service can serve', [{ count: 1 }], undefined],
     [
@@ -104,4 +106,15 @@ it('marks a move as unplanned if a health check, the network or an endpoint fail
     ['node-c is unreachable for clients', true],
     ['health check failed on node-c: port 80 is closed', true],
   ])
+})
+
+it('counts the Services that move together, whatever their previous owners were', () => {
+  const timeline = new Timeline()
+  timeline.add(move(0, 9, { from: 'node-b', to: 'node-a', because: 'notAlive' }))
+  for (const [n, from] of ['node-a', 'node-c', 'node-c'].entries())
+    timeline.add(move(5000, n, { from, to: 'node-b', because: 'notOwner' }))
+  // Neither a removed nor a new Service has moved.
+  timeline.add(move(9000, 1, { from: 'node-b' }))
+  timeline.add(move(9000, 4, { to: 'node-b' }))
+  expect(timeline.lastMove).toEqual({ at: at(5000), count: 3, from: ['node-a', 'node-c'] })
 })

@@ -1,7 +1,8 @@
 import type { Speaker, SpeakerEvent } from '@carillon/core'
 import { describeFailure, repeatsHealthEvent } from '@carillon/core/unstable'
-import { reasonText } from '@carillon/model'
-import type { TimelineEntry } from '@carillon/web'
+import { type Plan, reasonText } from '@carillon/model'
+import { isHostVip } from '@carillon/model/unstable'
+import type { LastMove, TimelineEntry } from '@carillon/web'
 import { groupName } from '../service-name.ts'
 
 type MutableEntry = { -readonly [Key in keyof TimelineEntry]: TimelineEntry[Key] } & {
@@ -11,21 +12,41 @@ type MutableEntry = { -readonly [Key in keyof TimelineEntry]: TimelineEntry[Key]
 /** Failovers from one node for one reason are merged within this window, in milliseconds. */
 const groupMs = 2000
 
+const defaultCapacity = 120
+
 /** Number of recent entries that an event may be merged into. */
 const lookBack = 8
 
 /** Maximum number of addresses that an entry lists. */
 const maxAddresses = 12
 
-/** Adds an address to an entry, up to `maxAddresses`. */
-function withAddress(
-  addresses: readonly string[] | undefined,
-  address: string | undefined,
+/** Adds the VIP and the Services of an event to an entry, until that has `maxAddresses`. */
+function addSubjects(
+  entry: MutableEntry,
+  { address }: SpeakerEvent,
+  subjects: () => readonly string[],
+): void {
+  const { addresses = [], searchTerms = [] } = entry
+  if (address !== undefined && addresses.includes(address)) return
+  if (addresses.length >= maxAddresses) {
+    entry.isSample = true
+    return
+  }
+  if (address !== undefined) entry.addresses = [...addresses, address]
+  const terms = new Set([...searchTerms, ...subjects()])
+  if (terms.size > 0) entry.searchTerms = [...terms]
+}
+
+/** The names and all IPs of the Services of an event. The generated name of a host's VIP means nothing to the user. */
+function subjectsOf(
+  { address, services = [] }: SpeakerEvent,
+  plans: readonly (Plan | undefined)[],
 ): readonly string[] {
-  if (addresses === undefined) return address === undefined ? [] : [address]
-  if (address === undefined || addresses.length >= maxAddresses || addresses.includes(address))
-    return addresses
-  return [...addresses, address]
+  const sharing = plans.flatMap(plan => plan?.addresses.get(address ?? '')?.services ?? [])
+  return [...new Set([...services, ...sharing])].flatMap(key => {
+    const service = plans.map(plan => plan?.services.get(key)).find(Boolean)
+    return [...(isHostVip(service) ? [] : [key]), ...(service?.addresses ?? [])]
+  })
 }
 
 /** Key for addresses without a new owner. */
@@ -36,7 +57,7 @@ function cause(event: SpeakerEvent): string {
   const { from, to, because, gapMs, detail } = event
   if (from === undefined) return 'announced'
   if (because === undefined)
-    return to === undefined ? `${from} withdrew removed addresses` : `${from} handed over`
+    return to === undefined ? `removed, and released by ${from}` : `${from} handed over`
   if (because === 'notAlive') return gapMs === 0 ? `${from} left and handed over` : `${from} is down`
   const failure = describeFailure(event)
   if (failure !== undefined && (detail !== undefined || because === 'notOwner')) return failure
@@ -55,18 +76,36 @@ const isUnplanned = ({ failure, because }: SpeakerEvent): boolean =>
 export class Timeline {
   readonly #entries: MutableEntry[] = []
   readonly #capacity: number
+  readonly #subjectsOf: (event: SpeakerEvent) => readonly string[]
   #next = 1
+  #lastMove: { readonly at: string; readonly services: Set<string>; readonly from: Set<string> } | undefined
 
-  /** @param capacity maximum number of entries */
-  constructor(capacity = 120) {
+  /**
+   * @param capacity maximum number of entries
+   * @param plans the plans in which to look up the Services of an event
+   */
+  constructor(capacity: number = defaultCapacity, plans: () => readonly (Plan | undefined)[] = () => []) {
     this.#capacity = capacity
+    this.#subjectsOf = event => subjectsOf(event, plans())
   }
 
   /** Subscribes to the events of a speaker for its lifetime. */
-  static of({ events }: Speaker): Timeline {
-    const timeline = new Timeline()
-    events.on('speaker:event', event => timeline.add(event))
+  static of(speaker: Speaker): Timeline {
+    // The events of a plan precede `plan:changed`, so the previous plan still has a Service that was just removed.
+    let previous = speaker.plan
+    const timeline = new Timeline(defaultCapacity, () => [speaker.plan, previous])
+    speaker.events.on('speaker:event', event => timeline.add(event))
+    speaker.events.on('plan:changed', () => {
+      previous = speaker.plan
+    })
     return timeline
+  }
+
+  /** The latest Services that moved from one node to another together, whatever their previous owners were. */
+  get lastMove(): LastMove | undefined {
+    if (!this.#lastMove) return undefined
+    const { at, services, from } = this.#lastMove
+    return { at, count: services.size, from: [...from].sort() }
   }
 
   add(event: SpeakerEvent): void {
@@ -97,7 +136,8 @@ export class Timeline {
   }
 
   #addMove(event: SpeakerEvent): void {
-    const { at, from, to = noNode, because, address, gapMs } = event
+    const { at, from, to = noNode, because, gapMs } = event
+    if (from !== undefined && to !== noNode) this.#countMove(event, from)
     const message =
       cause(event) + (event.syncGroup === undefined ? '' : ` (sync group ${groupName(event.syncGroup)})`)
     let entry = this.#recent(
@@ -123,26 +163,27 @@ export class Timeline {
     entry.counts.set(to, (entry.counts.get(to) ?? 0) + 1)
     // Clients notice the longest downtime.
     if (gapMs !== undefined) entry.gapMs = Math.max(entry.gapMs ?? 0, gapMs)
-    entry.addresses = withAddress(entry.addresses, address)
+    addSubjects(entry, event, () => this.#subjectsOf(event))
   }
 
-  #addOther({ at, type, message, address }: SpeakerEvent): void {
+  #countMove({ at, services, address = '' }: SpeakerEvent, from: string): void {
+    if (!this.#lastMove || Date.parse(at) - Date.parse(this.#lastMove.at) > groupMs)
+      this.#lastMove = { at, services: new Set(), from: new Set() }
+    this.#lastMove.services.add(services?.[0] ?? address)
+    this.#lastMove.from.add(from)
+  }
+
+  #addOther(event: SpeakerEvent): void {
+    const { at, type, message, address } = event
     // Events of one type for many addresses are merged, and keep the first message.
     const alike = (candidate: MutableEntry): boolean =>
       candidate.message === message || (address !== undefined && candidate.addresses !== undefined)
-    const same = this.#recent(at, candidate => candidate.type === type && alike(candidate))
-    if (same) {
-      same.count = (same.count ?? 1) + 1
-      if (address !== undefined) same.addresses = withAddress(same.addresses, address)
-      return
+    let entry = this.#recent(at, candidate => candidate.type === type && alike(candidate))
+    if (entry) entry.count = (entry.count ?? 1) + 1
+    else {
+      entry = { id: this.#next++, at, type, message, counts: new Map() }
+      this.#entries.push(entry)
     }
-    this.#entries.push({
-      id: this.#next++,
-      at,
-      type,
-      message,
-      counts: new Map(),
-      ...(address === undefined ? {} : { addresses: [address] }),
-    })
+    addSubjects(entry, event, () => this.#subjectsOf(event))
   }
 }

@@ -20,6 +20,7 @@ import { unusedPathsWarning } from '../commands/manifests.ts'
 import { withAnnouncers } from '../compose.ts'
 import type { Feed } from '../dashboard/feed.ts'
 import { Timeline } from '../dashboard/timeline.ts'
+import { dhcpLeaseWarnings } from '../dhcp-lease-lines.ts'
 import type { prometheusMetrics } from '../http/metrics.ts'
 import { servedBy } from '../http/served.ts'
 import type { HttpServer } from '../http/server.ts'
@@ -188,6 +189,8 @@ async function announce(
     running.follow(local, source, log)
     // Announcing comes first: HTTP is loaded and served afterwards.
     feed = (await import('../dashboard/open-feed.ts')).openFeed(local, timeline, {
+      status: address => served.status(address),
+      warnings: () => dhcpLeaseWarnings({ leases: dhcp?.status() ?? [] }),
       arePoolsGenerated: () => source.current().pools.every(isGenerated),
     })
     const served = servedBy(speaker, undefined, feed, local.routeFailures, () => ({

@@ -182,7 +182,8 @@ beforeEach(async () => {
     standalone: true,
   })
   const reports = new Reports({ node: 'node-a', channel, clock, metrics, own: () => report })
-  feed = new Feed({ speaker, timeline: Timeline.of(speaker), reports, clock, epoch: 'e', readers: 2 })
+  const { status } = servedBy(speaker)
+  feed = new Feed({ speaker, status, timeline: Timeline.of(speaker), reports, clock, epoch: 'e', readers: 2 })
   await speaker.start()
   server = await serveHttp({ address: '127.0.0.1', port: 0 }, servedBy(speaker, undefined, feed), metrics)
 })

@@ -1,4 +1,11 @@
-import type { DirectReturnStatus, EgressStatus, LeaseStatus, ServiceStatus, Speaker } from '@carillon/core'
+import type {
+  DirectReturnStatus,
+  EgressStatus,
+  LeaseStatus,
+  ServiceStatus,
+  Speaker,
+  SpeakerStatus,
+} from '@carillon/core'
 import type { Drift } from '@carillon/host'
 import { systemClock } from '@carillon/runtime'
 import type { RouteFailures } from '@carillon/speaker/unstable'
@@ -49,6 +56,11 @@ export interface HostStatus {
   readonly sourceFailure?: SourceFailure | undefined
 }
 
+/** The content that a speaker serves. */
+export interface SpeakerServed extends Served {
+  status(of?: string): Promise<SpeakerStatus>
+}
+
 /**
  * Builds the HTTP content of a speaker.
  *
@@ -62,7 +74,7 @@ export function servedBy(
   feed?: Feed,
   failures?: RouteFailures,
   host: () => HostStatus = () => ({}),
-): Served {
+): SpeakerServed {
   return {
     readiness: () => ({
       ready: speaker.ready,

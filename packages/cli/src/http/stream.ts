@@ -42,7 +42,7 @@ export function serveFeed(app: FastifyInstance, feed: () => Feed): void {
     { schema: { querystring: addressQuery } },
     async (request, reply) => {
       const { address } = request.query
-      const answer = feed().explanation(address)
+      const answer = await feed().explanation(address)
       if (!answer) reply.code(404)
       return answer ?? { message: `${address} is assigned to no Service` }
     },

@@ -1,22 +1,25 @@
 import type { JSX } from 'preact'
 import { useMemo } from 'preact/hooks'
-import type { FailoverOrderCache } from './failover-order-cache.ts'
+import type { AddressHolders, AddressRow } from '../api.ts'
 import { duration, truncatedList } from './format.ts'
-import { type AddressOrder, type IndexedAddress, isHostVip, sortAddresses } from './indexed-address.ts'
+import type { HoldersCache } from './holders-cache.ts'
+import { type IndexedAddress, isHostVip, sortAddresses } from './indexed-address.ts'
+import { matcherOf } from './search.ts'
 import type { Store } from './store.ts'
 import { type Column, type Sorting, Table } from './table.tsx'
 import { VerdictLabel } from './verdict-label.tsx'
 
 export interface AddressesProps {
   readonly store: Store
-  readonly failoverOrders: FailoverOrderCache
+  readonly holders: HoldersCache
   /** The search term, in lower case. */
   readonly search: string
   readonly sorting: Sorting
   readonly selected: string | undefined
   readonly sort: (by: string) => void
   readonly open: (address: string) => void
-  readonly find: (text: string) => void
+  /** Shows the addresses of a node. */
+  readonly find: (node: string) => void
 }
 
 /** How long a row is highlighted after a move, in milliseconds. */
@@ -31,13 +34,14 @@ export function useAddresses(
   const { version } = store
   // The store mutates the map in place, so the memo depends on `version`.
   const sorted = useMemo(
-    () => sortAddresses(store.addresses.values(), by as AddressOrder, descending),
+    () => sortAddresses(store.addresses.values(), by, descending),
     [store, version, by, descending],
   )
-  return useMemo(
-    () => (search === '' ? sorted : sorted.filter(({ text }) => text.includes(search))),
-    [sorted, search],
-  )
+  return useMemo(() => {
+    if (search === '') return sorted
+    const matches = matcherOf(search)
+    return sorted.filter(({ fields }) => matches(fields))
+  }, [sorted, search])
 }
 
 /** Renders `namespace/name` with the namespace dimmed. In a narrow column, the namespace is cut first. */
@@ -51,26 +55,54 @@ function ServiceName({ of }: { of: string }): JSX.Element {
   )
 }
 
+interface HoldersProps {
+  readonly row: AddressRow
+  /** Undefined until they have been fetched. */
+  readonly holders: AddressHolders | undefined
+}
+
+function Owner({ row: { owner }, holders, find }: HoldersProps & Pick<AddressesProps, 'find'>): JSX.Element {
+  if (holders?.leftTo !== undefined) return <span class="warn">{holders.leftTo}</span>
+  if (owner !== undefined)
+    return (
+      <button
+        type="button"
+        class="plain"
+        title={`Show the addresses of ${owner}`}
+        onClick={() => find(owner)}
+      >
+        {owner}
+      </button>
+    )
+  if (!holders) return <span class="quiet">…</span>
+  if (holders.routing.length === 0) return <span class="bad">none</span>
+  return (
+    <span class="quiet two-lines" title={holders.routing.join(', ')}>
+      {truncatedList(holders.routing, 2)} (BGP)
+    </span>
+  )
+}
+
+function Standby({ row, holders }: HoldersProps): JSX.Element {
+  if (row.owner === undefined) return <span class="quiet absent">–</span>
+  if (!holders) return <span class="quiet">…</span>
+  const { standby, standbyProblem } = holders
+  if (standby === undefined) return <span class="quiet">none</span>
+  if (standbyProblem === undefined) return <>{standby}</>
+  return (
+    <span class="bad" title={`${standby} ${standbyProblem}`}>
+      {standby} (degraded)
+    </span>
+  )
+}
+
 /** The table of addresses, with the owner and the standby node of each. */
 export function AddressesView(
   props: AddressesProps & { readonly items: readonly IndexedAddress[] },
 ): JSX.Element {
-  const { store, failoverOrders, items, sorting, sort, selected, open, find, search } = props
+  const { store, holders, items, sorting, sort, selected, open, find, search } = props
   const now = store.now()
   const plan = store.parts?.seen.plan ?? 0
-  const standbyCell = (address: string): JSX.Element | string | undefined => {
-    const name = failoverOrders.of(address)?.[1]
-    const failure = store.parts?.nodes
-      .find(node => node.name === name)
-      ?.obstacles?.find(({ because }) => because === 'cannotAnnounce')
-    return failure ? (
-      <span class="bad" title={`${name} ${failure.message}`}>
-        {name} (degraded)
-      </span>
-    ) : (
-      name
-    )
-  }
   const columns: readonly Column<IndexedAddress>[] = [
     {
       name: 'address',
@@ -117,23 +149,7 @@ export function AddressesView(
       name: 'owner',
       title: 'Owner',
       sortable: true,
-      cell: ({ row }) =>
-        row.owner !== undefined ? (
-          <button
-            type="button"
-            class="plain"
-            title={`Show the addresses of ${row.owner}`}
-            onClick={() => find(row.owner ?? '')}
-          >
-            {row.owner}
-          </button>
-        ) : row.protocols.includes('bgp') ? (
-          <span class="quiet two-lines">
-            {row.verdict?.nodes.length ? truncatedList(row.verdict.nodes, 2) : 'all nodes'} (BGP)
-          </span>
-        ) : (
-          <span class="bad">none</span>
-        ),
+      cell: ({ row }) => <Owner row={row} holders={holders.of(row.address)} find={find} />,
     },
     {
       name: 'since',
@@ -153,12 +169,7 @@ export function AddressesView(
     {
       name: 'next',
       title: 'Standby',
-      cell: ({ row }) =>
-        standbyCell(row.address) ?? (
-          <span class={row.owner === undefined ? 'quiet absent' : 'quiet'}>
-            {row.owner === undefined ? '–' : failoverOrders.of(row.address) === undefined ? '…' : 'none'}
-          </span>
-        ),
+      cell: ({ row }) => <Standby row={row} holders={holders.of(row.address)} />,
     },
     {
       name: 'by',
@@ -194,8 +205,8 @@ export function AddressesView(
       sorting={sorting}
       sort={sort}
       onVisible={visible =>
-        failoverOrders.request(
-          visible.flatMap(({ row }) => (row.owner === undefined ? [] : row.address)),
+        holders.request(
+          visible.map(({ row }) => row),
           plan,
         )
       }

@@ -4,21 +4,20 @@ import type { Alert } from '../api.ts'
 import { AddressesView, useAddresses } from './addresses-view.tsx'
 import { AlertList, findAlerts } from './alert-list.tsx'
 import { Details } from './details.tsx'
-import type { FailoverOrderCache } from './failover-order-cache.ts'
 import { duration, number, timeOfDay, unitOf } from './format.ts'
+import type { HoldersCache } from './holders-cache.ts'
 import { LiveRegion } from './live-region.tsx'
 import { findNodes, NodesView } from './nodes-view.tsx'
 import { findPools, PoolsView } from './pools-view.tsx'
+import { exactly } from './search.ts'
 import { findSessions, SessionsView } from './sessions-view.tsx'
 import type { Store } from './store.ts'
 import { Summary } from './summary.tsx'
-import { type Sorting, sortedBy } from './table.tsx'
+import { sortedBy } from './table.tsx'
 import { applyTheme, nextTheme, storedTheme } from './theme.ts'
-import { findEntries, TimelineList } from './timeline-list.tsx'
+import { TimelineList } from './timeline-list.tsx'
 import { useStore } from './use-store.ts'
-
-const views = ['addresses', 'nodes', 'bgp', 'pools'] as const
-type View = (typeof views)[number]
+import { formatViewState, useViewState, type View, type ViewState, views } from './view-state.ts'
 
 const titles: Readonly<Record<View, string>> = {
   addresses: 'Addresses',
@@ -29,18 +28,6 @@ const titles: Readonly<Record<View, string>> = {
 
 /** Interval at which displayed durations are re-rendered, in milliseconds. */
 const refreshMs = 2000
-
-const viewOf = (hash: string): View => views.find(view => `#${view}` === hash) ?? 'addresses'
-
-function useView(): View {
-  const [view, setView] = useState(() => viewOf(location.hash))
-  useEffect(() => {
-    const onHashChange = (): void => setView(viewOf(location.hash))
-    addEventListener('hashchange', onHashChange)
-    return () => removeEventListener('hashchange', onHashChange)
-  }, [])
-  return view
-}
 
 function useRefresh(): void {
   const [, setTick] = useState(0)
@@ -87,7 +74,7 @@ function Banner({ store }: { store: Store }): JSX.Element | null {
   const at = new Date(connection.at).toISOString()
   return (
     <div class="banner">
-      <b>Not up to date.</b> The connection to {parts.seen.node} was lost at{' '}
+      <b>Not up to date.</b> The last update from {parts.seen.node} arrived at{' '}
       <time dateTime={at}>{timeOfDay(at, Date.now())}</time>, {duration(Date.now() - connection.at)} ago.
       Showing the last known state; reconnecting.
     </div>
@@ -110,12 +97,12 @@ function AlertsButton({ items }: { items: readonly Alert[] }): JSX.Element | nul
 }
 
 function Tabs({
-  view,
+  state,
   counts,
   hasPools,
 }: {
   hasPools: boolean
-  view: View
+  state: ViewState
   counts: Readonly<Record<View, ComponentChildren>>
 }): JSX.Element {
   return (
@@ -123,7 +110,11 @@ function Tabs({
       {views
         .filter(tab => hasPools || tab !== 'pools')
         .map(tab => (
-          <a key={tab} href={`#${tab}`} aria-current={tab === view ? 'page' : undefined}>
+          <a
+            key={tab}
+            href={formatViewState({ ...state, view: tab })}
+            aria-current={tab === state.view ? 'page' : undefined}
+          >
             {titles[tab]} <span class="count">{counts[tab]}</span>
           </a>
         ))}
@@ -132,20 +123,11 @@ function Tabs({
 }
 
 /** The root component of the dashboard. */
-export function App({
-  store,
-  failoverOrders,
-}: {
-  store: Store
-  failoverOrders: FailoverOrderCache
-}): JSX.Element {
+export function App({ store, holders }: { store: Store; holders: HoldersCache }): JSX.Element {
   useStore(store)
   useRefresh()
-  const view = useView()
-  const [text, setText] = useState('')
-  const [addressSorting, sortAddresses] = useState<Sorting>({ by: 'address', descending: false })
-  const [nodeSorting, sortNodes] = useState<Sorting>({ by: 'name', descending: false })
-  const [selected, select] = useState<string | undefined>(undefined)
+  const [state, navigate] = useViewState()
+  const { view, search: text, open: selected, addressSorting, nodeSorting } = state
   const searchInput = useRef<HTMLInputElement>(null)
   const opener = useRef<Element | null>(null)
   const search = text.trim().toLowerCase()
@@ -153,26 +135,23 @@ export function App({
   const addresses = useAddresses(store, search, addressSorting)
   const nodes = useMemo(
     () => findNodes(parts?.nodes ?? [], search, nodeSorting),
-    [parts?.nodes, search, nodeSorting],
+    [parts?.nodes, search, nodeSorting.by, nodeSorting.descending],
   )
   const sessions = useMemo(() => findSessions(parts?.sessions ?? [], search), [parts?.sessions, search])
   const pools = useMemo(() => findPools(parts?.pools ?? [], search), [parts?.pools, search])
-  const timeline = useMemo(() => findEntries(parts?.timeline ?? [], search), [parts?.timeline, search])
-
   const alerts = useMemo(() => findAlerts(parts?.attention ?? [], search), [parts?.attention, search])
 
   const close = (): void => {
-    select(undefined)
+    navigate({ open: undefined })
     if (opener.current instanceof HTMLElement && opener.current.isConnected) opener.current.focus()
   }
   const open = (address: string): void => {
     opener.current = document.activeElement
-    select(address)
+    navigate({ open: address })
   }
-  const find = (term: string): void => {
-    setText(term)
-    location.hash = '#addresses'
-  }
+  const showAddressesOf = (node: string): void => navigate({ view: 'addresses', search: exactly(node) })
+  const showSubjectOf = ({ view, search = '' }: Alert): void =>
+    navigate({ view: view ?? 'addresses', search })
 
   useEffect(() => {
     const onKeyDown = (event: KeyboardEvent): void => {
@@ -182,7 +161,7 @@ export function App({
         searchInput.current?.focus()
         searchInput.current?.select()
       } else if (event.key === 'Escape') {
-        if (typing) setText('')
+        if (typing) navigate({ search: '' })
         else if (selected !== undefined) close()
       }
     }
@@ -218,7 +197,10 @@ export function App({
             autocomplete="off"
             spellcheck={false}
             value={text}
-            onInput={({ currentTarget }) => setText(currentTarget.value)}
+            // A search is one step in the history.
+            onInput={({ currentTarget }) =>
+              navigate({ search: currentTarget.value }, text === '' ? undefined : 'replace')
+            }
           />
         </search>
         <ConnectionState store={store} />
@@ -230,22 +212,22 @@ export function App({
         <>
           <section aria-label="Summary">
             <Summary parts={parts} now={store.now()} />
-            <AlertsButton items={alerts} />
+            <AlertsButton items={parts.attention} />
           </section>
           <div class="body">
             <main>
-              <Tabs view={view} counts={counts} hasPools={!parts.totals.areGenerated} />
+              <Tabs state={state} counts={counts} hasPools={!parts.totals.areGenerated} />
               {view === 'addresses' && (
                 <AddressesView
                   store={store}
-                  failoverOrders={failoverOrders}
+                  holders={holders}
                   items={addresses}
                   search={search}
                   sorting={addressSorting}
-                  sort={by => sortAddresses(sortedBy(by, addressSorting))}
+                  sort={by => navigate({ addressSorting: sortedBy(by, addressSorting) })}
                   selected={selected}
                   open={open}
-                  find={find}
+                  find={showAddressesOf}
                 />
               )}
               {view === 'nodes' && (
@@ -253,8 +235,8 @@ export function App({
                   store={store}
                   items={nodes}
                   sorting={nodeSorting}
-                  sort={by => sortNodes(sortedBy(by, nodeSorting))}
-                  find={find}
+                  sort={by => navigate({ nodeSorting: sortedBy(by, nodeSorting) })}
+                  find={showAddressesOf}
                 />
               )}
               {view === 'bgp' && <SessionsView store={store} items={sessions} />}
@@ -262,8 +244,13 @@ export function App({
             </main>
             <aside aria-label="Details, alerts and events">
               {selected !== undefined && <Details store={store} address={selected} close={close} />}
-              <AlertList items={alerts} searching={search !== ''} find={find} />
-              <TimelineList items={timeline} unit={unitOf(parts.totals)} now={store.now()} />
+              <AlertList items={alerts} total={parts.attention.length} show={showSubjectOf} />
+              <TimelineList
+                entries={parts.timeline}
+                search={search}
+                unit={unitOf(parts.totals)}
+                now={store.now()}
+              />
             </aside>
           </div>
         </>

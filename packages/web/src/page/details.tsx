@@ -1,95 +1,76 @@
 import type { JSX } from 'preact'
 import { useEffect, useRef, useState } from 'preact/hooks'
-import type { Candidate, ExplanationResponse } from '../api.ts'
+import type { ExplanationResponse } from '../api.ts'
 import { duration, number, truncatedList } from './format.ts'
 import { isHostVip } from './indexed-address.ts'
 import type { Store } from './store.ts'
 import { VerdictLabel } from './verdict-label.tsx'
 
-type ExplanationState = ExplanationResponse | 'gone' | 'unreachable' | undefined
+type ExplanationState = ExplanationResponse | 'failed' | undefined
 
 const maxCandidates = 8
+
+/** Delay before a failed request is repeated, in milliseconds. */
+const retryMs = 2000
 
 async function fetchExplanation(address: string, signal: AbortSignal): Promise<ExplanationState> {
   try {
     const response = await fetch(`api/v1/explanation?address=${encodeURIComponent(address)}`, { signal })
-    return response.ok ? ((await response.json()) as ExplanationResponse) : 'gone'
+    // A 404 may come from a proxy, so only the stream decides that an address is gone, or that the speaker is.
+    if (response.status === 404) return undefined
+    return response.ok ? ((await response.json()) as ExplanationResponse) : 'failed'
   } catch {
-    return signal.aborted ? undefined : 'unreachable'
+    return 'failed'
   }
 }
 
-/** The role of a candidate, and why it ranks above the next candidate. */
-function describeCandidate(
-  { node, score, aheadBy }: Candidate,
-  next: Candidate | undefined,
-  owner: string | undefined,
-): string {
-  const role = node === owner ? 'owner' : 'standby'
-  if (aheadBy === 'score') return `${role}, preferred: weight ${score} over ${next?.score ?? 0}`
-  return aheadBy === 'digest' ? `${role}, lower hash` : role
+/** The explanation of an address. It is fetched again whenever it may have changed. */
+function useExplanation(store: Store, address: string): ExplanationState {
+  const [explanation, setExplanation] = useState<ExplanationState>(undefined)
+  const row = store.addresses.get(address)?.row
+  const isLive = store.connection.state === 'live'
+  const sessions = store.parts?.sessions.map(({ state }) => state).join()
+  useEffect(() => {
+    if (!row || !isLive) return undefined
+    const abort = new AbortController()
+    const load = async (): Promise<void> => {
+      const result = await fetchExplanation(address, abort.signal)
+      if (abort.signal.aborted) return
+      if (result !== undefined) setExplanation(result)
+      if (typeof result !== 'object') setTimeout(load, retryMs)
+    }
+    void load()
+    return () => abort.abort()
+  }, [address, row, isLive, store.parts?.seen.plan, sessions])
+  return explanation
 }
 
-function FailoverOrder({ explanation }: { explanation: ExplanationResponse }): JSX.Element {
-  const { candidates, row } = explanation
-  const [elected] = candidates
-  if (!elected) return <p class="calm">No node is eligible.</p>
-  const isSticky = row.owner !== undefined && row.owner !== elected.node
+function FailoverOrder({ explanation: { order } }: { explanation: ExplanationResponse }): JSX.Element {
+  if (order.length === 0) return <p class="calm">No node is eligible.</p>
   return (
     <>
-      {isSticky && (
-        <p class="advice">
-          {row.owner} keeps the address until it fails, regardless of this order (<code>--sticky</code>).
-        </p>
-      )}
       <ol class="line">
-        {candidates.slice(0, maxCandidates).map((candidate, i) => (
-          <li key={candidate.node} class={candidate.node === row.owner ? 'owner' : ''}>
-            <b>{candidate.node}</b>
-            <span class="quiet">{describeCandidate(candidate, candidates[i + 1], row.owner)}</span>
-            <code title={`SHA-256 of ${candidate.node}#${explanation.address}`}>
-              {candidate.digest.slice(0, 8)}
-            </code>
+        {order.slice(0, maxCandidates).map(({ node, reason }, i) => (
+          <li key={node} class={i === 0 ? 'owner' : ''}>
+            <b>{node}</b>
+            <span class="quiet">
+              {i === 0 ? 'owner' : 'standby'}
+              {reason !== undefined && `, ${reason}`}
+            </span>
           </li>
         ))}
       </ol>
-      {candidates.length > maxCandidates && (
-        <p class="calm">and {number(candidates.length - maxCandidates)} more</p>
-      )}
+      {order.length > maxCandidates && <p class="calm">and {number(order.length - maxCandidates)} more</p>}
     </>
   )
 }
 
-function Announcements({ explanation }: { explanation: ExplanationResponse }): JSX.Element {
-  const { announcements, address } = explanation
-  const routes = new Map<string, string[]>()
-  for (const announcement of announcements) {
-    if (announcement.protocol !== 'bgp') continue
-    const extra = [
-      ...(announcement.localPref === 0 ? [] : [`localPref ${announcement.localPref}`]),
-      ...(announcement.communities.length === 0 ? [] : [`communities ${announcement.communities.join(' ')}`]),
-    ]
-    const text = `${announcement.prefix} to ${announcement.peer}${extra.length === 0 ? '' : ` (${extra.join(', ')})`}`
-    const nodes = routes.get(text)
-    if (nodes) nodes.push(announcement.node)
-    else routes.set(text, [announcement.node])
-  }
-  const local = announcements.flatMap(announcement =>
-    announcement.protocol === 'layer2' && announcement.address === address ? announcement : [],
-  )
-  if (local.length === 0 && routes.size === 0) return <p class="bad">No node announces this address.</p>
+function Announcements({ explanation: { announced } }: { explanation: ExplanationResponse }): JSX.Element {
+  if (announced.length === 0) return <p class="bad">No node announces this address.</p>
   return (
     <ul>
-      {local.map(({ node, interfaces }) => (
-        <li key={node}>
-          <b>{node}</b> on {interfaces === 'all' ? 'all interfaces' : interfaces.join(', ')}{' '}
-          <span class="quiet">{address.includes(':') ? 'NDP' : 'ARP'}</span>
-        </li>
-      ))}
-      {[...routes].map(([text, nodes]) => (
-        <li key={text}>
-          {text} by <b>{truncatedList(nodes, 3)}</b> <span class="quiet">BGP</span>
-        </li>
+      {announced.map(text => (
+        <li key={text}>{text}</li>
       ))}
     </ul>
   )
@@ -101,16 +82,45 @@ function NotAnnounced({ explanation }: { explanation: ExplanationResponse }): JS
     <>
       <h3>Not announced by</h3>
       <ul class="silent">
-        {explanation.silent.map(({ protocol, nodes, because, sentence, advice }) => (
-          <li key={`${protocol} ${because}`}>
-            <b>{truncatedList(nodes, 3)}</b>: {sentence}
+        {explanation.silent.map(({ protocol, nodes, because, sentence, advice, detail }) => (
+          <li key={`${protocol} ${because} ${detail}`}>
+            <b title={nodes.join(', ')}>{truncatedList(nodes, 3)}</b>: {detail ?? sentence}
             <span class="quiet">
               {' '}
-              ({protocol === 'bgp' ? 'BGP' : 'layer 2'}; {advice})
+              ({protocol === 'bgp' ? 'BGP' : 'layer 2'}
+              {detail === undefined && `; ${advice}`})
             </span>
           </li>
         ))}
       </ul>
+    </>
+  )
+}
+
+function Explanation({ store, address }: Pick<DetailsProps, 'store' | 'address'>): JSX.Element {
+  const explanation = useExplanation(store, address)
+  const unreachable = <p class="bad">The speaker is unreachable.</p>
+  if (store.connection.state === 'lost') return unreachable
+  if (!store.loading && !store.addresses.has(address))
+    return (
+      <p class="bad">
+        {store.parts?.totals.areGenerated ? 'This is no VIP of the host.' : 'No Service has this address.'}
+      </p>
+    )
+  if (explanation === 'failed') return unreachable
+  if (explanation?.address !== address) return <p class="calm">Loading…</p>
+  return (
+    <>
+      {explanation.hint !== undefined && <p class="advice">{explanation.hint}</p>}
+      {explanation.row.protocols.includes('layer2') && (
+        <>
+          <h3>Failover order</h3>
+          <FailoverOrder explanation={explanation} />
+        </>
+      )}
+      <h3>Announcements</h3>
+      <Announcements explanation={explanation} />
+      <NotAnnounced explanation={explanation} />
     </>
   )
 }
@@ -123,18 +133,7 @@ export interface DetailsProps {
 
 /** Details of one address: its owner, the failover order with reasons, and its announcements. */
 export function Details({ store, address, close }: DetailsProps): JSX.Element {
-  const [explanation, setExplanation] = useState<ExplanationState>(undefined)
   const title = useRef<HTMLHeadingElement>(null)
-  const plan = store.parts?.seen.plan
-  const connectionState = store.connection.state
-  // Refetch after a new plan or a reconnect, since either may change the explanation.
-  useEffect(() => {
-    const abort = new AbortController()
-    void fetchExplanation(address, abort.signal).then(
-      result => result !== undefined && setExplanation(result),
-    )
-    return () => abort.abort()
-  }, [address, plan, connectionState])
   useEffect(() => {
     title.current?.focus({ preventScroll: true })
     title.current?.closest('section')?.scrollIntoView({ block: 'start' })
@@ -172,25 +171,7 @@ export function Details({ store, address, close }: DetailsProps): JSX.Element {
           {row.verdict.message && `: ${row.verdict.message}; ${row.verdict.advice}`}
         </p>
       )}
-      {explanation === 'gone' || (explanation !== undefined && !row) ? (
-        <p class="bad">No Service has this address any more.</p>
-      ) : explanation === 'unreachable' ? (
-        <p class="bad">The speaker is unreachable.</p>
-      ) : explanation === undefined || explanation.address !== address ? (
-        <p class="calm">Loading…</p>
-      ) : (
-        <>
-          {explanation.row.protocols.includes('layer2') && (
-            <>
-              <h3>Failover order</h3>
-              <FailoverOrder explanation={explanation} />
-            </>
-          )}
-          <h3>Announcements</h3>
-          <Announcements explanation={explanation} />
-          <NotAnnounced explanation={explanation} />
-        </>
-      )}
+      <Explanation store={store} address={address} />
     </section>
   )
 }

@@ -54,3 +54,12 @@ export function truncatedList(names: readonly string[], limit = 4): string {
 /** The noun for what fails over. */
 export const unitOf = (totals: { readonly areGenerated?: true } | undefined): string =>
   totals?.areGenerated ? 'VIP' : 'Service'
+
+/** The words for each verdict. */
+export const verdictNames = {
+  serving: 'serving',
+  noStandby: 'no standby',
+  degraded: 'degraded',
+  down: 'down',
+  unknown: 'unknown',
+} as const

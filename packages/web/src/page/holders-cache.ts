@@ -1,4 +1,4 @@
-import type { FailoverOrderResponse } from '../api.ts'
+import type { AddressHolders, AddressRow, FailoverOrderResponse } from '../api.ts'
 
 /** Requests are collected for this long, in milliseconds. */
 const batchMs = 120
@@ -11,17 +11,19 @@ const batchSize = 100
 
 interface CacheEntry {
   readonly plan: number
-  readonly names: readonly string[]
+  /** The row at the time of the request. Its verdict decides which nodes count as holders. */
+  readonly row: AddressRow
+  readonly holders: AddressHolders | undefined
 }
 
 /**
- * Fetches and caches the failover order of the visible addresses. Entries from an earlier plan are served
+ * Fetches and caches the holders of the visible addresses. Entries from an earlier plan or row are served
  * until they have been refetched. At most one request is in flight.
  */
-export class FailoverOrderCache {
+export class HoldersCache {
   readonly #cache = new Map<string, CacheEntry>()
   readonly #notify: () => void
-  #visible: readonly string[] = []
+  #visible: readonly AddressRow[] = []
   #plan = -1
   #timer: ReturnType<typeof setTimeout> | undefined
   #requesting = false
@@ -31,20 +33,23 @@ export class FailoverOrderCache {
     this.#notify = notify
   }
 
-  /** Returns the failover order, owner first, or undefined if it has not been fetched yet. */
-  of(address: string): readonly string[] | undefined {
-    return this.#cache.get(address)?.names
+  /** Undefined until the holders have been fetched. */
+  of(address: string): AddressHolders | undefined {
+    return this.#cache.get(address)?.holders
   }
 
-  /** Sets the visible addresses, and schedules a fetch for any that are not cached for `plan`. */
-  request(addresses: readonly string[], plan: number): void {
+  /** Sets the visible rows, and schedules a fetch for any that are not cached for `plan`. */
+  request(rows: readonly AddressRow[], plan: number): void {
     this.#plan = plan
-    this.#visible = addresses
+    this.#visible = rows
     if (this.#missing().length > 0) this.#timer ??= setTimeout(() => void this.#fetch(), batchMs)
   }
 
-  #missing(): readonly string[] {
-    return this.#visible.filter(address => this.#cache.get(address)?.plan !== this.#plan)
+  #missing(): readonly AddressRow[] {
+    return this.#visible.filter(row => {
+      const cached = this.#cache.get(row.address)
+      return cached?.plan !== this.#plan || cached.row !== row
+    })
   }
 
   async #fetch(): Promise<void> {
@@ -55,10 +60,11 @@ export class FailoverOrderCache {
     this.#requesting = true
     let waitMs = retryMs
     try {
-      const response = await fetch(`api/v1/succession?of=${encodeURIComponent(missing.join(','))}`)
+      const addresses = missing.map(({ address }) => address).join(',')
+      const response = await fetch(`api/v1/succession?of=${encodeURIComponent(addresses)}`)
       if (!response.ok) return
-      const { succession } = (await response.json()) as FailoverOrderResponse
-      for (const address of missing) this.#cache.set(address, { plan, names: succession[address] ?? [] })
+      const { holders } = (await response.json()) as FailoverOrderResponse
+      for (const row of missing) this.#cache.set(row.address, { plan, row, holders: holders[row.address] })
       waitMs = batchMs
       this.#notify()
     } catch {

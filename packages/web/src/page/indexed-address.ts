@@ -1,14 +1,22 @@
 import type { AddressRow } from '../api.ts'
+import { verdictNames } from './format.ts'
 import { addressKey } from './sort-key.ts'
 
 /** An address row with its precomputed sort key and search text. */
 export interface IndexedAddress {
   readonly row: AddressRow
   readonly key: string
-  /** Lower-case text for searches. */
-  readonly text: string
+  /** What a search finds, in lower case. */
+  readonly fields: readonly string[]
   /** Browser time of the last change of owner; undefined if the owner has not changed since the dashboard was opened. */
   readonly movedAt: number | undefined
+}
+
+function fieldsOf(row: AddressRow): readonly string[] {
+  const { address, services, pool, syncGroup = '', owner, verdict } = row
+  const names = isHostVip(row) ? [] : [...services, pool]
+  const nodes = owner === undefined ? (verdict?.nodes ?? []) : [owner]
+  return [address, ...names, syncGroup, ...nodes, verdict ? verdictNames[verdict.state] : '']
 }
 
 /** Indexes a row. `previous` is the prior version of the same address, if any. */
@@ -21,15 +29,13 @@ export function indexAddress(
   return {
     row,
     key: previous?.key ?? addressKey(row.address),
-    text: [row.address, ...row.services, row.pool, row.owner ?? '', row.verdict?.state ?? '']
-      .join(' ')
-      .toLowerCase(),
+    fields: fieldsOf(row).map(field => field.toLowerCase()),
     movedAt: moved ? now : previous?.movedAt,
   }
 }
 
 /** Keys by which addresses can be sorted. */
-export type AddressOrder = 'address' | 'service' | 'verdict' | 'pool' | 'owner' | 'since'
+type AddressOrder = 'address' | 'service' | 'verdict' | 'pool' | 'owner' | 'since'
 
 const compareText = (a: string, b: string): number => (a < b ? -1 : a > b ? 1 : 0)
 const names = new Intl.Collator('en', { numeric: true })
@@ -52,10 +58,11 @@ const orders: Readonly<Record<AddressOrder, (a: IndexedAddress, b: IndexedAddres
 /** Sorts addresses, breaking ties by IP. */
 export function sortAddresses(
   rows: Iterable<IndexedAddress>,
-  by: AddressOrder,
+  by: string,
   descending: boolean,
 ): readonly IndexedAddress[] {
-  const order = orders[by]
+  // `by` comes from the URL.
+  const order = Object.hasOwn(orders, by) ? orders[by as AddressOrder] : orders.address
   const sign = descending ? -1 : 1
   return [...rows].sort((a, b) => sign * order(a, b) || compareText(a.key, b.key))
 }

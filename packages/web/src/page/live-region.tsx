@@ -11,7 +11,9 @@ const delayMs = 1000
 const maxMoves = 3
 
 const moves = ({ parts }: Store): readonly TimelineEntry[] =>
-  parts?.timeline.filter(({ type, from }) => type === 'moved' && from !== undefined) ?? []
+  parts?.timeline.filter(
+    ({ from, to = [] }) => from !== undefined && to.some(({ node }) => node !== undefined),
+  ) ?? []
 
 function describeMoves(entries: readonly TimelineEntry[], unit: string): string {
   const sentences = entries

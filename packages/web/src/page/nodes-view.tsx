@@ -2,6 +2,7 @@ import type { JSX } from 'preact'
 import type { NodeRow } from '../api.ts'
 import { duration, megabytes, number, percent } from './format.ts'
 import { byName } from './indexed-address.ts'
+import { matching } from './search.ts'
 import type { Store } from './store.ts'
 import { type Column, type Sorting, Table } from './table.tsx'
 
@@ -24,15 +25,19 @@ const ineligibleLabels: Readonly<Record<string, string>> = {
 const failingChecks = ({ obstacles = [] }: NodeRow): readonly string[] =>
   obstacles.flatMap(({ healthCheck }) => healthCheck ?? [])
 
-const orders: Readonly<Record<string, (a: NodeRow, b: NodeRow) => number>> = {
-  name: (a, b) => byName(a.name, b.name),
-  liveness: (a, b) => byName(a.liveness, b.liveness),
-  owns: (a, b) => b.owns - a.owns,
-  checks: (a, b) => failingChecks(b).length - failingChecks(a).length,
-  health: (a, b) => (b.report?.health ?? -1) - (a.report?.health ?? -1),
-  load: (a, b) => (b.report?.load ?? -1) - (a.report?.load ?? -1),
-  cpu: (a, b) => (b.report?.cpu ?? -1) - (a.report?.cpu ?? -1),
-}
+type Order = (a: NodeRow, b: NodeRow) => number
+
+const byNodeName: Order = (a, b) => byName(a.name, b.name)
+
+/** Ascending. */
+const orders: ReadonlyMap<string, Order> = new Map<string, Order>([
+  ['liveness', (a, b) => byName(livenessLabels[a.liveness], livenessLabels[b.liveness])],
+  ['owns', (a, b) => a.owns - b.owns],
+  ['checks', (a, b) => failingChecks(a).length - failingChecks(b).length],
+  ['health', (a, b) => (a.report?.health ?? -1) - (b.report?.health ?? -1)],
+  ['load', (a, b) => (a.report?.load ?? -1) - (b.report?.load ?? -1)],
+  ['cpu', (a, b) => (a.report?.cpu ?? -1) - (b.report?.cpu ?? -1)],
+])
 
 /** Returns the nodes that match the search, sorted. */
 export function findNodes(
@@ -40,14 +45,9 @@ export function findNodes(
   search: string,
   { by, descending }: Sorting,
 ): readonly NodeRow[] {
-  const order = orders[by] ?? orders.name
-  const found =
-    search === ''
-      ? nodes
-      : nodes.filter(({ name, address }) => `${name} ${address}`.toLowerCase().includes(search))
-  return order
-    ? [...found].sort((a, b) => (descending ? -1 : 1) * order(a, b) || byName(a.name, b.name))
-    : found
+  const order = orders.get(by) ?? byNodeName
+  const found = matching(nodes, search, ({ name, address }) => [name, address])
+  return [...found].sort((a, b) => (descending ? -1 : 1) * order(a, b) || byNodeName(a, b))
 }
 
 /** A horizontal bar, filled to the fraction `share`. */
@@ -98,7 +98,8 @@ export interface NodesProps {
   readonly items: readonly NodeRow[]
   readonly sorting: Sorting
   readonly sort: (by: string) => void
-  readonly find: (text: string) => void
+  /** Shows the addresses of a node. */
+  readonly find: (node: string) => void
 }
 
 /** All nodes with their state, addresses, health and load. */

@@ -1,12 +1,13 @@
 import type { JSX } from 'preact'
 import type { PoolRow } from '../api.ts'
 import { number, percent } from './format.ts'
+import { matching } from './search.ts'
 import type { Store } from './store.ts'
 import { type Column, Table } from './table.tsx'
 
 /** Returns the pools that match the search. */
 export function findPools(pools: readonly PoolRow[], search: string): readonly PoolRow[] {
-  return search === '' ? pools : pools.filter(({ name }) => name.toLowerCase().includes(search))
+  return matching(pools, search, ({ name }) => [name])
 }
 
 /** Usage of one address family. */

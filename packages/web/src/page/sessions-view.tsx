@@ -1,13 +1,13 @@
 import type { JSX } from 'preact'
 import type { SessionRow } from '../api.ts'
 import { duration, number } from './format.ts'
+import { matching } from './search.ts'
 import type { Store } from './store.ts'
 import { type Column, Table } from './table.tsx'
 
 /** Returns the sessions that match the search. */
 export function findSessions(sessions: readonly SessionRow[], search: string): readonly SessionRow[] {
-  if (search === '') return sessions
-  return sessions.filter(({ node, peer, at }) => `${node} ${peer} ${at}`.toLowerCase().includes(search))
+  return matching(sessions, search, ({ node, peer, at }) => [node, peer, at])
 }
 
 function Routes({ routes }: Pick<SessionRow, 'routes'>): JSX.Element {

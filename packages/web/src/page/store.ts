@@ -16,6 +16,8 @@ export class Store {
   #expected = 0
   #version = 0
   #skewMs = 0
+  /** Browser time of the last event. */
+  #heardAt = Date.now()
 
   /** Undefined before the first event. */
   get parts(): Parts | undefined {
@@ -76,10 +78,11 @@ export class Store {
     this.#skewMs = Date.parse(now) - Date.now()
   }
 
+  /** Call with true for each event. A loss may be detected long after the last event. */
   connected(live: boolean): void {
-    if (live) this.#connection = { state: 'live' }
-    else if (this.#connection.state !== 'lost') this.#connection = { state: 'lost', at: Date.now() }
-    else return
+    if (live) this.#heardAt = Date.now()
+    else if (this.#connection.state === 'lost') return
+    this.#connection = live ? { state: 'live' } : { state: 'lost', at: this.#heardAt }
     this.notify()
   }
 

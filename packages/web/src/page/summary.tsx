@@ -1,6 +1,6 @@
 import type { ComponentChildren, JSX } from 'preact'
 import type { Parts } from '../api.ts'
-import { duration, number, plural, unitOf } from './format.ts'
+import { duration, number, plural, truncatedList, unitOf } from './format.ts'
 
 function Tile({
   title,
@@ -36,14 +36,29 @@ function verdictSummary({ verdicts = {} }: Parts['totals']): {
   return { note: noStandby ? `${number(noStandby)} without standby` : 'all serving', tone: '' }
 }
 
+/** The states of a node other than `alive`, worst first. */
+const nodeProblems = [
+  ['dead', 'down', 'bad'],
+  ['suspect', 'not responding', 'warn'],
+  ['absent', 'without speaker', 'warn'],
+  ['left', 'left', 'warn'],
+] as const
+
+/** The worst state of any node, with its count. */
+function nodeSummary(nodes: Parts['nodes']): { readonly note: string; readonly tone: string } {
+  for (const [state, label, tone] of nodeProblems) {
+    const count = nodes.filter(({ liveness }) => liveness === state).length
+    if (count > 0) return { note: `${number(count)} ${label}`, tone }
+  }
+  return { note: 'all up', tone: '' }
+}
+
 /** The tiles that summarize the state of the cluster. */
 export function Summary({ parts, now }: { parts: Parts; now: number }): JSX.Element {
-  const { totals, nodes, sessions, timeline, pools } = parts
+  const { totals, nodes, sessions, pools } = parts
   const alive = nodes.filter(({ liveness }) => liveness === 'alive').length
-  const absent = nodes.filter(({ liveness }) => liveness === 'absent').length
-  const down = nodes.length - alive - absent
   const up = sessions.filter(({ state }) => state === 'Established').length
-  const moved = timeline.find(({ type, from }) => type === 'moved' && from !== undefined)
+  const moved = totals.lastMove
   const addresses = verdictSummary(totals)
   const free = pools.reduce((sum, pool) => sum + pool.availableIPv4, 0)
   return (
@@ -60,11 +75,7 @@ export function Summary({ parts, now }: { parts: Parts; now: number }): JSX.Elem
           {number(totals.services)}
         </Tile>
       )}
-      <Tile
-        title="Nodes"
-        tone={down > 0 ? 'bad' : absent > 0 ? 'warn' : ''}
-        note={down > 0 ? `${number(down)} down` : absent > 0 ? `${number(absent)} without speaker` : 'all up'}
-      >
+      <Tile title="Nodes" {...nodeSummary(nodes)}>
         {number(alive)}
         {alive < nodes.length && <small> of {number(nodes.length)}</small>}
       </Tile>
@@ -88,7 +99,7 @@ export function Summary({ parts, now }: { parts: Parts; now: number }): JSX.Elem
         note={
           moved === undefined
             ? 'since this speaker started'
-            : `${plural(moved.count ?? 1, unitOf(totals))} from ${moved.from}`
+            : `${plural(moved.count, unitOf(totals))} from ${truncatedList(moved.from, 2)}`
         }
       >
         {moved === undefined ? 'none' : `${duration(now - Date.parse(moved.at))} ago`}

@@ -1,6 +1,7 @@
 import type { JSX } from 'preact'
 import type { TimelineEntry } from '../api.ts'
 import { number, plural, shortDuration, timeOfDay, truncatedList } from './format.ts'
+import { matching } from './search.ts'
 
 /** Limits the size of the DOM, since the timeline is not virtualized. */
 const maxEntries = 60
@@ -37,8 +38,9 @@ const silenceHint =
  * contact with the failed node, which may have served clients for longer.
  */
 function Interruption({ entry }: { entry: TimelineEntry }): JSX.Element | null {
-  const { from, because, gapMs, unplanned } = entry
-  if (from === undefined) return null
+  const { from, to = [], because, gapMs, unplanned } = entry
+  // Without a new owner, the interruption has not ended.
+  if (from === undefined || to.some(({ node }) => node === undefined)) return null
   if (gapMs === 0) return <span class="gap none">no downtime</span>
   if (gapMs !== undefined)
     return (
@@ -112,24 +114,58 @@ const repeatsMove = ({ type, message, at }: TimelineEntry, entries: readonly Tim
       Math.abs(Date.parse(move.at) - Date.parse(at)) < sameFailureMs,
   )
 
-/** Returns the entries that match the search. */
-export function findEntries(entries: readonly TimelineEntry[], search: string): readonly TimelineEntry[] {
-  if (search === '') return entries
-  return entries.filter(({ message, addresses = [], to = [], from }) =>
-    [message, from, ...addresses, ...to.map(({ node }) => node)].join(' ').toLowerCase().includes(search),
+const fieldsOf = ({ message, from, to = [], addresses = [], searchTerms = [] }: TimelineEntry) => [
+  message,
+  // A list of names matches whole fields.
+  ...message.split(/[ ,()]+|: /),
+  from,
+  ...to.map(({ node }) => node),
+  ...addresses,
+  ...searchTerms,
+]
+
+/** What a search has not covered: the entries that the speaker has dropped, and the addresses that an entry does not list. */
+function Unsearched({
+  entries,
+  found,
+  now,
+}: {
+  entries: readonly TimelineEntry[]
+  found: readonly TimelineEntry[]
+  now: number
+}): JSX.Element {
+  const oldest = entries.at(-1)
+  const samples = entries.filter(entry => entry.isSample && !found.includes(entry))
+  const times = samples.map(({ at }) => timeOfDay(at, now))
+  return (
+    <>
+      {samples.length > 0 && (
+        <p class="calm">
+          Not searched in full: {plural(samples.length, 'event')} with many addresses, at{' '}
+          {truncatedList([...new Set(times)], 3)}.
+        </p>
+      )}
+      {oldest && oldest.id > 1 && (
+        <p class="calm">Not searched: events before {timeOfDay(oldest.at, now)}.</p>
+      )}
+    </>
   )
 }
 
-/** Recent events, newest first. */
+/** The recent events that match the search, newest first. */
 export function TimelineList({
-  items,
+  entries,
+  search,
   now,
   unit,
 }: {
-  items: readonly TimelineEntry[]
+  entries: readonly TimelineEntry[]
+  search: string
   now: number
   unit: string
 }): JSX.Element {
+  const found = matching(entries, search, fieldsOf)
+  const items = found.filter(entry => !repeatsMove(entry, found))
   return (
     <section
       class="timeline"
@@ -138,17 +174,19 @@ export function TimelineList({
       aria-labelledby="timeline-title"
     >
       <h2 id="timeline-title">Events</h2>
-      {items.length === 0 ? (
-        <p class="calm">No matching events since this speaker started.</p>
-      ) : (
+      {search !== '' && <Unsearched entries={entries} found={found} now={now} />}
+      {items.length === 0 && (
+        <p class="calm">{search === '' ? 'No events yet.' : 'No searched event matches.'}</p>
+      )}
+      {items.length > 0 && (
         <ol>
-          {items
-            .filter(entry => !repeatsMove(entry, items))
-            .slice(0, maxEntries)
-            .map(entry => (
-              <Entry key={entry.id} entry={entry} now={now} unit={unit} />
-            ))}
+          {items.slice(0, maxEntries).map(entry => (
+            <Entry key={entry.id} entry={entry} now={now} unit={unit} />
+          ))}
         </ol>
+      )}
+      {items.length > maxEntries && (
+        <p class="calm">and {plural(items.length - maxEntries, 'older event')}</p>
       )}
     </section>
   )

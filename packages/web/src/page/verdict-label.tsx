@@ -1,16 +1,9 @@
 import type { JSX } from 'preact'
 import type { AddressRow } from '../api.ts'
-
-const names = {
-  serving: 'serving',
-  noStandby: 'no standby',
-  degraded: 'degraded',
-  down: 'down',
-  unknown: 'unknown',
-} as const
+import { verdictNames } from './format.ts'
 
 /** SVG paths, so that verdicts differ by more than their colour. */
-const marks: Readonly<Record<keyof typeof names, string>> = {
+const marks: Readonly<Record<keyof typeof verdictNames, string>> = {
   serving: 'M4 7.2l2 2 4-4.2',
   noStandby: 'M4 7h6',
   degraded: 'M7 3.5v4M7 10.4v.1',
@@ -26,7 +19,7 @@ export function VerdictLabel({ verdict }: Pick<AddressRow, 'verdict'>): JSX.Elem
       <svg viewBox="0 0 14 14" aria-hidden="true">
         <path d={marks[verdict.state]} />
       </svg>
-      {names[verdict.state]}
+      {verdictNames[verdict.state]}
     </span>
   )
 }

@@ -6,6 +6,7 @@ import type { MemoryMachine, MemoryProcess } from '@carillon/runtime/testing'
 import { openNode, type SpeakerNode } from '@carillon/speaker/unstable'
 import { Feed } from '../../dashboard/feed.ts'
 import { Timeline } from '../../dashboard/timeline.ts'
+import { servedBy } from '../../http/served.ts'
 import { version } from '../../version.ts'
 import type { LabSignal } from '../failover-lab.ts'
 
@@ -65,7 +66,16 @@ export class SimulatedNode {
     const { speaker, reports, cluster } = node
     const epoch = randomBytes(6).toString('hex')
     const timeline = Timeline.of(speaker)
-    const feed = new Feed({ speaker, timeline, reports, clock, epoch, ...(cluster && { gossip: cluster }) })
+    const { status } = servedBy(speaker, undefined, undefined, node.routeFailures)
+    const feed = new Feed({
+      speaker,
+      status,
+      timeline,
+      reports,
+      clock,
+      epoch,
+      ...(cluster && { gossip: cluster }),
+    })
     this.#running = { process, node, feed }
     void node.start()
   }
