@@ -14,6 +14,8 @@ const broadcast = new Uint8Array(6).fill(255)
 export const requestIntervalMs = 5
 /** Ten minutes of responses. Beyond that the older half is dropped, because the dashboard runs without end. */
 const maxAnswers = 120_000
+/** After this long without a response, the client resolves the VIP again. Longer than any failover, so that none is measured too short. */
+const unreachableMs = 3000
 
 const frameOf = (
   to: Uint8Array,
@@ -28,7 +30,10 @@ export async function serveWeb({ host, name }: MemoryMachine, { index, mac }: Me
   socket.receive(request => socket.send(frameOf(request.subarray(6, 12), mac, webType, Buffer.from(name))))
 }
 
-/** A client that polls a VIP. Its ARP entry never expires, so only an announcement moves its requests. */
+/**
+ * A client that polls a VIP. As in Linux, responses keep its ARP entry valid, so only an announcement moves its requests.
+ * Without responses it sends ARP requests again, and so finds an owner whose announcements were lost.
+ */
 export class SimulatedClient {
   readonly answers: Answer[] = []
   /** The MAC address in the ARP cache. */
@@ -50,8 +55,10 @@ export class SimulatedClient {
       target: { mac: new Uint8Array(6), address: parseAddress(vip) },
     })
     const poll = (): void => {
+      const last = this.answers.at(-1)
       if (this.cached) web.send(frameOf(this.cached, link.mac, webType))
-      else arp.send(frameOf(broadcast, link.mac, arpType, whoHas))
+      if (!this.cached || (last && clock.now() - last.at > unreachableMs))
+        arp.send(frameOf(broadcast, link.mac, arpType, whoHas))
       clock.after(requestIntervalMs, poll)
     }
     poll()
