@@ -10,6 +10,14 @@ interface Lab {
 export interface LabManifests extends Lab {
   /** Nodes that may not announce. */
   readonly without?: readonly string[]
+  readonly pinned?: PinnedService | undefined
+}
+
+/** A Service that only one node may announce, so that its VIP is down when that node fails. */
+export interface PinnedService {
+  readonly name: string
+  readonly address: string
+  readonly node: string
 }
 
 /** The lab with a router. */
@@ -19,7 +27,7 @@ export interface BgpManifests extends Lab {
 }
 
 /** Manifests with a pool, an L2Advertisement, a Service and the nodes. */
-export function labManifests({ without = [], ...lab }: LabManifests): string {
+export function labManifests({ without = [], pinned, ...lab }: LabManifests): string {
   const selectors =
     without.length === 0
       ? ''
@@ -34,9 +42,36 @@ kind: L2Advertisement
 metadata: { name: lab }
 spec:
   ipAddressPools: [lab]${selectors}
-`,
+${pinned ? pinnedManifests(pinned) : ''}`,
   )
 }
+
+const pinnedManifests = ({ name, address, node }: PinnedService): string => `---
+apiVersion: metallb.io/v1beta1
+kind: IPAddressPool
+metadata: { name: solo }
+spec:
+  addresses: [${address}/32]
+  autoAssign: false
+---
+apiVersion: metallb.io/v1beta1
+kind: L2Advertisement
+metadata: { name: solo }
+spec:
+  ipAddressPools: [solo]
+  nodeSelectors:
+    - matchLabels: { kubernetes.io/hostname: ${node} }
+---
+apiVersion: v1
+kind: Service
+metadata:
+  name: ${name}
+  annotations:
+    metallb.io/address-pool: solo
+spec:
+  type: LoadBalancer
+  ports: [{ port: 80 }]
+`
 
 /** Manifests with a pool, a BGPAdvertisement, a BGPPeer, a Service and the nodes. */
 export function bgpManifests({ asn, router, ...lab }: BgpManifests): string {

@@ -1,11 +1,15 @@
 // The page around the dashboard of a simulated node: buttons that fail and restore nodes, and what the client gets.
 import { labAddresses } from '../failover-lab.ts'
+import type { PinnedService } from '../manifests.ts'
 import { controlScript } from './control-script.ts'
 import { controlStyle, frameStyle } from './control-style.ts'
 import { liveSpanMs } from './request-strip.ts'
 import { requestIntervalMs } from './web-traffic.ts'
 
 const [vip] = labAddresses
+
+/** Shows a VIP that is down while the other nodes are healthy. The client does not use it. */
+export const pinnedService: PinnedService = { name: 'registry', address: '10.77.0.120', node: 'node-a' }
 
 const html = `<!doctype html>
 <html lang="en">
@@ -18,7 +22,7 @@ const html = `<!doctype html>
 <link rel="stylesheet" href="demo.css">
 <script src="demo.js" type="module"></script>
 <header class="controls">
-  <p><strong>Simulated machines</strong> <span class="quiet">A client sends a request to ${vip} every ${requestIntervalMs} ms. kill -9, Freeze and Stop affect only the speaker, not the web server.</span></p>
+  <p><strong>Simulated machines</strong> <span class="quiet">A client sends a request to ${vip} every ${requestIntervalMs} ms. kill -9, Freeze and Stop affect only the speaker, not the web server. Only ${pinnedService.node} may announce ${pinnedService.name}.</span></p>
   <div class="strips">
     <div class="card">
       <p><b>Requests</b> <span id="client" role="status"></span></p>

@@ -1,6 +1,7 @@
 import { setTimeout as pause } from 'node:timers/promises'
 import { stopSignal } from '../../shutdown/stop.ts'
 import type { Printer } from '../../terminal.ts'
+import { pinnedService } from './control-page.ts'
 import { serveDemo } from './demo-server.ts'
 import { liveSpanMs } from './request-strip.ts'
 import { SimulatedLab } from './simulated-lab.ts'
@@ -10,7 +11,7 @@ const stepMs = 20
 const maxStepMs = 1000
 const settleMs = 3000
 /** These show how VIPs spread over the nodes, and that a failover moves only those of the failed node. */
-const otherServices = ['api', 'auth', 'dns', 'git', 'mail', 'registry']
+const otherServices = ['api', 'auth', 'dns', 'git', 'mail']
 
 /** `carillon lab --dashboard`: runs simulated nodes in real time until Ctrl-C. */
 export async function runDashboardDemo(nodes: readonly string[], terminal: Printer): Promise<number> {
@@ -18,7 +19,7 @@ export async function runDashboardDemo(nodes: readonly string[], terminal: Print
   void stopSignal().then(() => {
     isStopped = true
   })
-  await using lab = new SimulatedLab(nodes, otherServices)
+  await using lab = new SimulatedLab(nodes, otherServices, pinnedService)
   await lab.build()
   // The page opens on a settled cluster, with a full strip.
   await lab.pause(settleMs + liveSpanMs)

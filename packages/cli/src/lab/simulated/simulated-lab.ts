@@ -2,7 +2,7 @@ import type { ManifestFiles, SpeakerStatus } from '@carillon/core'
 import { FakeClock, MemoryNetwork, seededRandom } from '@carillon/runtime/testing'
 import type { Answer } from '../answers.ts'
 import { type FailoverLab, type LabSignal, labAddresses } from '../failover-lab.ts'
-import { labManifests } from '../manifests.ts'
+import { labManifests, type PinnedService } from '../manifests.ts'
 import { SimulatedNode } from './simulated-node.ts'
 import { SimulatedClient, serveWeb } from './web-traffic.ts'
 
@@ -21,10 +21,12 @@ export class SimulatedLab implements FailoverLab {
   readonly #watchers = new Set<() => void>()
   readonly #disposed = new AbortController()
   readonly #otherServices: readonly string[]
+  readonly #pinned: PinnedService | undefined
   #manifests = ''
 
   /** @param otherServices names of Services that the client does not use */
-  constructor(nodes: readonly string[], otherServices: readonly string[] = []) {
+  constructor(nodes: readonly string[], otherServices: readonly string[] = [], pinned?: PinnedService) {
+    this.#pinned = pinned
     this.#otherServices = otherServices
     this.nodes = nodes
     this.title = `${nodes.length} nodes and a client, on simulated machines: all times are simulated`
@@ -76,6 +78,7 @@ export class SimulatedLab implements FailoverLab {
       nodes: this.nodes,
       addresses: labAddresses,
       otherServices: this.#otherServices,
+      pinned: this.#pinned,
       without,
     })
     for (const changed of this.#watchers) changed()
