@@ -7,6 +7,7 @@ const frame = document.querySelector('iframe')
 const byId = id => document.getElementById(id)
 const panels = new Map()
 let shown
+let firstEpoch
 
 // Screen readers repeat a status whenever its text is replaced.
 function setText(id, text) {
@@ -74,7 +75,19 @@ function showTransition({ from, to, downtimeMs, strip }) {
   setText('to', to)
 }
 
-function show({ nodes, client, live, transition }) {
+function showEnd() {
+  setText('client', 'The demo has ended.')
+  for (const button of byId('nodes').querySelectorAll('button')) button.disabled = true
+}
+
+function show({ epoch, nodes, client, live, transition }) {
+  // A restarted demo has its own history, and may have other nodes.
+  firstEpoch ??= epoch
+  if (epoch !== firstEpoch) {
+    clearInterval(poller)
+    return location.reload()
+  }
+
   for (const node of nodes) showNode(node)
   setText('client', client)
   showLive(live)
@@ -100,10 +113,10 @@ frame.onload = () => {
   frame.contentDocument?.head.append(link)
 }
 
-setInterval(() => {
+const poller = setInterval(() => {
   followDashboard()
   fetch('state')
     .then(response => response.json())
-    .then(show, () => setText('client', 'The demo has ended.'))
+    .then(show, showEnd)
 }, pollMs)
 `

@@ -1,3 +1,4 @@
+import { randomUUID } from 'node:crypto'
 import { isOwnHost } from '@carillon/runtime/unstable'
 import { contentSecurityPolicy, pageFile } from '@carillon/web'
 import { type FastifyInstance, fastify } from 'fastify'
@@ -13,6 +14,8 @@ import type { SimulatedLab } from './simulated-lab.ts'
 import type { SimulatedNode } from './simulated-node.ts'
 
 const loopback = '127.0.0.1'
+/** Fixed, so that an open page finds a restarted demo. A real speaker on this host may use 7472. */
+const demoPort = 7470
 /** The control page frames the dashboard. */
 const policy = contentSecurityPolicy.replace(
   "frame-ancestors 'none'",
@@ -50,10 +53,22 @@ function feedOf({ feed }: SimulatedNode): Feed {
   throw Object.assign(new Error('the speaker is not running'), { statusCode: 503 })
 }
 
-/** Serves the control page and the dashboard of each node, on a free loopback port. */
-export async function serveDemo(lab: SimulatedLab): Promise<FastifyInstance> {
+async function listen(app: FastifyInstance, port: number): Promise<void> {
+  try {
+    await app.listen({ host: loopback, port })
+  } catch (error) {
+    // Windows reports a reserved port as EACCES.
+    const { code } = error as NodeJS.ErrnoException
+    if (code !== 'EADDRINUSE' && code !== 'EACCES') throw error
+    await app.listen({ host: loopback, port: 0 })
+  }
+}
+
+/** Serves the control page and the dashboard of each node on loopback: on `port`, or on a free port if `port` is taken. */
+export async function serveDemo(lab: SimulatedLab, port: number = demoPort): Promise<FastifyInstance> {
   const app = fastify({ schemaController: querySchemas, forceCloseConnections: true })
   const openedAt = lab.now()
+  const epoch = randomUUID()
   app.addHook('onRequest', async ({ headers: { host, origin } }, reply) => {
     // Other sites in the user's browser can reach loopback too.
     const isOwnPage = origin === undefined || origin === `http://${host}`
@@ -71,6 +86,7 @@ export async function serveDemo(lab: SimulatedLab): Promise<FastifyInstance> {
       return reply.type(type).send(Buffer.from(body))
     })
   app.get('/state', async () => ({
+    epoch,
     nodes: lab.nodes.map(name => ({
       name,
       state: lab.node(name).state,
@@ -93,6 +109,6 @@ export async function serveDemo(lab: SimulatedLab): Promise<FastifyInstance> {
     }
     await app.register(routes, { prefix: `/nodes/${name}` })
   }
-  await app.listen({ host: loopback, port: 0 })
+  await listen(app, port)
   return app
 }

@@ -24,7 +24,7 @@ async function dashboard() {
   const lab = new SimulatedLab(three)
   await lab.build()
   await lab.pause(3000)
-  const server = await serveDemo(lab)
+  const server = await serveDemo(lab, 0)
   onTestFinished(() => server.close())
   const origin = server.listeningOrigin
   const click = async (path: string, headers = {}): Promise<number> => {
