@@ -36,6 +36,10 @@ const html = `<!doctype html>
     </div>
   </div>
   <div id="nodes"></div>
+  <section id="outage" class="card" role="alert" hidden>
+    <p><strong class="bad">All VIPs are down</strong> <span>No node can announce them. Restore a node.</span></p>
+    <ul id="down-vips"></ul>
+  </section>
 </header>
 <iframe title="Dashboard"></iframe>
 <template>
@@ -49,6 +53,9 @@ const html = `<!doctype html>
       <button value="restore">Restore</button>
     </div>
   </div>
+</template>
+<template id="down-vip">
+  <li><span class="state dead"><i></i>down</span> <b></b> <span class="quiet"></span></li>
 </template>
 `
 

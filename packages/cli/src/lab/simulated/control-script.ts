@@ -75,12 +75,25 @@ function showTransition({ from, to, downtimeMs, strip }) {
   setText('to', to)
 }
 
+function showOutage(downVips) {
+  byId('outage').hidden = downVips.length === 0
+  if (byId('down-vips').childElementCount === downVips.length) return
+
+  const rows = downVips.map(({ address, service }) => {
+    const row = byId('down-vip').content.firstElementChild.cloneNode(true)
+    row.querySelector('b').textContent = address
+    row.querySelector('.quiet').textContent = service
+    return row
+  })
+  byId('down-vips').replaceChildren(...rows)
+}
+
 function showEnd() {
   setText('client', 'The demo has ended.')
   for (const button of byId('nodes').querySelectorAll('button')) button.disabled = true
 }
 
-function show({ epoch, nodes, client, live, transition }) {
+function show({ epoch, nodes, client, isServed, downVips, live, transition }) {
   // A restarted demo has its own history, and may have other nodes.
   firstEpoch ??= epoch
   if (epoch !== firstEpoch) {
@@ -92,6 +105,7 @@ function show({ epoch, nodes, client, live, transition }) {
   setText('client', client)
   showLive(live)
   if (transition) showTransition(transition)
+  showOutage(downVips)
 
   // Each node has its own dashboard. That of a failed node would show nothing new.
   const up = nodes.filter(({ state }) => state === 'up').map(({ name }) => name)
@@ -99,6 +113,9 @@ function show({ epoch, nodes, client, live, transition }) {
     shown = up.at(-1)
     frame.src = 'nodes/' + shown + '/'
   }
+  // The dashboard of a speaker that has exited says that it is out of date. A frozen or cut-off speaker may still report its VIPs as serving.
+  const state = nodes.find(({ name }) => name === shown)?.state
+  frame.hidden = state !== 'up' && !(state === 'not running' && isServed)
 }
 
 function followDashboard() {

@@ -1,6 +1,7 @@
 /** The style sheet of the control page. Extends the dashboard's page.css, which defines the colours, the font, `.state` and `.tag`. */
 export const controlStyle = `body { display: flex; flex-direction: column }
 iframe { flex: 1; min-height: 460px; border: 0; border-top: 1px solid var(--strong-line) }
+iframe[hidden], .controls [hidden] { display: none }
 
 .controls { display: grid; gap: 12px; width: 100%; max-width: 1760px; margin: 0 auto; padding: 14px 20px 16px }
 .controls p { display: flex; flex-wrap: wrap; align-items: baseline; gap: 0 10px; margin: 0 }
@@ -26,6 +27,10 @@ iframe { flex: 1; min-height: 460px; border: 0; border-top: 1px solid var(--stro
 .machine:not(.owner) .tag { display: none }
 .machine.owner { border-color: var(--node); box-shadow: 0 0 0 1px var(--node) }
 .machine:has(.dead) { border-color: var(--bad); border-style: dashed }
+
+#outage { border-color: var(--bad) }
+#outage ul { display: grid; grid-template-columns: repeat(auto-fill, minmax(min(280px, 100%), 1fr)); gap: 4px 12px; margin: 0; padding: 0 }
+#outage li { display: flex; align-items: baseline; gap: 10px }
 
 .actions { display: flex; flex-wrap: wrap; gap: 6px }
 .actions button { padding: 4px 9px; font-size: 12.5px; background: var(--raised); border: 1px solid var(--strong-line); border-radius: 7px }

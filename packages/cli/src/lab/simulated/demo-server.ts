@@ -6,7 +6,6 @@ import type { Feed } from '../../dashboard/feed.ts'
 import { serveDashboard } from '../../http/dashboard.ts'
 import { querySchemas } from '../../http/query-schema.ts'
 import { serveFeed } from '../../http/stream.ts'
-import type { Answer } from '../answers.ts'
 import { labAddresses } from '../failover-lab.ts'
 import { controlFiles } from './control-page.ts'
 import { lastTransition, liveStrip } from './request-strip.ts'
@@ -36,10 +35,32 @@ const actions: Readonly<Record<string, (node: SimulatedNode) => Promise<void> | 
   },
 }
 
-function describeClient(answers: readonly Answer[], now: number): string {
-  const last = answers.at(-1)
-  if (!last || now - last.at > servedMs) return 'The client gets no response.'
-  return `The client is served by ${last.node}.`
+/** The node that answers the client; undefined if the client gets no response. */
+function servingNode(lab: SimulatedLab): string | undefined {
+  const last = lab.answers.at(-1)
+  return last && lab.now() - last.at <= servedMs ? last.node : undefined
+}
+
+/** Whether no node can announce a VIP. No speaker can report this: each is not running, frozen or cut off. */
+const isOutage = (lab: SimulatedLab): boolean => lab.nodes.every(name => lab.node(name).state !== 'up')
+
+function describeClient(lab: SimulatedLab): string {
+  const node = servingNode(lab)
+  if (node === undefined) return 'The client gets no response.'
+  if (lab.node(node).state === 'up') return `The client is served by ${node}.`
+  // The web server outlives its speaker, and the client keeps its ARP entry while it gets responses.
+  const cached = `The client still reaches ${node} through its ARP cache.`
+  return isOutage(lab) ? `${cached} A new client would get no response.` : cached
+}
+
+/** All VIPs with their Services, as the first running speaker reports them. */
+function vipsOf(lab: SimulatedLab): readonly { readonly address: string; readonly service: string }[] {
+  const status = lab.nodes.map(name => lab.node(name).status()).find(Boolean)
+  return (status?.services ?? [])
+    .flatMap(({ addresses, namespace, name }) =>
+      addresses.map(address => ({ address, service: `${namespace}/${name}` })),
+    )
+    .sort((a, b) => a.address.localeCompare(b.address))
 }
 
 /** Whether the node owns the client's VIP. The view of a node that is down is outdated. */
@@ -69,6 +90,7 @@ export async function serveDemo(lab: SimulatedLab, port: number = demoPort): Pro
   const app = fastify({ schemaController: querySchemas, forceCloseConnections: true })
   const openedAt = lab.now()
   const epoch = randomUUID()
+  const vips = vipsOf(lab)
   app.addHook('onRequest', async ({ headers: { host, origin } }, reply) => {
     // Other sites in the user's browser can reach loopback too.
     const isOwnPage = origin === undefined || origin === `http://${host}`
@@ -92,7 +114,9 @@ export async function serveDemo(lab: SimulatedLab, port: number = demoPort): Pro
       state: lab.node(name).state,
       isOwner: isOwner(lab.node(name), name),
     })),
-    client: describeClient(lab.answers, lab.now()),
+    client: describeClient(lab),
+    isServed: servingNode(lab) !== undefined,
+    downVips: isOutage(lab) ? vips : [],
     live: liveStrip(lab.answers, lab.now()),
     transition: lastTransition(lab.answers, lab.now(), openedAt),
   }))

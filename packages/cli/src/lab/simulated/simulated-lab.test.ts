@@ -57,6 +57,17 @@ it.each(['cut', 'kill', 'freeze', 'stop'])(
   },
 )
 
+it('explains a client that still reaches a failed node while another node owns the VIP', async () => {
+  const { click, state } = await dashboard()
+  for (const path of ['node-a/stop', 'node-b/cut', 'node-c/kill', 'node-b/restore']) await click(path)
+
+  expect(await state()).toMatchObject({
+    client: 'The client still reaches node-c through its ARP cache.',
+    nodes: three.map(name => ({ name, isOwner: name === 'node-b' })),
+    downVips: [],
+  })
+})
+
 it('the control page uses the style sheet of the dashboard', async () => {
   const { origin } = await dashboard()
   const read = async (path: string): Promise<string> => (await fetch(`${origin}${path}`)).text()
