@@ -40,6 +40,7 @@ const html = `<!doctype html>
     <p><strong class="bad">All VIPs are down</strong> <span>No node can announce them. Restore a node.</span></p>
     <ul id="down-vips"></ul>
   </section>
+  <p id="switched" class="quiet" role="status" hidden></p>
 </header>
 <iframe title="Dashboard"></iframe>
 <template>

@@ -1,4 +1,10 @@
-/** The script of the control page. It polls `/state`, and inserts names only as text. */
+/**
+ * The script of the control page. It polls `/state`, and inserts names only as text.
+ *
+ * The page's URL is `/?node=VIEWED#HASH`, where the hash is a copy of the framed dashboard's. Only the dashboard adds
+ * history entries, which the browser keeps in the history of the tab. This script only replaces the current entry, so
+ * one Back undoes one step of the user.
+ */
 export const controlScript = `const pollMs = 250
 // Red is reserved for lost requests.
 const hues = [75, 250, 160, 305, 205, 335, 125, 100, 275]
@@ -6,7 +12,9 @@ const reducedMotion = matchMedia('(prefers-reduced-motion: reduce)')
 const frame = document.querySelector('iframe')
 const byId = id => document.getElementById(id)
 const panels = new Map()
-let shown
+// The node whose dashboard is in the frame, and the failed node that was there before.
+let viewed
+let failed
 let firstEpoch
 
 // Screen readers repeat a status whenever its text is replaced.
@@ -88,6 +96,38 @@ function showOutage(downVips) {
   byId('down-vips').replaceChildren(...rows)
 }
 
+const pathOf = name => '/nodes/' + encodeURIComponent(name) + '/'
+
+function writeUrl(hash) {
+  history.replaceState(null, '', '?node=' + encodeURIComponent(viewed) + hash)
+}
+
+function loadFrame(hash) {
+  // Without a fragment, the dashboard of the same node would be loaded again.
+  frame.contentWindow.location.replace(pathOf(viewed) + (hash || '#'))
+}
+
+// Each node has its own dashboard. That of a failed node would show nothing new.
+function showView(nodes, isServed) {
+  const stateOf = name => nodes.find(node => node.name === name)?.state
+  const wanted = viewed ?? new URLSearchParams(location.search).get('node')
+  const candidates = [wanted, ...nodes.map(({ name }) => name).reverse()].filter(stateOf)
+  const next = candidates.find(name => stateOf(name) === 'up') ?? candidates[0]
+  if (next !== viewed) {
+    failed = next !== wanted && stateOf(wanted) ? wanted : undefined
+    viewed = next
+    writeUrl(location.hash)
+    loadFrame(location.hash)
+  }
+
+  const state = stateOf(viewed)
+  if (state !== 'up' || stateOf(failed) === 'up') failed = undefined
+  byId('switched').hidden = !failed
+  setText('switched', failed ? 'The speaker of ' + failed + ' is unreachable. This is the view from ' + viewed + '.' : '')
+  // The dashboard of a speaker that has exited says that it is out of date. A frozen or cut-off speaker may still report its VIPs as serving.
+  frame.hidden = state !== 'up' && !(state === 'not running' && isServed)
+}
+
 function showEnd() {
   setText('client', 'The demo has ended.')
   for (const button of byId('nodes').querySelectorAll('button')) button.disabled = true
@@ -106,16 +146,7 @@ function show({ epoch, nodes, client, isServed, downVips, live, transition }) {
   showLive(live)
   if (transition) showTransition(transition)
   showOutage(downVips)
-
-  // Each node has its own dashboard. That of a failed node would show nothing new.
-  const up = nodes.filter(({ state }) => state === 'up').map(({ name }) => name)
-  if (up.length > 0 && !up.includes(shown)) {
-    shown = up.at(-1)
-    frame.src = 'nodes/' + shown + '/'
-  }
-  // The dashboard of a speaker that has exited says that it is out of date. A frozen or cut-off speaker may still report its VIPs as serving.
-  const state = nodes.find(({ name }) => name === shown)?.state
-  frame.hidden = state !== 'up' && !(state === 'not running' && isServed)
+  showView(nodes, isServed)
 }
 
 function followDashboard() {
@@ -126,9 +157,22 @@ function followDashboard() {
 }
 
 frame.onload = () => {
+  if (viewed === undefined || !frame.contentDocument) return
+  const { location: framed } = frame.contentWindow
+  if (!framed.pathname.startsWith('/nodes/')) return
+  // Back has restored an entry from before the viewed node was switched. Only its hash still applies.
+  if (framed.pathname !== pathOf(viewed)) return loadFrame(framed.hash)
+
   const link = Object.assign(document.createElement('link'), { rel: 'stylesheet', href: '/frame.css' })
-  frame.contentDocument?.head.append(link)
+  frame.contentDocument.head.append(link)
+  frame.contentWindow.addEventListener('hashchange', () => writeUrl(framed.hash))
+  writeUrl(framed.hash)
 }
+
+// The user has edited the URL, or has gone back over such an edit.
+addEventListener('hashchange', () => {
+  if (viewed !== undefined && frame.contentDocument?.location.hash !== location.hash) loadFrame(location.hash)
+})
 
 const poller = setInterval(() => {
   followDashboard()
