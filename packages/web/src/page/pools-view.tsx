@@ -64,6 +64,11 @@ export function PoolsView({ store, items }: { store: Store; items: readonly Pool
       columns={columns}
       items={items}
       keyOf={({ name }) => name}
+      textsOf={pool => [
+        pool.name,
+        `${pool.assignedIPv4} ${pool.availableIPv4}`,
+        `${pool.assignedIPv6} ${pool.availableIPv6}`,
+      ]}
       empty={
         (store.parts?.pools.length ?? 0) > 0
           ? 'No pool matches.'

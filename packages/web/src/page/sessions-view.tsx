@@ -87,6 +87,13 @@ export function SessionsView({ store, items }: { store: Store; items: readonly S
       columns={columns}
       items={items}
       keyOf={({ node, peer, at }) => `${node} ${peer} ${at}`}
+      textsOf={({ peer, at, node, peerAs, state, trouble }) => [
+        peer + at,
+        node,
+        peerAs?.toString(),
+        state,
+        trouble,
+      ]}
       empty={
         (store.parts?.sessions.length ?? 0) > 0
           ? 'No session matches.'
