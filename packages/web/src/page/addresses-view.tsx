@@ -44,7 +44,7 @@ export function useAddresses(
   }, [sorted, search])
 }
 
-/** Renders `namespace/name` with the namespace dimmed. In a narrow column, the namespace is cut first. */
+/** Renders `namespace/name` with the namespace dimmed. In a narrow column, the name moves to a second line. */
 function ServiceName({ of }: { of: string }): JSX.Element {
   const [namespace, name] = of.split('/')
   return (
@@ -169,6 +169,7 @@ export function AddressesView(
     {
       name: 'next',
       title: 'Standby',
+      asWideAs: 'owner',
       cell: ({ row }) => <Standby row={row} holders={holders.of(row.address)} />,
     },
     {
@@ -196,6 +197,16 @@ export function AddressesView(
       columns={columns.filter(({ name }) => !hidden.includes(name))}
       items={items}
       keyOf={({ row }) => row.address}
+      textsOf={({ row }) => [
+        row.address,
+        row.services[0],
+        row.verdict?.state,
+        row.pool,
+        row.interfaces,
+        row.syncGroup,
+        row.owner,
+        row.owner === undefined ? truncatedList(row.verdict?.nodes ?? [], 2) : undefined,
+      ]}
       classOf={({ row, movedAt }) =>
         [
           row.address === selected ? 'selected' : '',

@@ -235,6 +235,7 @@ export function NodesView({ store, items, sorting, sort, find }: NodesProps): JS
       columns={columns}
       items={items}
       keyOf={({ name }) => name}
+      textsOf={node => [node.name, node.address, node.liveness, notesOf(node)]}
       classOf={({ liveness }) => liveness}
       sorting={sorting}
       sort={sort}
