@@ -20,9 +20,16 @@ export function layoutProblems(page: Page): Promise<readonly string[]> {
       const hides = getComputedStyle(element).overflowX === 'hidden'
       const { clientWidth, clientHeight, scrollHeight } = element
       const cut = element.scrollWidth > clientWidth + 1 || scrollHeight > clientHeight + 1
-      // Text clamped to two lines is exempt: it appears in full under "Needs attention".
-      if (hides && cut && element.matches('th, td, td :not(.two-lines)'))
-        found.push(`${name(element)} is cut off`)
+      if (hides && cut && element.matches('th, td, th *, td *')) found.push(`${name(element)} is cut off`)
+      const isScreenReaderHeading = element.closest('thead')?.clientWidth === 1
+      if (
+        !isScreenReaderHeading &&
+        element.matches('th, td, .tile, aside section') &&
+        element.scrollWidth > clientWidth + 1
+      )
+        found.push(`${name(element)} is cut off at the side`)
+      if (element.matches('tbody tr, .details') && scrollHeight > clientHeight + 1)
+        found.push(`${name(element)} is cut off at the bottom`)
       if (element.matches('a, button, input') && (width < 24 || height < 24))
         found.push(`${name(element)} is ${width} by ${height}`)
     }
