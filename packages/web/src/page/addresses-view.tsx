@@ -55,13 +55,19 @@ function ServiceName({ of }: { of: string }): JSX.Element {
   )
 }
 
+const routingText = (nodes: readonly string[]): string => `${truncatedList(nodes, 2)} (BGP)`
+
 interface HoldersProps {
   readonly row: AddressRow
   /** Undefined until they have been fetched. */
   readonly holders: AddressHolders | undefined
 }
 
-function Owner({ row: { owner }, holders, find }: HoldersProps & Pick<AddressesProps, 'find'>): JSX.Element {
+function Owner({
+  row: { owner, verdict },
+  holders,
+  find,
+}: HoldersProps & Pick<AddressesProps, 'find'>): JSX.Element {
   if (holders?.leftTo !== undefined) return <span class="warn">{holders.leftTo}</span>
   if (owner !== undefined)
     return (
@@ -74,11 +80,12 @@ function Owner({ row: { owner }, holders, find }: HoldersProps & Pick<AddressesP
         {owner}
       </button>
     )
-  if (!holders) return <span class="quiet">…</span>
+  // The nodes of the verdict are a good guess at the width that the column will need.
+  if (!holders) return <span class="two-lines reserved">{routingText(verdict?.nodes ?? [])}</span>
   if (holders.routing.length === 0) return <span class="bad">none</span>
   return (
     <span class="quiet two-lines" title={holders.routing.join(', ')}>
-      {truncatedList(holders.routing, 2)} (BGP)
+      {routingText(holders.routing)}
     </span>
   )
 }

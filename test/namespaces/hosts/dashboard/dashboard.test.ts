@@ -182,7 +182,9 @@ describeLab('the dashboard of a three-node cluster', ['chromium', 'bird'], () =>
     const details = page.getByRole('region', { name: '10.77.0.101' })
     await details.getByRole('heading', { name: 'Failover order' }).waitFor()
     const owner = ownersIn(await status('node-a')).get('10.77.0.101')
-    expect(await details.locator('ol.line li').first().textContent()).toContain(`${owner}owner, lower hash`)
+    expect(await details.locator('ol.line li').first().textContent()).toContain(
+      `${owner}owner, elected by the smallest SHA-256`,
+    )
     expect(await details.locator('ol.line li').count()).toBe(3)
     expect(await details.locator('ol.line li span').last().textContent()).toBe('standby')
     await details.getByText('another node was elected').waitFor()
@@ -325,7 +327,7 @@ describeLab('the dashboard of a three-node cluster', ['chromium', 'bird'], () =>
     const banner = page.locator('.banner')
     await banner.waitFor()
     expect(await banner.textContent()).toMatch(
-      /^Not up to date\. The connection to node-a was lost at \d\d:\d\d:\d\d, \d+ s ago\. Showing the last known state; reconnecting\.$/,
+      /^Not up to date\. The last update from node-a arrived at \d\d:\d\d:\d\d, \d+ s ago\. Showing the last known state; reconnecting\.$/,
     )
     expect(await page.locator('table.addresses tbody tr').count()).toBe(14)
     await browser.screenshot(page, 'connection-lost')
@@ -382,7 +384,7 @@ describeLab('the dashboard of a three-node cluster', ['chromium', 'bird'], () =>
         .toEqual(['default/shop', 'serving', 'routed', 'node-a, node-b, node-c (BGP)', '–', '–', 'BGP'])
       await page.getByRole('button', { name: '10.99.0.1', exact: true }).click()
       const details = page.getByRole('region', { name: '10.99.0.1' })
-      await details.getByText('10.99.0.1/32 to tor-1 by node-a, node-b, node-c').waitFor()
+      await details.getByText('10.99.0.1/32 by node-a, node-b, node-c, bgp, to tor-1').waitFor()
       await page.keyboard.press('Escape')
       await show('BGP')
     })

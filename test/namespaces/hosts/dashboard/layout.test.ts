@@ -108,11 +108,12 @@ function cluster(name: typeof longName, ip: typeof ipv6, filler = 0) {
       },
     ],
   }
+  const elected = `elected by the smallest SHA-256 of "node#${ip(1)}" among the candidates`
   const explanation = {
     address: ip(1),
     row: rows[0],
-    candidates: nodes.map(node => ({ node, score: 0, digest: '0123456789abcdef', aheadBy: 'digest' })),
-    announcements: [{ protocol: 'layer2', address: ip(1), node: nodes[0], interfaces: 'all' }],
+    order: nodes.map((node, i) => ({ node, ...(i === 0 && { reason: elected }) })),
+    announced: [`${ip(1)} by ${nodes[0]}, layer2, interfaces all`],
     silent: [
       {
         protocol: 'layer2',
@@ -123,8 +124,12 @@ function cluster(name: typeof longName, ip: typeof ipv6, filler = 0) {
       },
     ],
   }
-  const succession = Object.fromEntries(three.map(i => [ip(i), [nodes[i - 1], nodes[i % 3]]]))
-  return { parts, rows, explanation, succession: { plan: 1, succession } }
+  const holders = Object.fromEntries([
+    ...rows.map(({ address }) => [address, { routing: [] }]),
+    ...three.map(i => [ip(i), { routing: [], standby: nodes[i % 3] }]),
+    [ip(4), { routing: nodes }],
+  ])
+  return { parts, rows, explanation, succession: { plan: 1, holders } }
 }
 
 const clusters = {
