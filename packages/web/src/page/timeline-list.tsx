@@ -39,9 +39,11 @@ const silenceHint =
  */
 function Interruption({ entry }: { entry: TimelineEntry }): JSX.Element | null {
   const { from, to = [], because, gapMs, unplanned } = entry
+  const ownerless = to.filter(({ node }) => node === undefined)
   // Without a new owner, the interruption has not ended.
-  if (from === undefined || to.some(({ node }) => node === undefined)) return null
-  if (gapMs === 0) return <span class="gap none">no downtime</span>
+  if (from === undefined || ownerless.length === to.length) return null
+  const isHarmless = ownerless.length === 0
+  if (gapMs === 0) return isHarmless ? <span class="gap none">no downtime</span> : null
   if (gapMs !== undefined)
     return (
       <span class="gap" title={silenceHint}>
@@ -49,7 +51,7 @@ function Interruption({ entry }: { entry: TimelineEntry }): JSX.Element | null {
       </span>
     )
   if (unplanned || because === 'notAlive') return <span class="gap">downtime unknown</span>
-  return <span class="gap none">no downtime expected</span>
+  return isHarmless ? <span class="gap none">no downtime expected</span> : null
 }
 
 function Destinations({ to = [] }: Pick<TimelineEntry, 'to'>): JSX.Element {

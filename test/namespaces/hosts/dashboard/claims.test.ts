@@ -59,12 +59,18 @@ describeLab('the dashboard of three hosts during outages', ['chromium', 'bird'],
     await (await findRouter('bird')).start({ ...place, asn: 64513, neighbours, neighbourAsn: 64512 })
   }
 
+  async function drain(flag: string): Promise<number | null> {
+    const { net, folder, program } = site.lab
+    const command = [process.execPath, program, 'drain', 'lb-b', flag]
+    return (await net.exec('lb-b', 'env', [`STATE_DIRECTORY=${folder}`, ...command])).code
+  }
+
   const button = (name: string): Locator => page.getByRole('button', { name, exact: true })
   const cell = (address: string, column: string): Promise<string | null> =>
     page
       .locator('table.addresses tbody tr', { has: button(address) })
-      .locator(`td.${column}`)
-      .innerText()
+      .locator(`td.${column}:not(:has(.reserved))`)
+      .textContent()
   const expectCell = (address: string, column: string, text: string) =>
     expect.poll(() => cell(address, column), poll).toBe(text)
   const firstColumn = (table: string): Promise<string[]> =>
@@ -112,7 +118,7 @@ describeLab('the dashboard of three hosts during outages', ['chromium', 'bird'],
 
   it('keeps the search, the open VIP and the order after a reload, in another browser, and after Back', async () => {
     await page.getByRole('searchbox').pressSequentially('77.0.10')
-    await button('Address').click()
+    await page.locator('thead .address button').click()
     await button(strict).click()
     const shown = async (tab: Page) => ({
       search: await tab.getByRole('searchbox').inputValue(),
@@ -183,10 +189,10 @@ describeLab('the dashboard of three hosts during outages', ['chromium', 'bird'],
   })
 
   it('warns about a drained host, and gives the drain as its reason', async () => {
-    expect((await site.lab.carillon('lb-b', 'drain', 'lb-b', '--hold')).code).toBe(0)
+    expect(await drain('--hold')).toBe(0)
     await alerts().getByText('lb-b is drained').waitFor()
     for (const address of [checked, routed]) await expectReason(address, 'lb-b', 'its host is drained')
-    expect((await site.lab.carillon('lb-b', 'drain', 'lb-b', '--release')).code).toBe(0)
+    expect(await drain('--release')).toBe(0)
     await expectHealthy()
   })
 
