@@ -10,6 +10,9 @@ import { servedBy } from '../../http/served.ts'
 import { version } from '../../version.ts'
 import type { LabSignal } from '../failover-lab.ts'
 
+/** Shared by all simulated nodes, which would otherwise warn that gossip has no key. */
+const gossipKey = Buffer.from(randomBytes(32).toString('base64'))
+
 /** A speaker process that has not exited. */
 interface Running {
   readonly process: MemoryProcess
@@ -61,7 +64,12 @@ export class SimulatedNode {
       log: silentLogger,
       metrics: noMetrics,
       version,
-      gossip: { bind: { address: '0.0.0.0', port: 7946 }, join: this.#peers, profile: 'fast' },
+      gossip: {
+        bind: { address: '0.0.0.0', port: 7946 },
+        join: this.#peers,
+        profile: 'fast',
+        key: gossipKey,
+      },
     })
     const { speaker, reports, cluster } = node
     const epoch = randomBytes(6).toString('hex')
