@@ -79,7 +79,10 @@ export interface ProblemGroup {
 /** The message of one VIP, reworded so that it can follow a list of several VIPs with the same problem. */
 export function messageForAll(message: string, address: string): string {
   const wholeAddress = new RegExp(`(?<![\\w.:])${address.replaceAll('.', '\\.')}(?![\\w/]|[.:]\\w)`, 'g')
-  return message.replace(`no node announces ${address}: `, '').replace(wholeAddress, 'these VIPs')
+  return message
+    .replace(`no node announces ${address}: `, '')
+    .replace(wholeAddress, 'these VIPs')
+    .replace(/these VIPs (?=is|has)/g, 'each VIP ')
 }
 
 /** The problems, worst first. Messages that differ only in the VIP count as the same. */

@@ -21,6 +21,8 @@ export interface AddressRow {
   readonly verdict?: VipVerdict
   /** The node elected to announce the address on layer 2; absent if no node is elected. */
   readonly owner?: string
+  /** The node or MAC address that keeps the address because `owner` is isolated and defers to it. */
+  readonly leftTo?: string
   /** Time of the last change of owner, as observed by the queried node. */
   readonly since?: string
   /** The owner has not changed since the queried node started, so it has held the address since before `since`. */
@@ -161,12 +163,10 @@ export interface BeatEvent {
   readonly now: string
 }
 
-/** The nodes that hold an address beside its layer 2 owner, and its standby, as in `carillon status`. */
+/** The nodes that route an address, and its standby, as in `carillon status`. */
 export interface AddressHolders {
   /** The nodes that announce the address by BGP. */
   readonly routing: readonly string[]
-  /** The node or MAC address that keeps the address because the elected owner is isolated and defers to it. */
-  readonly leftTo?: string
   readonly standby?: string
   /** Why the standby has a lower priority for this address, as a sentence that follows its name. */
   readonly standbyProblem?: string

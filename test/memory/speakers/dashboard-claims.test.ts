@@ -20,16 +20,23 @@ const routed = '192.0.2.10'
 const onlyA = '192.0.2.11'
 const onlyAB = '192.0.2.12'
 const routedOnlyA = '192.0.2.13'
+/** A sync group, whose second VIP has no check. */
+const group = ['192.0.2.14', '192.0.2.15'] as const
 
 const policies = new Map<string, object>([
-  ...[...checked, ...unchecked, strict].map(address => [address, { layer2: {} }] as const),
+  ...[...checked, ...unchecked, ...group, strict].map(address => [address, { layer2: {} }] as const),
   [routed, { bgp: {} }],
   [onlyA, { layer2: {}, nodeSelector: hostsSelector(['lb-a']) }],
   [onlyAB, { layer2: {}, nodeSelector: hostsSelector(['lb-a', 'lb-b']) }],
   [routedOnlyA, { bgp: {}, nodeSelector: hostsSelector(['lb-a']) }],
 ])
 const vips = addressResources(
-  Array.from(policies, ([address, policy], i) => ({ address, name: `vip-${i}`, policy })),
+  Array.from(policies, ([address, policy], i) => ({
+    address,
+    name: `vip-${i}`,
+    policy,
+    syncGroup: group.some(member => member === address) ? group[0] : undefined,
+  })),
 )
 
 /** What the dashboard shows for one VIP. */
@@ -47,7 +54,7 @@ async function lab() {
   const drained = new Set<string>()
   const site = new Site(1, environment => {
     const { name, clock } = environment
-    const checks = [...checked, strict, routed].map(address => ({
+    const checks = [...checked, group[0], strict, routed].map(address => ({
       ...defaultTiming(1),
       address,
       isStrict: address === strict || address === routed,
@@ -125,7 +132,7 @@ async function lab() {
 
 function expectStatusRow(lines: readonly string[], { address, verdict }: AddressRow, shown: Claims): void {
   const row = lines.find(line => line.startsWith(`${address}  `)) ?? ''
-  const [, owner, , next = '', state] = row.split(/ {2,}/)
+  const [, owner, , next = '', , state] = row.split(/ {2,}/)
   const expected = { owner, standby: next === '-' ? undefined : next.split(', ')[0], state }
   const name = verdict?.state === 'noStandby' ? 'no standby' : verdict?.state
   expect({ owner: shown.owner, standby: shown.standby, state: name }, address).toEqual(expected)
@@ -204,6 +211,13 @@ it('names a failing check as the reason for a host, which is the last standby', 
       undefined,
     ])
   }
+})
+
+it('names the failing check of another VIP in the sync group', async () => {
+  const { fail, compare } = await lab()
+  fail('lb-b', group[0])
+  const { of } = await compare()
+  expect(reasonFor(of(group[1]), 'lb-b')).toContain(`${group[0]}: ${refused}`)
 })
 
 it('names a failing strict check, and marks no standby of another VIP', async () => {

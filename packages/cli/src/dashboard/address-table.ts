@@ -1,9 +1,11 @@
-import type { VipVerdict } from '@carillon/core'
+import type { AddressFault, VipVerdict } from '@carillon/core'
 import type { Plan, ServicePlan } from '@carillon/model'
 import { isHostVip } from '@carillon/model/unstable'
 import type { Link } from '@carillon/runtime'
 import { localAddressFor, sameList } from '@carillon/runtime/unstable'
 import type { AddressRow, RowsEvent, Totals } from '@carillon/web'
+import { leftTo as leftToOf } from '../faults.ts'
+import { groupBy } from '../group-by.ts'
 import { groupName } from '../service-name.ts'
 
 /** Since when the placement at index `place` of a Service has had its owner; undefined without an owner. */
@@ -22,6 +24,7 @@ const maxNodeVerdicts = 20
 const same = (a: AddressRow, b: AddressRow): boolean =>
   a.verdict === b.verdict &&
   a.owner === b.owner &&
+  a.leftTo === b.leftTo &&
   a.since === b.since &&
   a.longer === b.longer &&
   a.pool === b.pool &&
@@ -96,11 +99,13 @@ export class AddressTable {
     startedAt: Date,
     links: readonly Link[] = [],
     verdicts: ReadonlyMap<string, VipVerdict> = new Map(),
+    faults: readonly AddressFault[] = [],
   ): Pick<RowsEvent, 'rows' | 'gone'> {
     const rows = new Map<string, AddressRow>()
     const changed: AddressRow[] = []
     const owned = new Map<string, number>()
     const nodes = [...plan.nodes.keys()].sort()
+    const faultsByAddress = groupBy(faults, ({ address }) => address)
     let announced = 0
     const counts: Partial<Record<VipVerdict['state'], number>> = {}
     for (const { address, services, node, decidedBy, advertisement } of plan.addresses.values()) {
@@ -112,6 +117,8 @@ export class AddressTable {
       const longer = since !== undefined && since.getTime() - startedAt.getTime() < 5000
       const verdict = verdicts.get(address)
       if (verdict) counts[verdict.state] = (counts[verdict.state] ?? 0) + 1
+      const ownFaults = faultsByAddress.get(address)
+      const leftTo = ownFaults && leftToOf({ addresses: [address], owner: node ?? null }, ownFaults)
       const row: AddressRow = {
         address,
         services,
@@ -123,10 +130,12 @@ export class AddressTable {
         }),
         protocols: service?.protocols ?? [],
         ...(node === undefined ? {} : { owner: node }),
+        ...(leftTo === undefined ? {} : { leftTo }),
         ...(since === undefined ? {} : { since: since.toISOString() }),
         ...(longer ? { longer } : {}),
       }
-      if (node !== undefined) owned.set(node, (owned.get(node) ?? 0) + 1)
+      const holder = leftTo ?? node
+      if (holder !== undefined) owned.set(holder, (owned.get(holder) ?? 0) + 1)
       const sharing = services.flatMap(key => plan.services.get(key) ?? [])
       if (sharing.some(each => isAnnounced(each, nodes))) announced++
       const before = this.#rows.get(address)

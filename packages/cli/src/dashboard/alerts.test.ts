@@ -290,6 +290,7 @@ it('has the warnings of status about the gossip key, the expected members and DH
 })
 
 it.each([
+  ['10.0.0.1 is held by "c"', '10.0.0.1', 'each VIP is held by "c"'],
   ['no node announces 10.0.0.1: all are down', '10.0.0.1', 'all are down'],
   [
     'b does not answer for 7.0.0.1: ask 127.0.0.1 or 7.0.0.10',

@@ -3,13 +3,12 @@ import type { Plan } from '@carillon/model'
 import { explainRanking, rangesHave, segmentsOf } from '@carillon/model/unstable'
 import { definedFields } from '@carillon/runtime/unstable'
 import type { AddressHolders, AddressRow, ExplanationResponse } from '@carillon/web'
-import { leftTo } from '../faults.ts'
 import { byOwner } from '../placements.ts'
 import { serviceName } from '../service-name.ts'
 import { announcementTexts, ownerReason, routingNodes, silentGroups, standbysOf } from '../vip-claims.ts'
 
-/** The Services that use one address, and their faults. */
-export type AddressStatus = Pick<SpeakerStatus, 'services' | 'faults'>
+/** The Services that use one address. */
+export type AddressStatus = Pick<SpeakerStatus, 'services'>
 
 /** The status of the Service whose election decides an address, narrowed to that address. Undefined if it is not assigned. */
 export function serviceAt(
@@ -45,12 +44,11 @@ const standbyProblem = ({ silent }: ServiceStatus, name: string): string | undef
   silent.find(({ node, protocol }) => node === name && protocol === 'layer2')?.detail
 
 /** The columns OWNER and NEXT of `carillon status`. */
-export function holdersOf(service: ServiceStatus, { faults }: AddressStatus): AddressHolders {
+export function holdersOf(service: ServiceStatus): AddressHolders {
   const [standby] = standbysOf(service)
   return {
     routing: routingNodes(service),
     ...definedFields({
-      leftTo: leftTo(service, faults),
       standby,
       standbyProblem: standby && standbyProblem(service, standby),
     }),

@@ -1,6 +1,7 @@
-import type { Speaker, SpeakerStatus } from '@carillon/core'
+import type { AddressFault, Speaker, SpeakerStatus } from '@carillon/core'
 import type { Plan, Snapshot } from '@carillon/model'
 import type { Clock } from '@carillon/runtime'
+import { sameList } from '@carillon/runtime/unstable'
 import type { GossipHealth, Reports } from '@carillon/speaker/unstable'
 import type {
   AddressHolders,
@@ -84,6 +85,8 @@ export class Feed implements Disposable {
   #plans: number
   #plan: Plan | undefined
   #verdicts: Speaker['verdicts'] | undefined
+  /** The faults of the addresses that their elected owner leaves to another host. */
+  #deferrals: readonly AddressFault[] = []
   #vipProblems: readonly ProblemGroup[] = []
   #changed = true
   #cancel: (() => void) | undefined
@@ -149,7 +152,7 @@ export class Feed implements Disposable {
       const address = assigned[i] as string
       const service = plan && serviceAt(plan, address, status)
       if (!service) continue
-      holders[address] = holdersOf(service, status)
+      holders[address] = holdersOf(service)
       if (service.succession.length > 0) succession[address] = service.succession.slice(0, maxSuccession)
     }
     return { plan: this.#plans, succession, holders }
@@ -170,7 +173,10 @@ export class Feed implements Disposable {
   #updateTable(): { readonly rows: readonly AddressRow[]; readonly gone: readonly string[] } {
     const { speaker } = this.#options
     const { plan, verdicts } = speaker
-    if (!plan || (plan === this.#plan && verdicts === this.#verdicts)) return { rows: [], gone: [] }
+    const deferrals = speaker.faults.all().filter(fault => fault.leftTo !== undefined)
+    const isSame = plan === this.#plan && verdicts === this.#verdicts && sameList(deferrals, this.#deferrals)
+    if (!plan || isSame) return { rows: [], gone: [] }
+    this.#deferrals = deferrals
     this.#plan = plan
     this.#verdicts = verdicts
     const snapshot = this.#options.kubernetesSnapshot?.()
@@ -185,6 +191,7 @@ export class Feed implements Disposable {
       speaker.startedAt,
       speaker.links,
       verdicts,
+      deferrals,
     )
   }
 

@@ -53,12 +53,13 @@ function subjectsOf(
 const noNode = ''
 
 /** Why addresses moved, in words. */
-function cause(event: SpeakerEvent): string {
+function cause(event: SpeakerEvent, plan: Plan | undefined): string {
   const { from, to, because, gapMs, detail } = event
   if (from === undefined) return 'announced'
   if (because === undefined)
     return to === undefined ? `removed, and released by ${from}` : `${from} handed over`
   if (because === 'notAlive') return gapMs === 0 ? `${from} left and handed over` : `${from} is down`
+  if (plan?.nodes.get(from)?.inability?.drained) return `${from} is drained`
   const failure = describeFailure(event)
   if (failure !== undefined && (detail !== undefined || because === 'notOwner')) return failure
   if (because === 'notOwner') return `another node has priority over ${from}`
@@ -76,17 +77,17 @@ const isUnplanned = ({ failure, because }: SpeakerEvent): boolean =>
 export class Timeline {
   readonly #entries: MutableEntry[] = []
   readonly #capacity: number
-  readonly #subjectsOf: (event: SpeakerEvent) => readonly string[]
+  readonly #plans: () => readonly (Plan | undefined)[]
   #next = 1
   #lastMove: { readonly at: string; readonly services: Set<string>; readonly from: Set<string> } | undefined
 
   /**
    * @param capacity maximum number of entries
-   * @param plans the plans in which to look up the Services of an event
+   * @param plans the plans in which to look up the Services of an event, newest first
    */
   constructor(capacity: number = defaultCapacity, plans: () => readonly (Plan | undefined)[] = () => []) {
     this.#capacity = capacity
-    this.#subjectsOf = event => subjectsOf(event, plans())
+    this.#plans = plans
   }
 
   /** Subscribes to the events of a speaker for its lifetime. */
@@ -139,7 +140,8 @@ export class Timeline {
     const { at, from, to = noNode, because, gapMs } = event
     if (from !== undefined && to !== noNode) this.#countMove(event, from)
     const message =
-      cause(event) + (event.syncGroup === undefined ? '' : ` (sync group ${groupName(event.syncGroup)})`)
+      cause(event, this.#plans()[0]) +
+      (event.syncGroup === undefined ? '' : ` (sync group ${groupName(event.syncGroup)})`)
     let entry = this.#recent(
       at,
       candidate => candidate.type === 'moved' && candidate.from === from && candidate.message === message,
@@ -163,7 +165,7 @@ export class Timeline {
     entry.counts.set(to, (entry.counts.get(to) ?? 0) + 1)
     // Clients notice the longest downtime.
     if (gapMs !== undefined) entry.gapMs = Math.max(entry.gapMs ?? 0, gapMs)
-    addSubjects(entry, event, () => this.#subjectsOf(event))
+    addSubjects(entry, event, () => subjectsOf(event, this.#plans()))
   }
 
   #countMove({ at, services, address = '' }: SpeakerEvent, from: string): void {
@@ -176,14 +178,19 @@ export class Timeline {
   #addOther(event: SpeakerEvent): void {
     const { at, type, message, address } = event
     // Events of one type for many addresses are merged, and keep the first message.
-    const alike = (candidate: MutableEntry): boolean =>
-      candidate.message === message || (address !== undefined && candidate.addresses !== undefined)
+    const alike = (candidate: MutableEntry): boolean => {
+      if (candidate.message === message) return true
+      const [first] = candidate.addresses ?? []
+      if (address === undefined || first === undefined) return false
+      // The message of an outage is its cause, which must hold for all addresses of the entry.
+      return type !== 'addressUnannounced' || candidate.message.replaceAll(first, address) === message
+    }
     let entry = this.#recent(at, candidate => candidate.type === type && alike(candidate))
     if (entry) entry.count = (entry.count ?? 1) + 1
     else {
       entry = { id: this.#next++, at, type, message, counts: new Map() }
       this.#entries.push(entry)
     }
-    addSubjects(entry, event, () => this.#subjectsOf(event))
+    addSubjects(entry, event, () => subjectsOf(event, this.#plans()))
   }
 }

@@ -473,8 +473,8 @@ export class Speaker implements AsyncDisposable {
     return describeSpeaker(this.#reports.statusParts(of))
   }
 
-  /** @internal The Services and faults of each address. Unlike `status`, it does not grow with the number of all addresses. */
-  statusesAt(addresses: readonly string[]): readonly Pick<SpeakerStatus, 'services' | 'faults'>[] {
+  /** @internal The Services of each address. Unlike `status`, it does not grow with the number of all addresses. */
+  statusesAt(addresses: readonly string[]): readonly Pick<SpeakerStatus, 'services'>[] {
     const parts = this.#reports.statusParts(undefined)
     return addresses.map(address => describeAddress(parts, address))
   }

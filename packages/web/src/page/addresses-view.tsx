@@ -3,7 +3,7 @@ import { useMemo } from 'preact/hooks'
 import type { AddressHolders, AddressRow } from '../api.ts'
 import { duration, truncatedList } from './format.ts'
 import type { HoldersCache } from './holders-cache.ts'
-import { type IndexedAddress, isHostVip, sortAddresses } from './indexed-address.ts'
+import { holderOf, type IndexedAddress, isHostVip, sortAddresses } from './indexed-address.ts'
 import { matcherOf } from './search.ts'
 import type { Store } from './store.ts'
 import { type Column, type Sorting, Table } from './table.tsx'
@@ -63,12 +63,8 @@ interface HoldersProps {
   readonly holders: AddressHolders | undefined
 }
 
-function Owner({
-  row: { owner, verdict },
-  holders,
-  find,
-}: HoldersProps & Pick<AddressesProps, 'find'>): JSX.Element {
-  if (holders?.leftTo !== undefined) return <span class="warn">{holders.leftTo}</span>
+function Owner({ row, holders, find }: HoldersProps & Pick<AddressesProps, 'find'>): JSX.Element {
+  const owner = holderOf(row)
   if (owner !== undefined)
     return (
       <button
@@ -81,7 +77,7 @@ function Owner({
       </button>
     )
   // The nodes of the verdict are a good guess at the width that the column will need.
-  if (!holders) return <span class="two-lines reserved">{routingText(verdict?.nodes ?? [])}</span>
+  if (!holders) return <span class="two-lines reserved">{routingText(row.verdict?.nodes ?? [])}</span>
   if (holders.routing.length === 0) return <span class="bad">none</span>
   return (
     <span class="quiet two-lines" title={holders.routing.join(', ')}>
@@ -164,7 +160,7 @@ export function AddressesView(
       sortable: true,
       numeric: true,
       cell: ({ row }) =>
-        row.since === undefined ? (
+        row.since === undefined || row.leftTo !== undefined ? (
           <span class="quiet absent">–</span>
         ) : (
           <time dateTime={row.since} title={row.longer ? `since before ${row.since}` : `since ${row.since}`}>
@@ -211,7 +207,7 @@ export function AddressesView(
         row.pool,
         row.interfaces,
         row.syncGroup,
-        row.owner,
+        holderOf(row),
         row.owner === undefined ? truncatedList(row.verdict?.nodes ?? [], 2) : undefined,
       ]}
       classOf={({ row, movedAt }) =>

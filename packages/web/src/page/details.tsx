@@ -45,18 +45,20 @@ function useExplanation(store: Store, address: string): ExplanationState {
   return explanation
 }
 
-function FailoverOrder({ explanation: { order } }: { explanation: ExplanationResponse }): JSX.Element {
+/** "Not announced by" has the reason. */
+const standbyRole = (reason: string | undefined): string =>
+  reason === undefined ? 'standby' : 'standby, degraded'
+
+function FailoverOrder({ explanation: { order, row } }: { explanation: ExplanationResponse }): JSX.Element {
   if (order.length === 0) return <p class="calm">No node is eligible.</p>
+  const ownerRole = row.leftTo === undefined ? 'owner' : 'candidate'
   return (
     <>
       <ol class="line">
         {order.slice(0, maxCandidates).map(({ node, reason }, i) => (
           <li key={node} class={i === 0 ? 'owner' : ''}>
             <b>{node}</b>
-            <span class="quiet">
-              {i === 0 ? 'owner' : 'standby'}
-              {reason !== undefined && `, ${reason}`}
-            </span>
+            <span class="quiet">{i === 0 ? `${ownerRole}, ${reason}` : standbyRole(reason)}</span>
           </li>
         ))}
       </ol>
@@ -65,7 +67,13 @@ function FailoverOrder({ explanation: { order } }: { explanation: ExplanationRes
   )
 }
 
-function Announcements({ explanation: { announced } }: { explanation: ExplanationResponse }): JSX.Element {
+function Announcements({
+  explanation: { announced, row },
+}: {
+  explanation: ExplanationResponse
+}): JSX.Element {
+  if (announced.length === 0 && row.leftTo !== undefined)
+    return <p class="calm">None that this node can see.</p>
   if (announced.length === 0) return <p class="bad">No node announces this address.</p>
   return (
     <ul>
@@ -157,7 +165,13 @@ export function Details({ store, address, close }: DetailsProps): JSX.Element {
               <br />
             </>
           )}
-          {row.owner !== undefined && row.since !== undefined && (
+          {row.leftTo !== undefined && (
+            <>
+              <b>{row.leftTo}</b>{' '}
+              <span class="quiet">keeps it; the isolated {row.owner} does not take it</span>
+            </>
+          )}
+          {row.leftTo === undefined && row.owner !== undefined && row.since !== undefined && (
             <>
               <b>{row.owner}</b> <span class="quiet">has held it for{row.longer ? ' more than' : ''}</span>{' '}
               {duration(store.now() - Date.parse(row.since))}

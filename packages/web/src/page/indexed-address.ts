@@ -12,8 +12,12 @@ export interface IndexedAddress {
   readonly movedAt: number | undefined
 }
 
+/** The node in the Owner column. */
+export const holderOf = ({ leftTo, owner }: AddressRow): string | undefined => leftTo ?? owner
+
 function fieldsOf(row: AddressRow): readonly string[] {
-  const { address, services, pool, syncGroup = '', owner, verdict } = row
+  const { address, services, pool, syncGroup = '', verdict } = row
+  const owner = holderOf(row)
   const names = isHostVip(row) ? [] : [...services, pool]
   const nodes = owner === undefined ? (verdict?.nodes ?? []) : [owner]
   return [address, ...names, syncGroup, ...nodes, verdict ? verdictNames[verdict.state] : '']
@@ -50,7 +54,7 @@ const orders: Readonly<Record<AddressOrder, (a: IndexedAddress, b: IndexedAddres
   service: (a, b) => byName(a.row.services[0] ?? '', b.row.services[0] ?? ''),
   verdict: (a, b) => worstFirst.indexOf(a.row.verdict?.state) - worstFirst.indexOf(b.row.verdict?.state),
   pool: (a, b) => byName(a.row.pool, b.row.pool),
-  owner: (a, b) => byName(a.row.owner ?? '', b.row.owner ?? ''),
+  owner: (a, b) => byName(holderOf(a.row) ?? '', holderOf(b.row) ?? ''),
   // Most recently moved first.
   since: (a, b) => compareText(b.row.since ?? '', a.row.since ?? ''),
 }

@@ -11,14 +11,16 @@ const delayMs = 1000
 const maxMoves = 3
 
 const moves = ({ parts }: Store): readonly TimelineEntry[] =>
-  parts?.timeline.filter(
-    ({ from, to = [] }) => from !== undefined && to.some(({ node }) => node !== undefined),
-  ) ?? []
+  parts?.timeline.filter(entry => entry.from !== undefined && movedCount(entry) > 0) ?? []
+
+/** The number of Services that have a new owner. */
+const movedCount = ({ to = [] }: TimelineEntry): number =>
+  to.reduce((sum, { node, count }) => (node === undefined ? sum : sum + count), 0)
 
 function describeMoves(entries: readonly TimelineEntry[], unit: string): string {
   const sentences = entries
     .slice(0, maxMoves)
-    .map(({ message, count = 1 }) => `${message}: ${plural(count, unit)} moved.`)
+    .map(entry => `${entry.message}: ${plural(movedCount(entry), unit)} moved.`)
   const more = entries.length - sentences.length
   return [...sentences, ...(more > 0 ? [`${plural(more, 'earlier move')}.`] : [])].join(' ')
 }

@@ -163,9 +163,7 @@ describeLab('the dashboard of three hosts during outages', ['chromium', 'bird'],
     const refused = 'port 8080 of 127.0.0.1 refuses connections'
     stopBackend('lb-b', 8080)
     await expectReason(checked, 'lb-b', refused)
-    expect(await page.locator('ol.line li').last().textContent()).toMatch(
-      new RegExp(`^lb-bstandby, .*${refused}`),
-    )
+    expect(await page.locator('ol.line li').last().textContent()).toBe('lb-bstandby, degraded')
     await browser.screenshot(page, 'claims-failing-check')
     startBackend('lb-b', 8080)
     await expectHealthy()

@@ -9,9 +9,16 @@ import type {
   SpeakerRole,
   VipStatus,
 } from '@carillon/model'
-import { describeService, describeSession, dutyOf, rangesHave, segmentsOf } from '@carillon/model/unstable'
+import {
+  describeService,
+  describeSession,
+  dutyOf,
+  HealthCheckFailures,
+  rangesHave,
+  segmentsOf,
+} from '@carillon/model/unstable'
 import { canonicalAddress, familyOf, formatMac, type Link, type Member } from '@carillon/runtime'
-import { byName, compareText, isAliveMember } from '@carillon/runtime/unstable'
+import { byName, compareText, definedFields, isAliveMember } from '@carillon/runtime/unstable'
 import type { AnnouncerRunner } from '../announcers/announcer-runner.ts'
 import { type AddressFault, type FaultReport, faultReport } from '../fault-message.ts'
 import type { SpeakerEvent } from '../speaker-event.ts'
@@ -260,6 +267,33 @@ const explained: ReadonlySet<string> = new Set([
 
 const witnessDetail = 'is a witness: it takes part in failure detection, and never holds a VIP'
 
+/** The result of a node's failing check for one of these addresses. The replicas of a leased VIP have no `IneligibleReason` for it. */
+function failingCheck(plan: Plan, node: string, addresses: readonly string[]): string | undefined {
+  const checks = HealthCheckFailures.in(plan.nodes)
+  const failure = addresses.flatMap(address => checks.of(address)).find(each => each.node === node)
+  return failure && `does not pass the health check${failure.why && `: ${failure.why}`}`
+}
+
+const groupsByPlan = new WeakMap<Plan, ReadonlyMap<string, readonly string[]>>()
+
+/** The addresses whose health decides the owner of a Service: those of its whole sync group, if it has one. */
+function electedWith(plan: Plan, { syncGroup, addresses }: ServicePlan): readonly string[] {
+  if (syncGroup === undefined) return addresses
+  let groups = groupsByPlan.get(plan)
+  if (!groups) {
+    const found = new Map<string, string[]>()
+    for (const member of plan.services.values()) {
+      if (member.syncGroup === undefined) continue
+      const known = found.get(member.syncGroup) ?? []
+      known.push(...member.addresses)
+      found.set(member.syncGroup, known)
+    }
+    groups = found
+    groupsByPlan.set(plan, groups)
+  }
+  return groups.get(syncGroup) ?? addresses
+}
+
 /** Returns a function that adds `detail` to a node that does not announce a Service. */
 function detailAdder({
   members = [],
@@ -285,7 +319,8 @@ function detailAdder({
           (reason.duty === undefined || roles.has(reason.duty))
         : addresses.some(address => rangesHave(segmentsOf([reason.addresses ?? '']), address)),
     )
-    if (found.length === 0) return silent
+    if (found.length === 0)
+      return { ...silent, ...definedFields({ detail: plan && failingCheck(plan, node, addresses) }) }
     const isDrained = because === 'cannotAnnounce' && found.some(reason => reason.because === 'drained')
     const detail = found.map(({ message, advice }) => `${message}; ${advice}`).join('; ')
     return { ...silent, ...(isDrained && { because: 'drained' }), detail }
@@ -310,7 +345,10 @@ function servicesOf(parts: StatusParts): readonly ServiceStatus[] {
     return [own ? { address, service, ...own } : { address, ...verdict }]
   }
   // The plan lacks the hosts that are down, but an explanation must name them.
-  const down = of === undefined ? [] : downMembersAmong(parts.members ?? [])
+  const down =
+    of === undefined
+      ? []
+      : downMembersAmong((parts.members ?? []).filter(member => !parts.isWitness(member.name, member)))
   const all = [...new Set([...plan.nodes.keys(), ...down])].sort(compareText)
   const complete = of !== undefined || selected.length * all.length <= maxNodeVerdicts
   const nodes = complete ? all : [node]
@@ -331,6 +369,7 @@ function servicesOf(parts: StatusParts): readonly ServiceStatus[] {
       placements[0]) as (typeof placements)[number]
     const mistake = mistakes?.get(service.key)
     const described = describeService(service, nodes)
+    const checked = of === undefined ? described.addresses : electedWith(plan, service)
     // `whyPending` allocates all Services, so it runs only for a query about specific Services.
     const needsReason = of !== undefined && described.reason?.code === 'noIPAllocated'
     const reason = (needsReason && parts.whyPending?.(service.key)) || described.reason
@@ -339,7 +378,9 @@ function servicesOf(parts: StatusParts): readonly ServiceStatus[] {
       ...(service.syncGroup !== undefined && { syncGroup: service.syncGroup }),
       ...(service.refusedVip !== undefined && { refusedVip: service.refusedVip }),
       reason,
-      silent: described.silent.map(entry => detail(entry, described.addresses)),
+      silent: described.silent.map(entry =>
+        detail(entry, entry.protocol === 'layer2' ? checked : described.addresses),
+      ),
       verdicts: service.addresses.flatMap(address => verdictOf(address, service.key)),
       ...(mistake?.state === 'hint' && { hint: `${mistake.message}; ${mistake.advice}` }),
       ...first,
@@ -373,14 +414,10 @@ function faultsOf({ faults, plan, of }: StatusParts): FaultReport {
   return { faults: all.filter(({ address }) => addresses.has(address)), more: 0 }
 }
 
-/** The Services of one address with their faults, without the mistakes of Kubernetes Services, which cost a pass over all Services. Pure. */
-export function describeAddress(
-  parts: StatusParts,
-  address: string,
-): Pick<SpeakerStatus, 'services' | 'faults'> {
-  const selected = { ...parts, mistakes: undefined, of: address }
-  return { services: servicesOf(selected), faults: faultsOf(selected).faults }
-}
+/** The Services of one address, without the mistakes of Kubernetes Services, which cost a pass over all Services. Pure. */
+export const describeAddress = (parts: StatusParts, address: string): Pick<SpeakerStatus, 'services'> => ({
+  services: servicesOf({ ...parts, mistakes: undefined, of: address }),
+})
 
 /** Assembles the parts of a status that do not grow with the number of addresses. Pure. */
 export function describeOverview(parts: StatusParts): SpeakerOverview {

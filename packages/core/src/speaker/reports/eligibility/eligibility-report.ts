@@ -62,6 +62,8 @@ const roleTexts: Readonly<Record<SpeakerRole, string>> = {
  * and the `carillon_speaker_stands` metric. Also explains any member's ineligibility for the status.
  */
 export class EligibilityReport {
+  /** The members whose last metadata was that of a witness. */
+  readonly #witnesses = new Set<string>()
   readonly #options: EligibilityReportOptions
   readonly #eligibleGauge: Gauge
   #context: PlanContext | undefined
@@ -132,7 +134,13 @@ export class EligibilityReport {
     const { own, ownConfig } = this.#context
     if (name === this.#options.node) return own.drained === true && ownConfig.pools.length === 0
     const metadata = member && this.#options.peers.metadataOf(member)
-    return metadata?.drained === true && isEmptyConfig(metadata.knows)
+    // A member that gossip has reaped has no metadata.
+    if (!metadata) return member?.liveness === 'dead' && this.#witnesses.has(name)
+
+    const isWitness = metadata.drained === true && isEmptyConfig(metadata.knows)
+    if (isWitness) this.#witnesses.add(name)
+    else this.#witnesses.delete(name)
+    return isWitness
   }
 
   /** Whether the backend of a node merely declines a leased VIP. */
