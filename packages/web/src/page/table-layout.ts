@@ -36,27 +36,6 @@ function measureColumns(sample: HTMLTableElement): readonly number[] {
   return widths
 }
 
-/** Gives the lines of a wrapped row common columns, if those fit. Otherwise each line fills the row by itself. */
-function alignLines(scroll: HTMLElement, headings: readonly HTMLTableCellElement[]): void {
-  const tops = [...new Set(headings.map(cell => cell.offsetTop))]
-  const lines = tops.map(top => headings.filter(cell => cell.offsetTop === top))
-  const available = lines[0]?.reduce((sum, cell) => sum + widthOf(cell), 0) ?? 0
-  const needed: number[] = []
-  for (const line of lines)
-    for (const [place, cell] of line.entries())
-      needed[place] = Math.max(needed[place] ?? 0, Number.parseFloat(getComputedStyle(cell).flexBasis))
-  const spare = available - needed.reduce((sum, width) => sum + width, 0)
-  if (spare < 0) return
-
-  for (const line of lines)
-    for (const [place, { cellIndex }] of line.entries())
-      scroll.style.setProperty(
-        `--aligned-${cellIndex}`,
-        `${Math.floor((needed[place] ?? 0) + spare / needed.length)}px`,
-      )
-  scroll.setAttribute('data-aligned', '')
-}
-
 /**
  * Measures `sample`, a table inside `scroll`, and sets the result as custom properties of `scroll`. No column
  * becomes narrower than in `previous`, so that the layout stays still while rows come and go.
@@ -67,8 +46,6 @@ export function fitTable(
   previous: TableLayout | undefined,
 ): TableLayout {
   scroll.removeAttribute('data-wrapped')
-  scroll.removeAttribute('data-aligned')
-  for (const name of [...scroll.style]) if (name.startsWith('--aligned-')) scroll.style.removeProperty(name)
   const columnWidths = measureColumns(sample).map((width, column) =>
     Math.max(width, previous?.columnWidths[column] ?? 0),
   )
@@ -77,7 +54,6 @@ export function fitTable(
   const [head, ...rows] = sample.rows
   const headings = [...(head?.cells ?? [])].filter(cell => widthOf(cell) > 0)
   scroll.toggleAttribute('data-wrapped', new Set(headings.map(cell => cell.offsetTop)).size > 1)
-  if (scroll.hasAttribute('data-wrapped')) alignLines(scroll, headings)
   const hasSameColumns = columnWidths.every((width, column) => width === previous?.columnWidths[column])
   const rowHeight = Math.ceil(
     Math.max(hasSameColumns ? (previous?.rowHeight ?? 0) : 0, ...rows.map(heightOf)),

@@ -56,8 +56,7 @@ interface ScrollState {
 function cellStyle<Item>(columns: readonly Column<Item>[], column: number): Record<string, string> {
   const model = columns.findIndex(({ name }) => name === columns[column]?.asWideAs)
   const width = `var(--column-${column})`
-  const needed = model < 0 ? width : `max(${width}, var(--column-${model}))`
-  return { '--width': `var(--aligned-${column}, ${needed})` }
+  return { '--width': model < 0 ? width : `max(${width}, var(--column-${model}))` }
 }
 
 /** Returns the sorting after a click on a column header. Clicking the current sort column reverses the direction. */
