@@ -6,7 +6,9 @@ import type { Page } from 'playwright-core'
  * touch targets below 24 pixels (WCAG 2.5.8).
  */
 export function layoutProblems(page: Page): Promise<readonly string[]> {
-  return page.evaluate(() => {
+  return page.evaluate(async () => {
+    // After a resize, a table adapts in the next frame, before that frame is painted.
+    await new Promise(resolve => requestAnimationFrame(() => setTimeout(resolve)))
     const found: string[] = []
     const name = (element: Element): string =>
       `${element.localName}.${element.className} "${element.textContent?.trim().slice(0, 40)}"`
