@@ -12,8 +12,6 @@ const escaped = version => version.replaceAll('.', '\\.')
  */
 const places = [
   ['package.json', /("version": ")/],
-  // Lerna skips peer dependencies.
-  ['packages/kubernetes/package.json', /("@carillon\/test-apiserver": ")/],
   ['deploy/helm/carillon/Chart.yaml', /(ersion: )/],
   ['deploy/Dockerfile', /(carillon:)/],
   ['deploy/kustomize/controller/deployment.yaml', /(image: carillon:)/],
