@@ -45,13 +45,13 @@ importers:
   packages/arp:
     dependencies:
       '@carillon/model':
-        specifier: 1.0.0-rc.1
+        specifier: 1.0.0-rc.2
         version: link:../model
       '@carillon/runtime':
-        specifier: 1.0.0-rc.1
+        specifier: 1.0.0-rc.2
         version: link:../runtime
       '@carillon/sockets':
-        specifier: 1.0.0-rc.1
+        specifier: 1.0.0-rc.2
         version: link:../sockets
       eventemitter3:
         specifier: 5.0.4
@@ -60,13 +60,13 @@ importers:
   packages/bgp:
     dependencies:
       '@carillon/model':
-        specifier: 1.0.0-rc.1
+        specifier: 1.0.0-rc.2
         version: link:../model
       '@carillon/runtime':
-        specifier: 1.0.0-rc.1
+        specifier: 1.0.0-rc.2
         version: link:../runtime
       '@carillon/sockets':
-        specifier: 1.0.0-rc.1
+        specifier: 1.0.0-rc.2
         version: link:../sockets
       eventemitter3:
         specifier: 5.0.4
@@ -75,46 +75,46 @@ importers:
   packages/cli:
     dependencies:
       '@carillon/arp':
-        specifier: 1.0.0-rc.1
+        specifier: 1.0.0-rc.2
         version: link:../arp
       '@carillon/bgp':
-        specifier: 1.0.0-rc.1
+        specifier: 1.0.0-rc.2
         version: link:../bgp
       '@carillon/core':
-        specifier: 1.0.0-rc.1
+        specifier: 1.0.0-rc.2
         version: link:../core
       '@carillon/gossip':
-        specifier: 1.0.0-rc.1
+        specifier: 1.0.0-rc.2
         version: link:../gossip
       '@carillon/group':
-        specifier: 1.0.0-rc.1
+        specifier: 1.0.0-rc.2
         version: link:../group
       '@carillon/host':
-        specifier: 1.0.0-rc.1
+        specifier: 1.0.0-rc.2
         version: link:../host
       '@carillon/kubernetes':
-        specifier: 1.0.0-rc.1
+        specifier: 1.0.0-rc.2
         version: link:../kubernetes
       '@carillon/model':
-        specifier: 1.0.0-rc.1
+        specifier: 1.0.0-rc.2
         version: link:../model
       '@carillon/openelb':
-        specifier: 1.0.0-rc.1
+        specifier: 1.0.0-rc.2
         version: link:../openelb
       '@carillon/runtime':
-        specifier: 1.0.0-rc.1
+        specifier: 1.0.0-rc.2
         version: link:../runtime
       '@carillon/sockets':
-        specifier: 1.0.0-rc.1
+        specifier: 1.0.0-rc.2
         version: link:../sockets
       '@carillon/speaker':
-        specifier: 1.0.0-rc.1
+        specifier: 1.0.0-rc.2
         version: link:../speaker
       '@carillon/vrrp':
-        specifier: 1.0.0-rc.1
+        specifier: 1.0.0-rc.2
         version: link:../vrrp
       '@carillon/web':
-        specifier: 1.0.0-rc.1
+        specifier: 1.0.0-rc.2
         version: link:../web
       commander:
         specifier: 14.0.3
@@ -151,10 +151,10 @@ importers:
   packages/core:
     dependencies:
       '@carillon/model':
-        specifier: 1.0.0-rc.1
+        specifier: 1.0.0-rc.2
         version: link:../model
       '@carillon/runtime':
-        specifier: 1.0.0-rc.1
+        specifier: 1.0.0-rc.2
         version: link:../runtime
       chokidar:
         specifier: 5.0.0
@@ -169,7 +169,7 @@ importers:
   packages/dhcp:
     dependencies:
       '@carillon/runtime':
-        specifier: 1.0.0-rc.1
+        specifier: 1.0.0-rc.2
         version: link:../runtime
       eventemitter3:
         specifier: 5.0.4
@@ -178,10 +178,10 @@ importers:
   packages/gossip:
     dependencies:
       '@carillon/runtime':
-        specifier: 1.0.0-rc.1
+        specifier: 1.0.0-rc.2
         version: link:../runtime
       '@carillon/sockets':
-        specifier: 1.0.0-rc.1
+        specifier: 1.0.0-rc.2
         version: link:../sockets
       eventemitter3:
         specifier: 5.0.4
@@ -190,16 +190,16 @@ importers:
   packages/group:
     dependencies:
       '@carillon/gossip':
-        specifier: 1.0.0-rc.1
+        specifier: 1.0.0-rc.2
         version: link:../gossip
       '@carillon/kubernetes':
-        specifier: 1.0.0-rc.1
+        specifier: 1.0.0-rc.2
         version: link:../kubernetes
       '@carillon/runtime':
-        specifier: 1.0.0-rc.1
+        specifier: 1.0.0-rc.2
         version: link:../runtime
       '@carillon/sockets':
-        specifier: 1.0.0-rc.1
+        specifier: 1.0.0-rc.2
         version: link:../sockets
       eventemitter3:
         specifier: 5.0.4
@@ -208,19 +208,19 @@ importers:
   packages/host:
     dependencies:
       '@carillon/core':
-        specifier: 1.0.0-rc.1
+        specifier: 1.0.0-rc.2
         version: link:../core
       '@carillon/dhcp':
-        specifier: 1.0.0-rc.1
+        specifier: 1.0.0-rc.2
         version: link:../dhcp
       '@carillon/model':
-        specifier: 1.0.0-rc.1
+        specifier: 1.0.0-rc.2
         version: link:../model
       '@carillon/runtime':
-        specifier: 1.0.0-rc.1
+        specifier: 1.0.0-rc.2
         version: link:../runtime
       '@carillon/sockets':
-        specifier: 1.0.0-rc.1
+        specifier: 1.0.0-rc.2
         version: link:../sockets
       eventemitter3:
         specifier: 5.0.4
@@ -229,16 +229,16 @@ importers:
   packages/kubernetes:
     dependencies:
       '@carillon/core':
-        specifier: 1.0.0-rc.1
+        specifier: 1.0.0-rc.2
         version: link:../core
       '@carillon/dhcp':
-        specifier: 1.0.0-rc.1
+        specifier: 1.0.0-rc.2
         version: link:../dhcp
       '@carillon/model':
-        specifier: 1.0.0-rc.1
+        specifier: 1.0.0-rc.2
         version: link:../model
       '@carillon/runtime':
-        specifier: 1.0.0-rc.1
+        specifier: 1.0.0-rc.2
         version: link:../runtime
       eventemitter3:
         specifier: 5.0.4
@@ -253,28 +253,28 @@ importers:
   packages/library:
     dependencies:
       '@carillon/gossip':
-        specifier: 1.0.0-rc.1
+        specifier: 1.0.0-rc.2
         version: link:../gossip
       '@carillon/group':
-        specifier: 1.0.0-rc.1
+        specifier: 1.0.0-rc.2
         version: link:../group
       '@carillon/model':
-        specifier: 1.0.0-rc.1
+        specifier: 1.0.0-rc.2
         version: link:../model
       '@carillon/runtime':
-        specifier: 1.0.0-rc.1
+        specifier: 1.0.0-rc.2
         version: link:../runtime
       '@carillon/sockets':
-        specifier: 1.0.0-rc.1
+        specifier: 1.0.0-rc.2
         version: link:../sockets
       '@carillon/speaker':
-        specifier: 1.0.0-rc.1
+        specifier: 1.0.0-rc.2
         version: link:../speaker
 
   packages/model:
     dependencies:
       '@carillon/runtime':
-        specifier: 1.0.0-rc.1
+        specifier: 1.0.0-rc.2
         version: link:../runtime
       '@exodus/bytes':
         specifier: 1.16.0
@@ -290,10 +290,10 @@ importers:
   packages/openelb:
     dependencies:
       '@carillon/model':
-        specifier: 1.0.0-rc.1
+        specifier: 1.0.0-rc.2
         version: link:../model
       '@carillon/runtime':
-        specifier: 1.0.0-rc.1
+        specifier: 1.0.0-rc.2
         version: link:../runtime
 
   packages/runtime:
@@ -308,7 +308,7 @@ importers:
   packages/sockets:
     dependencies:
       '@carillon/runtime':
-        specifier: 1.0.0-rc.1
+        specifier: 1.0.0-rc.2
         version: link:../runtime
     devDependencies:
       node-api-headers:
@@ -318,28 +318,28 @@ importers:
   packages/speaker:
     dependencies:
       '@carillon/arp':
-        specifier: 1.0.0-rc.1
+        specifier: 1.0.0-rc.2
         version: link:../arp
       '@carillon/bgp':
-        specifier: 1.0.0-rc.1
+        specifier: 1.0.0-rc.2
         version: link:../bgp
       '@carillon/core':
-        specifier: 1.0.0-rc.1
+        specifier: 1.0.0-rc.2
         version: link:../core
       '@carillon/gossip':
-        specifier: 1.0.0-rc.1
+        specifier: 1.0.0-rc.2
         version: link:../gossip
       '@carillon/host':
-        specifier: 1.0.0-rc.1
+        specifier: 1.0.0-rc.2
         version: link:../host
       '@carillon/model':
-        specifier: 1.0.0-rc.1
+        specifier: 1.0.0-rc.2
         version: link:../model
       '@carillon/runtime':
-        specifier: 1.0.0-rc.1
+        specifier: 1.0.0-rc.2
         version: link:../runtime
       '@carillon/sockets':
-        specifier: 1.0.0-rc.1
+        specifier: 1.0.0-rc.2
         version: link:../sockets
       eventemitter3:
         specifier: 5.0.4
@@ -348,10 +348,10 @@ importers:
   packages/test-apiserver:
     dependencies:
       '@carillon/model':
-        specifier: 1.0.0-rc.1
+        specifier: 1.0.0-rc.2
         version: link:../model
       '@carillon/runtime':
-        specifier: 1.0.0-rc.1
+        specifier: 1.0.0-rc.2
         version: link:../runtime
       js-yaml:
         specifier: 5.6.2
@@ -360,10 +360,10 @@ importers:
   packages/vrrp:
     dependencies:
       '@carillon/model':
-        specifier: 1.0.0-rc.1
+        specifier: 1.0.0-rc.2
         version: link:../model
       '@carillon/runtime':
-        specifier: 1.0.0-rc.1
+        specifier: 1.0.0-rc.2
         version: link:../runtime
       eventemitter3:
         specifier: 5.0.4
@@ -372,13 +372,13 @@ importers:
   packages/web:
     dependencies:
       '@carillon/core':
-        specifier: 1.0.0-rc.1
+        specifier: 1.0.0-rc.2
         version: link:../core
       '@carillon/model':
-        specifier: 1.0.0-rc.1
+        specifier: 1.0.0-rc.2
         version: link:../model
       '@carillon/runtime':
-        specifier: 1.0.0-rc.1
+        specifier: 1.0.0-rc.2
         version: link:../runtime
     devDependencies:
       esbuild:

@@ -54,7 +54,7 @@ spec:
           type: RuntimeDefault
       containers:
         - name: controller
-          image: carillon:1.0.0-rc.1
+          image: carillon:1.0.0-rc.2
           args:
             - controller
             - --health-probe-port=17472

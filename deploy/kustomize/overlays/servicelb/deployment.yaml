@@ -53,7 +53,7 @@ spec:
           type: RuntimeDefault
       containers:
         - name: servicelb
-          image: carillon:1.0.0-rc.1
+          image: carillon:1.0.0-rc.2
           args:
             - servicelb
             - --health-probe-port=17472
