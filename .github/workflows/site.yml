@@ -1,4 +1,4 @@
-# Publishes the documentation site on GitHub Pages, after a release or on demand.
+# Publishes the documentation site on GitHub Pages, for a release or on demand.
 name: site
 on:
   workflow_call:

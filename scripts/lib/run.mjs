@@ -6,6 +6,7 @@ import { root } from './project.mjs'
  * @typedef {object} RunOptions
  * @property {NodeJS.ProcessEnv | undefined} [env] added to the environment of this process
  * @property {boolean} [capture]
+ * @property {boolean} [copyErrors] without `capture`: stderr is printed, and also returned as the output
  * @property {string} [cwd]
  */
 
@@ -32,13 +33,14 @@ export function withoutShell(command, args, platform = process.platform) {
  * @param {RunOptions} [options]
  * @returns {Promise<{ code: number, output: string }>}
  */
-export function run(command, args, { env = {}, capture = false, cwd = root } = {}) {
+export function run(command, args, { env = {}, capture = false, copyErrors = false, cwd = root } = {}) {
   return new Promise(resolve => {
     const child = spawn(...withoutShell(command, args), {
       cwd,
       env: { ...process.env, ...env },
-      stdio: capture ? ['ignore', 'pipe', 'pipe'] : 'inherit',
+      stdio: capture ? ['ignore', 'pipe', 'pipe'] : ['inherit', 'inherit', copyErrors ? 'pipe' : 'inherit'],
     })
+    if (copyErrors) child.stderr?.pipe(process.stderr)
     let output = ''
     for (const stream of [child.stdout, child.stderr]) {
       stream?.setEncoding('utf8').on('data', text => {

@@ -85,6 +85,7 @@ describeLab('a release', programs, () => {
   function expectOnNpm(wanted: string): void {
     const manifests = npm.published.filter(manifest => manifest.version === wanted)
     expect(manifests.map(({ name }) => name).sort()).toEqual([...names].sort())
+    expect(manifests[0]?.name).toBe('carillon')
     for (const [index, manifest] of manifests.entries()) {
       expect(npm.tagsOf(manifest.name)[wanted.includes('-') ? 'next' : 'latest']).toBe(wanted)
       expect(manifest).toMatchObject({
@@ -137,16 +138,19 @@ describeLab('a release', programs, () => {
     await images.start(cluster.net, 'registry')
   })
 
-  it('is completed by reruns after a kill and after a failed upload', async () => {
+  it('is completed by reruns after a kill, while npm scans, and after a failed upload', async () => {
     const killed = publish()
     npm.onPublished = () =>
       npm.published.length === 5 && process.kill(-(killed.child.pid ?? Number.NaN), 'SIGKILL')
     expect(await killed.exited, killed.log).toBe(null)
     expect(existsSync(at('github/release.json'))).toBe(false)
 
+    for (const { name } of npm.published) npm.scanning.add(`${name}@${version}`)
     writeFileSync(at('github/outage'), '')
     const failed = publish()
     expect(await failed.exited, failed.log).toBe(1)
+    expect(failed.log.match(/^Skipped .* still scanning/gm)).toHaveLength(5)
+    npm.scanning.clear()
     expectOnNpm(version)
     expect(JSON.parse(read('github/release.json')).isDraft).toBe(true)
 

@@ -37,6 +37,8 @@ export class NpmRegistry implements Disposable {
   readonly published: Manifest[] = []
   /** Called after a version is stored, and before the response. */
   onPublished: () => void = () => {}
+  /** The versions, as `name@version`, that are accepted but hidden, as during npm's scan for malware. */
+  readonly scanning = new Set<string>()
   readonly #tags = new Map<string, Record<string, string>>()
   readonly #tarballs = new Map<string, Buffer>()
   readonly #upstream: string
@@ -82,6 +84,10 @@ export class NpmRegistry implements Disposable {
     const [manifest] = Object.values(versions)
     const [attachment] = Object.values(_attachments)
     if (!manifest || !attachment) return reply(response, 400, { error: 'no version' })
+    if (this.scanning.has(`${name}@${manifest.version}`))
+      return reply(response, 409, {
+        error: `Cannot publish over previously staged version "${manifest.version}".`,
+      })
     if (this.#tarballs.has(`${name}@${manifest.version}`))
       return reply(response, 403, { error: 'You cannot publish over the previously published versions' })
     // A scoped package is private by default.
@@ -107,7 +113,7 @@ export class NpmRegistry implements Disposable {
     }
 
     const versions = this.published
-      .filter(manifest => manifest.name === name)
+      .filter(manifest => manifest.name === name && !this.scanning.has(`${name}@${manifest.version}`))
       .map(({ dist, ...manifest }) => {
         const tarball = `http://${headers.host}/${name}/-/${manifest.version}.tgz`
         return [manifest.version, { ...manifest, dist: { ...dist, tarball } }]
