@@ -18,7 +18,7 @@ const checksums = 'SHA256SUMS'
 export async function publishOnGitHub(folder, publication) {
   const { repository, tag, version, isPrerelease, release } = publication
   const which = [tag, '--repo', repository]
-  /** @type {(action: string, ...args: string[]) => Promise<void>} */
+  /** @type {(action: string, ...args: string[]) => Promise<unknown>} */
   const gh = (action, ...args) => upload('gh', ['release', action, ...which, ...args])
 
   const found = await lookUp(

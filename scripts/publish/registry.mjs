@@ -11,7 +11,7 @@ const absent = /manifest unknown|name unknown|denied|\b403 \(?Forbidden/i
 
 /**
  * @param {string} reference
- * @param {() => Promise<void>} push
+ * @param {() => Promise<unknown>} push
  */
 async function pushOnce(reference, push) {
   const manifest = await lookUp('skopeo', ['inspect', '--raw', `docker://${reference}`], absent)
