@@ -8,8 +8,6 @@ import { setVersion, setVersionInPages } from './lib/versions.mjs'
 const histories = [
   'CHANGELOG.md',
   'api/',
-  'docs/operations/upgrading.md',
-  'docs/operations/older-upgrades.md',
   'docs/benchmarks.md',
   'bench/README.md',
   // It names the versions of other programs, such as nft 1.0.6.

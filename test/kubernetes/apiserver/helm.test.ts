@@ -222,8 +222,8 @@ describe.skipIf(noClusterPrograms).each([3, 4])('Helm %i', major => {
     "the upgrade guide's way back to 2bc3f564, installed by Helm %i",
     installer => {
       const [prepare = '', rollback = '', downgrade = ''] = snippets(
-        'docs/operations/older-upgrades.md',
-        'Helm rollback to 0.1.0',
+        'docs/operations/upgrading.md',
+        'Helm releases with pools as hooks',
       )
       const upgrade = `helm upgrade ${release} ${pool('lan', large)}`
       const stepsOf = async (cluster: Awaited<ReturnType<typeof freshCluster>>) => {

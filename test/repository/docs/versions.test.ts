@@ -14,7 +14,10 @@ function isOlder(one: string, other: string): boolean {
   return keyOf(one).localeCompare(keyOf(other), 'en', { numeric: true }) < 0
 }
 
-const older = released.filter(one => isOlder(one, current))
+/** Versions that exist only in the git history, and have no entry in the changelog. */
+const unpublished = ['0.1.0', '0.2.0', '0.3.0', '0.4.0', '0.5.0', '0.6.0', '1.0.0-rc.1']
+
+const older = [...unpublished, ...released].filter(one => isOlder(one, current))
 
 /** Stands for the reader's own commit in image tags and sample output. */
 const placeholder = '1a2b3c4'
@@ -37,7 +40,7 @@ const readmesIn = (folder: string): readonly string[] =>
     .filter(path => existsSync(new URL(path, root)))
 
 /** The benchmarks name the build that they measured. */
-const exempt = ['docs/operations/upgrading.md', 'docs/operations/older-upgrades.md', 'docs/benchmarks.md']
+const exempt = ['docs/benchmarks.md']
 
 const manual = readdirSync(new URL('docs', root), { recursive: true, encoding: 'utf8' })
   .filter(name => name.endsWith('.md'))
@@ -46,8 +49,9 @@ const manual = readdirSync(new URL('docs', root), { recursive: true, encoding: '
 
 const pages = ['README.md', ...manual, ...['packages', 'examples', 'deploy/helm'].flatMap(readmesIn)]
 
-test('the changelog has a heading for each older version', () => {
-  expect(older).toEqual(expect.arrayContaining(['0.1.0', '0.2.0']))
+test('the changelog has an entry for the current version, and none for an unpublished one', () => {
+  expect(released).toContain(current)
+  expect(released.filter(one => unpublished.includes(one))).toEqual([])
 })
 
 test('prereleases sort between the previous release and their own', () => {
@@ -70,6 +74,6 @@ test.each([
   expect(historyIn(text, ['0.2.0', '0.3.0-rc.1'])).toEqual(found)
 })
 
-test.each(pages)('%s leaves older versions and commits to the upgrade guide and the changelog', page => {
+test.each(pages)('%s leaves older versions and commits to the changelog', page => {
   expect(historyIn(read(page), older)).toEqual([])
 })
