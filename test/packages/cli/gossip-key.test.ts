@@ -95,7 +95,8 @@ it('prints the settings of a file without a key, because that starts no gossip',
 })
 
 it('starts no gossip for --clean-up, which therefore accepts a blank keyFile', async () => {
-  const lines = `keyFile:\nbind: 127.0.0.1:${await freePort()}\nmanifests: [${empty}]`
+  // Otherwise the command would need nft and root, and would clean up the machine that runs this test.
+  const lines = `keyFile:\naccept: none\nmanifests: [${empty}]`
   expect(await carillon('run', config(lines), '--clean-up')).toMatchObject({ code: 0 })
 })
 
