@@ -46,7 +46,7 @@ function entryPoints() {
 }
 
 /**
- * `exports` of package.json.
+ * The entry points in `exports` of package.json.
  *
  * @returns {Record<string, { types: string, default: string }>}
  */

@@ -29,7 +29,7 @@ import { run, Stop } from './run.mjs'
  * @property {boolean} [private]
  * @property {Record<string, string>} [dependencies]
  * @property {Record<string, string>} [bin]
- * @property {Record<string, { types: string, default: string }>} exports
+ * @property {Record<string, { types: string, default: string }>} exports the entry points, without `./package.json`
  */
 
 /**
@@ -40,7 +40,11 @@ import { run, Stop } from './run.mjs'
 export const published = () =>
   readdirSync(at('packages'))
     .sort()
-    .map(name => ({ folder: at('packages', name), ...readJson(at('packages', name, 'package.json')) }))
+    .map(name => {
+      const pkg = readJson(at('packages', name, 'package.json'))
+      const { './package.json': _, ...exports } = pkg.exports
+      return { folder: at('packages', name), ...pkg, exports }
+    })
 
 /** Returns the workspace packages that are also published under their own name. */
 export const singlePackages = () => published().filter(pkg => !pkg.private)

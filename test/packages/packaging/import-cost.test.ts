@@ -42,7 +42,7 @@ it.each([
 
 it('exports are identical across entry points exactly where they are in the separate packages', async () => {
   const { exports } = JSON.parse(readFileSync(join(installed, 'package.json'), 'utf8'))
-  const entries = Object.entries<{ default: string }>(exports)
+  const entries = Object.entries<{ default: string }>(exports).filter(([path]) => path !== './package.json')
   /** Lists each export as the position of the first export with the same value. */
   const identitiesOf = async (specifiers: readonly string[]): Promise<string[]> => {
     const program = `

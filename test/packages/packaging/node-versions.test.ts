@@ -5,7 +5,9 @@ import { expectImportable } from './support/install.ts'
 import { readersProject } from './support/packed.ts'
 
 const { exports } = JSON.parse(readFileSync(new URL('../../../package.json', import.meta.url), 'utf8'))
-const entryPoints = Object.keys(exports).map(path => `carillon${path.slice(1)}`)
+const entryPoints = Object.keys(exports)
+  .filter(path => path !== './package.json')
+  .map(path => `carillon${path.slice(1)}`)
 
 it.each(nodes)(
   'under Node $release, every entry point can be imported, and the addon works',

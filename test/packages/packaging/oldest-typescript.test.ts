@@ -12,7 +12,7 @@ it('every entry point compiles with TypeScript 5.6', async () => {
   const { exports } = JSON.parse(
     readFileSync(join(readersProject, 'node_modules/carillon/package.json'), 'utf8'),
   )
-  const paths = Object.keys(exports)
+  const paths = Object.keys(exports).filter(path => path !== './package.json')
   const cwd = join(readersProject, 'oldest-typescript')
   mkdirSync(cwd)
   writeFileSync(join(cwd, 'program.ts'), paths.map(path => `import 'carillon${path.slice(1)}'\n`).join(''))

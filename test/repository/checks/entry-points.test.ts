@@ -12,10 +12,12 @@ const entryPoints = new Map(
       readonly name: string
       readonly exports: Readonly<Record<string, { readonly '@carillon/source': string }>>
     }
-    return Object.entries(exports).map(
-      ([path, target]) =>
-        [`${name}${path.slice(1)}`, read(`${folder}/${target['@carillon/source']}`)] as const,
-    )
+    return Object.entries(exports)
+      .filter(([path]) => path !== './package.json')
+      .map(
+        ([path, target]) =>
+          [`${name}${path.slice(1)}`, read(`${folder}/${target['@carillon/source']}`)] as const,
+      )
   }),
 )
 

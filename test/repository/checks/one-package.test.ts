@@ -5,12 +5,12 @@ import { expect, it } from 'vitest'
 const at = (path: string): string => fileURLToPath(new URL(`../../../${path}`, import.meta.url))
 const { joinedDependencies, joinedExports } = (await import(at('scripts/lib/one-package.mjs'))) as {
   joinedDependencies(): unknown
-  joinedExports(): unknown
+  joinedExports(): object
 }
 
 it('the root package, installed from git, has the exports and dependencies that follow from the packages', () => {
   const { exports, dependencies } = JSON.parse(readFileSync(at('package.json'), 'utf8'))
-  expect(exports).toEqual(joinedExports())
+  expect(exports).toEqual({ ...joinedExports(), './package.json': './package.json' })
   expect(dependencies).toEqual(joinedDependencies())
 })
 

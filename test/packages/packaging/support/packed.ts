@@ -49,7 +49,7 @@ export const joinedPackages: readonly Published[] = readdirSync(join(root, 'pack
       isPrivate: manifest.private === true,
       tarball: join(folder, `carillon-${short}-${version}.tgz`),
       readme: read('README.md'),
-      exports: Object.keys(exports),
+      exports: Object.keys(exports).filter(path => path !== './package.json'),
     }
   })
 
