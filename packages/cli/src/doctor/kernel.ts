@@ -33,7 +33,7 @@ export function checkKernel(facts: KernelFacts): readonly Finding[] {
           `cannot be opened (${frames}): nothing can be announced by ARP or NDP`,
           frames === 'EPERM'
             ? 'grant the process CAP_NET_RAW'
-            : 'the addon is built by "npm run build"; the kernel needs CONFIG_PACKET',
+            : 'the kernel needs CONFIG_PACKET; if the native addon is missing, reinstall Carillon',
         ),
     checkAttempt(
       'TCP-MD5',
