@@ -4,6 +4,7 @@
 //                             image is tested under the manifests' security context (requires root).
 //   --platform linux/arm64    target platform. linux/amd64,linux/arm64 builds both and implies `--with none`.
 //   --with docker|podman|buildah|none    container engine; `none` requires root on Debian or Ubuntu
+//   --repository OWNER/NAME, --registry HOST    as for `npm run release`; only for a build without an engine
 import './lib/node-version.mjs'
 import { mkdirSync, mkdtempSync, renameSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
@@ -15,12 +16,13 @@ import { must } from './image/must.mjs'
 import { reference, tags, usage } from './image/name.mjs'
 import { followDockerfile } from './image/steps.mjs'
 import { build } from './lib/build.mjs'
+import { publicationOf, publicationOptions, setDefaultImage } from './lib/publication.mjs'
 import { main, Stop } from './lib/run.mjs'
 import { setUp } from './lib/setup.mjs'
 import { summed, vitest } from './lib/vitest.mjs'
 
 await main(async () => {
-  const { save, platform, with: wanted, extra } = parseOptions()
+  const { save, platform, with: wanted, extra, publication } = parseOptions()
   const isMultiPlatform = platform?.includes(',') === true
   if (isMultiPlatform && (wanted ?? 'none') !== 'none')
     throw new Stop(`${wanted} builds one platform at a time. Omit --with for a multi-platform image.`, 2)
@@ -36,6 +38,7 @@ await main(async () => {
     )
   if (engine === undefined && extra.length > 0)
     throw new Stop(`The arguments ${extra.join(' ')} require a container engine.`, 2)
+  if (engine !== undefined && publication !== undefined) throw new Stop('--repository needs --with none.', 2)
   const [tag, ...others] = await tags()
   const names = [tag, ...others].map(reference)
   const folder = mkdtempSync(join(tmpdir(), 'carillon-image-'))
@@ -43,7 +46,7 @@ await main(async () => {
     if (engine !== undefined) await buildWith(engine, { names, platform, extra })
     if (save !== undefined) {
       mkdirSync(dirname(save), { recursive: true })
-      if (engine === undefined) await saveWithoutEngine({ folder, names, platform, file: save })
+      if (engine === undefined) await saveWithoutEngine({ folder, names, platform, file: save, publication })
       else {
         const temporary = `${save}.${process.pid}`
         await saveWith(engine, names, temporary)
@@ -65,21 +68,24 @@ function parseOptions() {
   try {
     const text = /** @type {const} */ ({ type: 'string' })
     const { values, positionals } = parseArgs({
-      options: { with: text, save: text, platform: text },
+      options: { with: text, save: text, platform: text, ...publicationOptions },
       allowPositionals: true,
     })
     // npm runs scripts in the repository root. Resolve the path against the user's working directory.
     if (values.save !== undefined) values.save = resolve(process.env.INIT_CWD ?? '', values.save)
-    return { ...values, extra: positionals }
+    return { ...values, extra: positionals, publication: publicationOf(values) }
   } catch (error) {
     throw new Stop(/** @type {Error} */ (error).message, 2)
   }
 }
 
-/** @param {{ folder: string, names: string[], platform: string | undefined, file: string }} options */
-async function saveWithoutEngine({ folder, names, platform, file }) {
+/** @param {{ folder: string, names: string[], platform: string | undefined, file: string, publication: ReturnType<typeof publicationOf> }} options */
+async function saveWithoutEngine({ folder, names, platform, file, publication }) {
   const architectures = platform?.split(',').map(entry => /^linux\/(\w+)$/.exec(entry)?.[1] ?? entry)
   const images = await followDockerfile({ folder, architectures })
+  if (publication !== undefined)
+    for (const { root } of images)
+      setDefaultImage(join(root, 'carillon/packages/cli/package.json'), publication)
   await writeArchive({ file, names, images, compression: images.length > 1 ? 'gzip' : undefined })
 }
 

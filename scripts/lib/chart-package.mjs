@@ -49,13 +49,13 @@ export async function chartPackage(folder, publication) {
 }
 
 /**
- * Makes the published image the chart's default, and links the chart to the repository.
+ * Makes the published image the chart's default, and links the chart to the site and the repository.
  *
  * @param {string} chart
  * @param {Publication} publication
  */
-function setAddresses(chart, { image, url }) {
-  edit(join(chart, 'Chart.yaml'), text => `${text}${stringify({ home: url, sources: [url] })}`)
+function setAddresses(chart, { image, url, site }) {
+  edit(join(chart, 'Chart.yaml'), text => `${text}${stringify({ home: site, sources: [url] })}`)
   edit(join(chart, 'values.yaml'), text => text.replace(/^( {2}repository: )carillon$/m, `$1${image}`))
   edit(join(chart, 'README.md'), text =>
     text.replace(/^(\| `image\.repository` \| `")carillon/m, `$1${image}`),

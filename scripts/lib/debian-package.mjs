@@ -16,7 +16,7 @@ import { debianPage, debianPages } from './debian-manual.mjs'
 import { nodeBinary, shippedRelease } from './node-binaries.mjs'
 import { noticesFile } from './notices.mjs'
 import { at, cache, manifest } from './project.mjs'
-import { isTaggedRelease } from './publication.mjs'
+import { isTaggedRelease, setDefaultImage } from './publication.mjs'
 import { run, Stop } from './run.mjs'
 
 /** @import { Publication } from './publication.mjs' */
@@ -170,6 +170,7 @@ export async function debianPackage({
   rmSync(root, { recursive: true, force: true })
   const program = join(root, 'usr/lib/carillon')
   const addon = await copyProgram(program, own.path, arch)
+  if (publication !== undefined) setDefaultImage(join(program, 'packages/cli/package.json'), publication)
   cpSync(node.path, join(program, 'node'))
   /**
    * @param {string} name
@@ -201,7 +202,7 @@ export async function debianPackage({
     writeFileSync(path, debianPage(page, publication))
   }
   await must('chmod', ['--recursive', 'u=rwX,go=rX', root], 'File permissions could not be set.')
-  const homepage = publication === undefined ? '' : `Homepage: ${publication.url}\n`
+  const homepage = publication === undefined ? '' : `Homepage: ${publication.site}\n`
   writeFileSync(
     join(root, 'DEBIAN/control'),
     `Package: carillon

@@ -1,5 +1,6 @@
 // Where a release is published. All addresses in its artifacts follow from one GitHub repository.
-import { at, manifest } from './project.mjs'
+import { writeFileSync } from 'node:fs'
+import { at, manifest, readJson } from './project.mjs'
 import { run, Stop } from './run.mjs'
 
 /**
@@ -10,6 +11,7 @@ import { run, Stop } from './run.mjs'
  * @property {boolean} isPrerelease
  * @property {string} tag the git tag
  * @property {string} url the repository's page
+ * @property {string} site the repository's site on GitHub Pages, with a final slash
  * @property {string} release the page of the release
  * @property {string} image without a tag
  * @property {string} charts the parent of the chart in the registry, without `oci://`
@@ -33,7 +35,7 @@ export function publicationOf({ repository, registry }, version = manifest.versi
     if (registry !== undefined) throw new Stop('--registry needs --repository.', 2)
     return undefined
   }
-  const [, owner] = /^(\w[\w-]*)\/[\w.-]+(?<!\.git)$/.exec(repository) ?? []
+  const [, owner, name] = /^(\w[\w-]*)\/([\w.-]+)(?<!\.git)$/.exec(repository) ?? []
   if (owner === undefined) throw new Stop(`--repository: "${repository}" is not OWNER/NAME, as on GitHub.`, 2)
   registry ??= 'ghcr.io'
   if (!/^[a-z\d.-]+(:\d+)?$/.test(registry))
@@ -43,6 +45,7 @@ export function publicationOf({ repository, registry }, version = manifest.versi
   const url = `https://github.com/${repository}`
   const namespace = `${registry}/${owner.toLowerCase()}`
   const tag = `v${version}`
+  const host = `${owner.toLowerCase()}.github.io`
   return {
     repository,
     registry,
@@ -50,6 +53,8 @@ export function publicationOf({ repository, registry }, version = manifest.versi
     isPrerelease: version.includes('-'),
     tag,
     url,
+    // GitHub serves the repository that is named after the host at the root.
+    site: name.toLowerCase() === host ? `https://${host}/` : `https://${host}/${name}/`,
     release: `${url}/releases/tag/${tag}`,
     image: `${namespace}/carillon`,
     charts: `${namespace}/charts`,
@@ -77,11 +82,21 @@ export const chartOf = ({ charts, version }) => `oci://${charts}/carillon --vers
  * @param {string} directory the package's folder in the repository; empty for the root
  * @param {Publication} publication
  */
-export const manifestLinksOf = (directory, { url }) => ({
+export const manifestLinksOf = (directory, { url, site }) => ({
   repository: { type: 'git', url: `git+${url}.git`, ...(directory && { directory }) },
-  homepage: `${url}#readme`,
+  homepage: site,
   bugs: { url: `${url}/issues` },
 })
+
+/**
+ * Makes the published image the default of `carillon control-plane`, in an artifact's copy of the program.
+ *
+ * @param {string} file the copy's package.json of `@carillon/cli`, which packages/cli/src/version.ts reads
+ * @param {Publication} publication
+ */
+export function setDefaultImage(file, { image }) {
+  writeFileSync(file, `${JSON.stringify({ ...readJson(file), imageRepository: image }, undefined, 2)}\n`)
+}
 
 /** Whether the working tree is exactly the commit that has the tag of its version. */
 export async function isTaggedRelease() {

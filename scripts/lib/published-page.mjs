@@ -50,7 +50,6 @@ function commandsOf(publication) {
     [/ --set image\.tag=\S+-1a2b3c4/g, ''],
     [/newTag: \S+-1a2b3c4/g, `newName: ${image}, newTag: ${version}`],
     [/^( +image: )carillon(?=:)/gm, `$1${image}`],
-    [/^carillon control-plane (?=--address)/gm, `$&--image ${image}:${version} \\\n  `],
     [/^sudo docker load .*\n/gm, ''],
   ]
 }

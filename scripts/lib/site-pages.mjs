@@ -1,12 +1,40 @@
 // Selects the pages of the documentation site, and adapts their links.
 import { cpSync, existsSync, mkdirSync, readFileSync, statSync, writeFileSync } from 'node:fs'
 import { dirname, join, posix } from 'node:path'
-import { blockOrLink } from './markdown-links.mjs'
 import { at } from './project.mjs'
 import { pageFor } from './published-page.mjs'
 
-/** @param {string} path */
-const isFolder = path => statSync(at(path)).isDirectory()
+/** @import { Publication } from './publication.mjs' */
+
+/** A fenced block, which stays as it is, or a relative link. */
+export const blockOrLink = /^ *```.*?^ *```$|(!?)\[([^\]]*)\]\((?!https?:|#)([^)#\s]+)(#[^)\s]*)?\)/gms
+
+/**
+ * The file that a link shows: the target itself, or the README of a folder.
+ *
+ * @param {string} target a path in the repository
+ */
+export const fileOf = target =>
+  statSync(at(target), { throwIfNoEntry: false })?.isDirectory() ? posix.join(target, 'README.md') : target
+
+/**
+ * Returns the Markdown of the site's pages by their paths in the repository: the README and every page that links lead to.
+ *
+ * @param {Publication | undefined} publication
+ */
+export function sitePages(publication) {
+  /** @param {string} page */
+  const read = page => pageFor(readFileSync(at(page), 'utf8'), publication)
+  const pages = new Map([['README.md', read('README.md')]])
+  // A `Map` also visits the pages that are added meanwhile.
+  for (const [page, markdown] of pages)
+    for (const [, , , link] of markdown.matchAll(blockOrLink)) {
+      if (link === undefined) continue
+      const file = fileOf(posix.join(posix.dirname(page), link))
+      if (file.endsWith('.md') && !pages.has(file) && existsSync(at(file))) pages.set(file, read(file))
+    }
+  return pages
+}
 
 /**
  * @param {string} file
@@ -18,17 +46,15 @@ function write(file, text) {
 }
 
 /**
- * Copies the README and every page that links lead to, at their paths in the repository. Any other file that a
- * page links to is served as plain text. A link to a folder without a README loses its target.
+ * Copies the site's pages. Any other file that a page links to is served as plain text.
+ * A link to a folder without a README loses its target.
  *
  * @param {string} folder receives the pages
  * @param {string} base the path at which the site is served
- * @param {import('./publication.mjs').Publication} [publication]
+ * @param {Publication} [publication]
  */
 export function copyPages(folder, base, publication) {
-  const pages = new Set(['README.md'])
-  // A `Set` also visits the pages that are added meanwhile.
-  for (const page of pages) {
+  for (const [page, markdown] of sitePages(publication)) {
     /** @type {(whole: string, mark: string, text: string, link: string | undefined, anchor: string) => string} */
     const adapt = (whole, mark, text, link, anchor = '') => {
       if (link === undefined) return whole
@@ -37,16 +63,12 @@ export function copyPages(folder, base, publication) {
         cpSync(at(target), join(folder, target))
         return whole
       }
-      const file = isFolder(target) ? posix.join(target, 'README.md') : target
+      const file = fileOf(target)
       if (!existsSync(at(file))) return text
-      if (file.endsWith('.md')) {
-        pages.add(file)
-        return `[${text}](/${file}${anchor})`
-      }
+      if (file.endsWith('.md')) return `[${text}](/${file}${anchor})`
       cpSync(at(file), join(folder, 'public/files', `${file}.txt`))
       return `<a href="${base}files/${file}.txt" target="_self">${text}</a>`
     }
-    const markdown = pageFor(readFileSync(at(page), 'utf8'), publication)
     write(join(folder, page), markdown.replaceAll(blockOrLink, adapt))
   }
   cpSync(at('site/index.md'), join(folder, 'index.md'))

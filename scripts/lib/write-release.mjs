@@ -21,13 +21,13 @@ import { sign } from './sign.mjs'
 export async function writeRelease(folder, { key, publication }) {
   const { version } = manifest
   const image = join(folder, 'image', `carillon-${version}.tar`)
-  await script('image.mjs', '--platform', 'linux/amd64,linux/arm64', '--save', image)
-  await packPackages(join(folder, 'npm'), publication)
-  await packJoined(folder, publication)
-  await chartPackage(join(folder, 'chart'), publication)
   const addresses = publication
     ? ['--repository', publication.repository, '--registry', publication.registry]
     : []
+  await script('image.mjs', '--platform', 'linux/amd64,linux/arm64', '--save', image, ...addresses)
+  await packPackages(join(folder, 'npm'), publication)
+  await packJoined(folder, publication)
+  await chartPackage(join(folder, 'chart'), publication)
   await script('docs.mjs', '--to', join(folder, 'manual'), '--base', '/manual/', ...addresses)
   const apt = join(folder, 'apt')
   mkdirSync(apt)

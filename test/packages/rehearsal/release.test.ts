@@ -30,6 +30,7 @@ const programs = [
 /** With capitals, which a registry refuses. */
 const repository = 'Example-Owner/Example'
 const url = `https://github.com/${repository}`
+const site = 'https://example-owner.github.io/Example/'
 const address = '10.89.0.50'
 const system = ['--namespace', 'metallb-system']
 
@@ -90,7 +91,7 @@ describeLab('a release', programs, () => {
       expect(npm.tagsOf(manifest.name)[wanted.includes('-') ? 'next' : 'latest']).toBe(wanted)
       expect(manifest).toMatchObject({
         repository: { url: `git+${url}.git` },
-        homepage: `${url}#readme`,
+        homepage: site,
         bugs: { url: `${url}/issues` },
       })
       const earlier = manifests.slice(0, index).map(({ name }) => `${name}@${wanted}`)
@@ -190,7 +191,7 @@ describeLab('a release', programs, () => {
 
   it('has a Debian package with its home page, its licences, and a version that sorts before the next', async () => {
     const file = `github/downloads/carillon_${version}_amd64.deb`
-    expect(await shell(`dpkg-deb --field ${file} Homepage`, folder)).toBe(url)
+    expect(await shell(`dpkg-deb --field ${file} Homepage`, folder)).toBe(site)
     expect(await shell(`dpkg-deb --field ${file} Version`, folder)).toBe(version.replace('-', '~'))
     await shell(`dpkg-deb --extract ${file} deb`, folder)
     const notices = read('deb/usr/share/doc/carillon/THIRD-PARTY-NOTICES.txt')
@@ -218,6 +219,30 @@ describeLab('a release', programs, () => {
     const notices = read('arm/carillon/THIRD-PARTY-NOTICES.txt')
     expectNotices(notices, [...packagesInProgram(at('arm/carillon/packages/cli')), 'preact'])
     expect(notices).toContain('Copyright Node.js contributors')
+  })
+
+  it('has programs whose static Pod names the published image', async () => {
+    await shell(
+      `mkdir packed && tar -xzf github/downloads/carillon-${version}.tgz --directory packed`,
+      folder,
+    )
+    await shell(`tar -xzf clone/release/npm/carillon-cli-${version}.tgz --directory packed`, folder)
+    const programs = [
+      'packed/package',
+      'packed/package/lib/cli',
+      'deb/usr/lib/carillon/packages/cli',
+      'arm/carillon/packages/cli',
+    ]
+    for (const program of programs)
+      expect(`${JSON.parse(read(`${program}/package.json`)).imageRepository}:${version}`, program).toBe(
+        image(),
+      )
+    const flags = '--address 10.0.0.9 --hosts 10.0.0.1,10.0.0.2 --gossip-key-file /etc/carillon/gossip.key'
+    const pod = await shell(
+      `node deb/usr/lib/carillon/packages/cli/bin/carillon.js control-plane ${flags}`,
+      folder,
+    )
+    expect(pod).toContain(`image: ${image()}\n`)
   })
 
   it('has a site that links to the source, installs by name, and has its licences', () => {

@@ -86,6 +86,10 @@ it('the image tag names the commit and changes only when the build inputs change
   rmSync(inside('packages', 'new.ts'))
 })
 
+it('refuses to build the image of a repository with an engine, which would not name that image', async () => {
+  await expect(tagOf('--repository', 'example/carillon')).rejects.toThrow('--repository needs --with none')
+})
+
 it.each(['docker', 'podman', 'buildah'])(
   '%s saves the image under both tags, with fully qualified names',
   async name => {

@@ -27,6 +27,14 @@ it.each([
   expect(() => publicationOf(options)).toThrow(message)
 })
 
+it.each([
+  ['Example/Fork', 'https://example.github.io/Fork/'],
+  ['Example/Example.GitHub.io', 'https://example.github.io/'],
+  ['example/other.github.io', 'https://example.github.io/other.github.io/'],
+])('the site of %s is %s', (repository, site) => {
+  expect(publicationOf({ repository }).site).toBe(site)
+})
+
 it('refuses release notes for a version that the changelog lacks', () => {
   expect(() => releaseNotes(publicationOf({ repository: 'example/carillon' }, '0.0.7'))).toThrow(
     'no section "## 0.0.7"',
@@ -35,7 +43,7 @@ it('refuses release notes for a version that the changelog lacks', () => {
 
 it.each([
   [undefined, 'carillon', undefined],
-  ['Example/Fork', 'ghcr.io/example/carillon', 'https://github.com/Example/Fork'],
+  ['Example/Fork', 'ghcr.io/example/carillon', 'https://example.github.io/Fork/'],
 ])('the chart for the repository %s defaults to the image %s', async (repository, image, home) => {
   const file = join(folder, await chartPackage(folder, publicationOf({ repository })))
   const read = (name: string): string =>
