@@ -38,9 +38,24 @@ export const debianPages = [
  */
 export function debianPage(page, publication) {
   const folder = posix.dirname(page)
-  return withoutBrokenLinks(pageFor(readFileSync(at('docs', page), 'utf8'), publication), {
+  const markdown = withoutBrokenLinks(pageFor(readFileSync(at('docs', page), 'utf8'), publication), {
     folder: posix.join('docs', folder),
-    isShipped: target => debianPages.includes(posix.join(folder, target)),
+    isShipped: target => [...debianPages, '../CHANGELOG.md'].includes(posix.join(folder, target)),
     publication,
   })
+  return markdown.replaceAll('../CHANGELOG.md', 'CHANGELOG.md')
+}
+
+/**
+ * Returns the changelog, which has the upgrade steps. The package installs it in the top folder of the pages.
+ *
+ * @param {import('./publication.mjs').Publication} [publication]
+ */
+export function debianChangelog(publication) {
+  const markdown = withoutBrokenLinks(pageFor(readFileSync(at('CHANGELOG.md'), 'utf8'), publication), {
+    folder: '',
+    isShipped: target => debianPages.includes(posix.relative('docs', target)),
+    publication,
+  })
+  return markdown.replaceAll('](docs/', '](')
 }

@@ -12,7 +12,7 @@ import {
 } from 'node:fs'
 import { dirname, join } from 'node:path'
 import { changedAt } from './changed-at.mjs'
-import { debianPage, debianPages } from './debian-manual.mjs'
+import { debianChangelog, debianPage, debianPages } from './debian-manual.mjs'
 import { nodeBinary, shippedRelease } from './node-binaries.mjs'
 import { noticesFile } from './notices.mjs'
 import { at, cache, manifest } from './project.mjs'
@@ -201,6 +201,7 @@ export async function debianPackage({
     mkdirSync(dirname(path), { recursive: true })
     writeFileSync(path, debianPage(page, publication))
   }
+  writeFileSync(join(documents, 'CHANGELOG.md'), debianChangelog(publication))
   await must('chmod', ['--recursive', 'u=rwX,go=rX', root], 'File permissions could not be set.')
   const homepage = publication === undefined ? '' : `Homepage: ${publication.site}\n`
   writeFileSync(

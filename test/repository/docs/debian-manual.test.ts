@@ -2,7 +2,10 @@ import { readFileSync } from 'node:fs'
 import { expect, test } from 'vitest'
 
 const root = new URL('../../../', import.meta.url)
-const { debianPage, debianPages } = (await import(new URL('scripts/lib/debian-manual.mjs', root).href)) as {
+const { debianChangelog, debianPage, debianPages } = (await import(
+  new URL('scripts/lib/debian-manual.mjs', root).href
+)) as {
+  debianChangelog: () => string
   readonly debianPage: (page: string) => string
   readonly debianPages: readonly string[]
 }
@@ -26,4 +29,9 @@ test('a packaged page keeps its links to other packaged pages', () => {
 
 test('a link to a page that the package lacks becomes plain text', () => {
   expect(debianPage('hosts/configuration.md')).toContain('A VIP can also come from a DHCP server.')
+})
+
+test('the package has the upgrade steps, linked with its pages', () => {
+  expect(debianPage('operations/upgrading.md')).toContain('](../CHANGELOG.md#upgrade-steps)')
+  expect(debianChangelog()).toContain('](operations/security.md#gossip-without-a-key)')
 })

@@ -12,6 +12,7 @@ import { at, cache } from '../../../scripts/lib/project.mjs'
 const sources = [
   'deploy/debian',
   ...debianPages.map(page => join('docs', page)),
+  'CHANGELOG.md',
   'pnpm-lock.yaml',
   'scripts/lib/debian-manual.mjs',
   'scripts/lib/debian-package.mjs',
