@@ -1,6 +1,6 @@
 // Regenerates all generated files:
 // - from the resource schemas: CRDs, types, validation structures and the resource reference
-// - for the Helm chart: copies of the CRDs and alerts, and the documentation of its values
+// - for the Helm chart: copies of the CRDs, the alerts and the licence, and the documentation of its values
 // - for the test API server: the field tables of the built-in Kubernetes kinds
 // - from the stored benchmark results: docs/benchmarks.md and the README's table of failover times
 // - after compiling the packages: the API reports, and the references of the flags, the configuration file, the library and the settings
@@ -53,6 +53,7 @@ const files = new Map([
         /** @type {const} */ ([`${initialCrds}/${name}`, text.replace(/^metadata:\n/m, initialMetadata)]),
     ),
   ['deploy/helm/carillon/files/alerts.yaml', chartAlerts()],
+  ['deploy/helm/carillon/LICENSE', readFileSync(join(root, 'LICENSE'), 'utf8')],
   ['deploy/helm/carillon/README.md', chartReadme()],
   ['deploy/helm/carillon/values.yaml', chartValues()],
   ['deploy/kustomize/components/metrics-secure/prometheus-rule.yaml', copiedAlerts()],

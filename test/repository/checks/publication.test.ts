@@ -1,5 +1,5 @@
 import { execFileSync, spawnSync } from 'node:child_process'
-import { mkdtempSync, rmSync, symlinkSync, writeFileSync } from 'node:fs'
+import { mkdtempSync, readFileSync, rmSync, symlinkSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { fileURLToPath } from 'node:url'
@@ -51,6 +51,13 @@ it.each([
   expect(parse(read('values.yaml')).image.repository).toBe(image)
   expect(read('README.md')).toContain(`| \`image.repository\` | \`"${image}"\` |`)
   expect(parse(read('Chart.yaml')).home).toBe(home)
+})
+
+it('the chart has the licence, which names the copyright holder', async () => {
+  const file = join(folder, await chartPackage(folder))
+  const licence = execFileSync('tar', ['-xzOf', file, 'carillon/LICENSE'], { encoding: 'utf8' })
+  expect(licence).toBe(readFileSync(at('LICENSE'), 'utf8'))
+  expect(licence).toMatch(/^Copyright The Carillon Authors\n/)
 })
 
 it.each([
