@@ -6,6 +6,28 @@ import { at, readJson } from './project.mjs'
 
 export const noticesFile = 'THIRD-PARTY-NOTICES.txt'
 
+/** The MIT licence requires its text in every copy, even if the package itself omits the text. */
+const mitTerms = `Permission is hereby granted, free of charge, to any person obtaining a copy
+of this software and associated documentation files (the "Software"), to deal
+in the Software without restriction, including without limitation the rights
+to use, copy, modify, merge, publish, distribute, sublicense, and/or sell
+copies of the Software, and to permit persons to whom the Software is
+furnished to do so, subject to the following conditions:
+
+The above copyright notice and this permission notice shall be included in all
+copies or substantial portions of the Software.
+
+THE SOFTWARE IS PROVIDED "AS IS", WITHOUT WARRANTY OF ANY KIND, EXPRESS OR
+IMPLIED, INCLUDING BUT NOT LIMITED TO THE WARRANTIES OF MERCHANTABILITY,
+FITNESS FOR A PARTICULAR PURPOSE AND NONINFRINGEMENT. IN NO EVENT SHALL THE
+AUTHORS OR COPYRIGHT HOLDERS BE LIABLE FOR ANY CLAIM, DAMAGES OR OTHER
+LIABILITY, WHETHER IN AN ACTION OF CONTRACT, TORT OR OTHERWISE, ARISING FROM,
+OUT OF OR IN CONNECTION WITH THE SOFTWARE OR THE USE OR OTHER DEALINGS IN THE
+SOFTWARE.`
+
+/** Precedes each section of a notices file. */
+export const noticeSeparator = `\n${'='.repeat(80)}\n`
+
 /** The packages whose build runs a bundler. Each records the bundler's inputs in `build/bundled.json`. */
 export const bundlingPackages = ['cli', 'web']
 
@@ -39,7 +61,7 @@ export function noticesOf(files, nodeLicence) {
   const notices = [...new Set([...folders].map(noticeOfPackage))].sort()
   if (nodeLicence !== undefined) notices.push(`Node.js\n\n${textOf(nodeLicence)}`)
   const introduction = 'Carillon contains the following third-party software, each under its own licence.'
-  return `${[introduction, ...notices].join(`\n\n${'='.repeat(80)}\n`)}\n`
+  return [introduction, ...notices].map(section => `${section}\n`).join(noticeSeparator)
 }
 
 /** @param {string} file */
@@ -58,6 +80,7 @@ function noticeOfPackage(folder) {
   if (texts.length === 0) {
     const owner = author?.name ?? author ?? `the authors of ${name}`
     texts.push(`By ${owner}, under the licence ${license}. The package has no licence file.`)
+    if (license === 'MIT') texts.push(`Copyright (c) ${owner}`, mitTerms)
   }
   return [`${name} ${version}`, ...texts].join('\n\n')
 }

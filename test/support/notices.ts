@@ -23,7 +23,7 @@ export const packagesInNotices = (notices: string): readonly string[] =>
 /** Checks that a notices file has the terms of each of these packages. */
 export function expectNotices(notices: string, names: readonly string[]): void {
   const withTerms = sectionsOf(notices).filter(section =>
-    /permission|redistribution|under the licence/i.test(section),
+    /permission|redistribution|under the licence (?!MIT\b)/i.test(section),
   )
   const lacking = names.filter(name => !withTerms.some(section => section.startsWith(`${name} `)))
   expect(lacking).toEqual([])

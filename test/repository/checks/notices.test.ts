@@ -35,6 +35,17 @@ it('the notices of the image and the Debian package also have Node.js', () => {
   expect(notices).toContain('Node.js\n\nTerms of Node.js\n')
 })
 
+it.each([
+  ['MIT', { author: { name: 'Example' } }, 'Copyright (c) Example\n\nPermission is hereby granted'],
+  ['MIT', {}, 'Copyright (c) the authors of bare\n\nPermission is hereby granted'],
+  ['ISC', {}, 'under the licence ISC. The package has no licence file.\n'],
+])('a package under %s with %j and no licence file gets a standard text', (license, fields, text) => {
+  const manifest = JSON.stringify({ name: 'bare', version: '1.0.0', license, ...fields })
+  const notices = noticesOf([write('node_modules/bare/package.json', manifest)])
+  expect(notices).toContain(text)
+  expect(notices.includes('Permission is hereby granted')).toBe(license === 'MIT')
+})
+
 it('a file belongs to the innermost package, whose licence and notice files are all copied', () => {
   const inner = 'node_modules/outer/node_modules/@scope/inner'
   write(`${inner}/package.json`, '{ "name": "@scope/inner", "version": "1.2.3" }')
