@@ -14,6 +14,7 @@ import { parseArgs } from 'node:util'
 import { build } from './lib/build.mjs'
 import { checkSums } from './lib/checksums.mjs'
 import { compareReleases } from './lib/compare-releases.mjs'
+import { checkSourcesAreServed } from './lib/image-sources.mjs'
 import { at, manifest } from './lib/project.mjs'
 import { isTaggedRelease, publicationOf, publicationOptions } from './lib/publication.mjs'
 import { releaseNotes } from './lib/release-readme.mjs'
@@ -57,6 +58,7 @@ await main(async () => {
 async function checkPublishable(publication) {
   // Throws if the changelog lacks the version.
   releaseNotes(publication)
+  await checkSourcesAreServed()
   if (!(await isTaggedRelease()))
     console.error(
       `This is no clean checkout of the tag ${publication.tag}, so the release cannot be published.`,

@@ -24,6 +24,15 @@ export function stages() {
   return found
 }
 
+/** The major version of Node and the Debian suite of the build stage. */
+export function baseImage() {
+  const [, major, suite] = defined(
+    /^node:(\d+)-(\w+)-slim$/.exec(stages()[0].base),
+    'FROM node:<major>-<suite>-slim in deploy/Dockerfile',
+  )
+  return { major, suite }
+}
+
 /**
  * Whether `COPY . .` includes a repository-relative path, according to .dockerignore.
  *

@@ -4,6 +4,7 @@
 // no shell.
 import { spawnSync } from 'node:child_process'
 import {
+  appendFileSync,
   chmodSync,
   copyFileSync,
   cpSync,
@@ -16,6 +17,8 @@ import {
   writeFileSync,
 } from 'node:fs'
 import { dirname, join, resolve } from 'node:path'
+import { noticeSeparator, noticesFile } from '../lib/notices.mjs'
+import { copyleftNotice } from './copyleft.mjs'
 
 /**
  * Architectures by the file name of their dynamic loader. `arch` is Node's name for the architecture,
@@ -96,7 +99,7 @@ put(join(system, 'usr/local/bin/node'), 'usr/local/bin/node')
 put(join(system, 'usr/sbin/nft'), 'usr/local/bin/nft')
 put(join(system, 'usr/local/LICENSE'), 'usr/share/doc/node/copyright')
 
-for (const name of ['LICENSE', 'THIRD-PARTY-NOTICES.txt', 'node_modules', 'packages'])
+for (const name of ['LICENSE', noticesFile, 'node_modules', 'packages'])
   cpSync(join(program, name), join(to, 'carillon', name), {
     recursive: true,
     verbatimSymlinks: true,
@@ -120,6 +123,7 @@ for (const name of packages) {
   write(`var/lib/dpkg/status.d/${name}`, `${stanza.trim()}\n`)
   put(join(system, 'usr/share/doc', name, 'copyright'), `usr/share/doc/${name}/copyright`)
 }
+appendFileSync(join(to, 'carillon', noticesFile), `${noticeSeparator}${copyleftNotice(to)}`)
 // The `copyright` files refer to these texts, such as the GPL.
 for (const name of readdirSync(join(system, 'usr/share/common-licenses')))
   put(join(system, 'usr/share/common-licenses', name), `usr/share/common-licenses/${name}`)

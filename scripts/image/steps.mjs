@@ -5,7 +5,7 @@ import { nodeBinary, releases } from '../lib/node-binaries.mjs'
 import { at } from '../lib/project.mjs'
 import { Stop } from '../lib/run.mjs'
 import { unpackDebian } from './debian.mjs'
-import { isCopied, stages } from './dockerfile.mjs'
+import { baseImage, isCopied, stages } from './dockerfile.mjs'
 import { must } from './must.mjs'
 import { buildArgument } from './name.mjs'
 
@@ -35,10 +35,7 @@ export async function followDockerfile({ folder, architectures: wanted = [ownArc
     if (!Object.hasOwn(architectures, name))
       throw new Stop(`Unsupported architecture ${name}. Use ${Object.keys(architectures).join(' or ')}.`)
   const [build, final] = stages()
-  const [, major, suite] = defined(
-    /^node:(\d+)-(\w+)-slim$/.exec(build.base),
-    'FROM node:<major>-<suite>-slim in deploy/Dockerfile',
-  )
+  const { major, suite } = baseImage()
   const node = await nodeFor(major, process.arch)
   const work = join(folder, 'build')
   const program = join(folder, 'program')

@@ -57,8 +57,13 @@ export async function debianPackagesOf(archive) {
   return found
 }
 
-/** @param {string} text */
-const fieldsOf = text =>
+/**
+ * Parses the stanzas of dpkg status files.
+ *
+ * @param {string} text
+ * @returns {Record<string, string>[]}
+ */
+export const fieldsOf = text =>
   text
     .split(/^(?=Package: )/m)
     .map(stanza =>

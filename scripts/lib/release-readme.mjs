@@ -10,14 +10,16 @@ import { Stop } from './run.mjs'
  * The README of a release folder, which lists the artifacts and how to install them.
  *
  * @param {string} version
+ * @param {boolean} hasSources whether the folder has the sources of the image's GPL and LGPL software
  */
-export const releaseReadme = version => `# Carillon ${version}
+export const releaseReadme = (version, hasSources) => `# Carillon ${version}
 
 To check all files: \`sha256sum --check SHA256SUMS\`
 
 | file | for | what to do |
 |---|---|---|
 | \`image/carillon-${version}.tar\` | Kubernetes, x64 and ARM | on each node: \`sudo ctr --namespace k8s.io images import image/carillon-${version}.tar\` |
+| \`image/sources\` | redistributors of the image | ${hasSources ? 'keep it with the image: it has' : '**missing,** because the Debian mirror did not serve'} the Debian source packages of the GPL and LGPL software that the image's \`/carillon/THIRD-PARTY-NOTICES.txt\` names |
 | \`chart/carillon-${version}.tgz\` | Kubernetes, with Helm | with that image: \`helm install carillon chart/carillon-${version}.tgz --namespace metallb-system --set image.repository=carillon\` |
 | \`apt\` | Debian and Ubuntu | \`sudo apt install ./apt/carillon_VERSION_ARCH.deb\`, or put the folder on a web server: it is a repository |
 | \`carillon-${version}.tgz\` | TypeScript | \`npm install ./carillon-${version}.tgz\`: all packages in one tarball |
@@ -61,7 +63,7 @@ sha256sum --check --ignore-missing SHA256SUMS
 sudo apt install ./carillon_${version}_amd64.deb
 \`\`\`
 
-\`carillon-${tag}.tar\` has all artifacts, for networks without access to the registries.
+\`carillon-${tag}.tar\` has all artifacts, for networks without access to the registries. Its folder \`image/sources\` has the sources of the image's GPL and LGPL software.
 
 ## Changes
 

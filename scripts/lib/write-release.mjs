@@ -4,6 +4,7 @@ import { aptIndex } from './apt-index.mjs'
 import { chartPackage } from './chart-package.mjs'
 import { writeChecksums } from './checksums.mjs'
 import { debianPackage, debianVersionOfBuild } from './debian-package.mjs'
+import { writeImageSources } from './image-sources.mjs'
 import { packPackages } from './pack.mjs'
 import { packJoined } from './pack-joined.mjs'
 import { at, manifest } from './project.mjs'
@@ -25,6 +26,7 @@ export async function writeRelease(folder, { key, publication }) {
     ? ['--repository', publication.repository, '--registry', publication.registry]
     : []
   await script('image.mjs', '--platform', 'linux/amd64,linux/arm64', '--save', image, ...addresses)
+  const hasSources = await writeImageSources(image, { isRequired: publication !== undefined })
   await packPackages(join(folder, 'npm'), publication)
   await packJoined(folder, publication)
   await chartPackage(join(folder, 'chart'), publication)
@@ -37,7 +39,7 @@ export async function writeRelease(folder, { key, publication }) {
   await aptIndex(apt)
   await script('bill-of-materials.mjs', join(folder, `carillon-${version}.cdx.json`), image)
   if (key !== undefined) await sign(key, join(apt, 'Release'), { inline: join(apt, 'InRelease') })
-  writeFileSync(join(folder, 'README.md'), releaseReadme(version))
+  writeFileSync(join(folder, 'README.md'), releaseReadme(version, hasSources))
   if (publication !== undefined) writeFileSync(join(folder, 'NOTES.md'), releaseNotes(publication))
   await writeReleaseRecord(folder, publication)
   writeChecksums(folder)

@@ -1,5 +1,13 @@
 import { execFileSync } from 'node:child_process'
-import { mkdirSync, mkdtempSync, readdirSync, rmSync, symlinkSync, writeFileSync } from 'node:fs'
+import {
+  mkdirSync,
+  mkdtempSync,
+  readdirSync,
+  readFileSync,
+  rmSync,
+  symlinkSync,
+  writeFileSync,
+} from 'node:fs'
 import { tmpdir } from 'node:os'
 import { dirname, join } from 'node:path'
 import { arch, env, execPath, getuid } from 'node:process'
@@ -54,6 +62,11 @@ it.skipIf(arch !== 'x64' || getuid?.() !== 0)(
       'usr/local/bin/node',
     ])
     expect(readdirSync(join(root, 'usr/share/common-licenses'))).toContain('GPL-2')
+    const notices = readFileSync(join(root, 'carillon/THIRD-PARTY-NOTICES.txt'), 'utf8')
+    for (const name of ['libc6:amd64', 'libnftnl11:amd64', 'libxtables12:amd64', 'nftables']) {
+      const format = `--showformat=$\{source:Package} $\{source:Version}`
+      expect(notices).toContain(`\n  ${execFileSync('dpkg-query', ['--show', format, name])} (`)
+    }
     expect(readdirSync(join(root, 'carillon/packages/sockets/prebuilds'))).toEqual(['linux-x64'])
     const nobody = ['--userspec=65534:65534', root, '/usr/local/bin/carillon', 'status']
     expect(await run('chroot', nobody, { cwd: folder, env: { PATH: env.PATH } })).toMatchObject({
