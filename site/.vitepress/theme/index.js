@@ -1,5 +1,5 @@
 import { useData } from 'vitepress'
-import DefaultTheme from 'vitepress/theme'
+import DefaultTheme from 'vitepress/theme-without-fonts'
 import { h, onMounted, ref, watch } from 'vue'
 
 let drawings = 0

@@ -219,6 +219,13 @@ describeLab('a release', programs, () => {
     const notices = read('arm/carillon/THIRD-PARTY-NOTICES.txt')
     expectNotices(notices, [...packagesInProgram(at('arm/carillon/packages/cli')), 'preact'])
     expect(notices).toContain('Copyright Node.js contributors')
+
+    // `release` is the extracted download from GitHub.
+    const sources = [...notices.matchAll(/^ {2}(\S+) (?:\d+:)?(\d\S*) \(.+\)$/gm)]
+    expect(sources.map(([, name]) => name)).toEqual(expect.arrayContaining(['glibc', 'iptables', 'nftables']))
+    expect(readdirSync(at('release/image/sources'))).toEqual(
+      expect.arrayContaining(sources.map(([, name, sourceVersion]) => `${name}_${sourceVersion}.dsc`)),
+    )
   })
 
   it('has programs whose static Pod names the published image', async () => {
@@ -250,6 +257,8 @@ describeLab('a release', programs, () => {
     expect(page).toContain(`href="${url}"`)
     expect(page).toContain(chart())
     expectNotices(read('clone/release/manual/THIRD-PARTY-NOTICES.txt'), ['vitepress', 'mermaid', 'lunr'])
+    const files = readdirSync(at('clone/release/manual'), { recursive: true, encoding: 'utf8' })
+    expect(files.filter(name => /\.(woff2?|[ot]tf|eot)$/.test(name))).toEqual([])
   })
 
   it("installs by name, and runs its README's program", async () => {
