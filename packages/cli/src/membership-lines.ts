@@ -33,7 +33,7 @@ function membersIn(
 
 /** The members that have failed or cannot be reached, and a missing gossip key. */
 export function* membershipWarnings(status: Membership): Iterable<MembershipWarning> {
-  const { node, members, cutOff, unencrypted } = status
+  const { node, cutOff, unencrypted, unanswered } = status
   for (const kind of ['dead', 'suspect'] as const) {
     const found = membersIn(kind, status)
     if (!found) continue
@@ -50,10 +50,7 @@ export function* membershipWarnings(status: Membership): Iterable<MembershipWarn
       advice:
         'use the same key on all nodes (on hosts keyFile or --gossip-key-file, in Kubernetes --ml-secret-key-path)',
     }
-  // A member that is down has its warning above.
-  const down = new Set(members.filter(({ liveness }) => liveness === 'dead').map(({ address }) => address))
-  const unanswered = status.unanswered?.filter(address => !down.has(address)) ?? []
-  if (unanswered.length > 0)
+  if (unanswered)
     yield {
       kind: 'unanswered',
       nodes: [],
