@@ -331,6 +331,9 @@ describeLab('a release', programs, () => {
       expect(await clone.run('git status --porcelain && git describe --exact-match')).toBe(`v${after}`)
       expect(read('clone/README.md')).toContain(`carillon-${after}.tgz`)
       expect(read('clone/README.md')).not.toContain(`carillon-${before}.tgz`)
+      // A maintainer writes the changelog's section first. This test learns the version only from Lerna.
+      await clone.run(`sed -i '0,/^## /s//## ${after}\\n\\nA fix.\\n\\n## /' CHANGELOG.md
+        git commit --all --amend --no-edit && git tag --force --annotate --message 'Release ${after}' v${after}`)
       // The build installs from the frozen lock file. The tests find each manifest and page with another version.
       await clone.run('npm run build && npx vitest run --project repository versions.test.ts')
       return after
