@@ -57,7 +57,8 @@ export class LabBrowser implements AsyncDisposable {
     page.on('console', message => {
       // Ignore network errors: some tests stop the server on purpose.
       const text = message.text()
-      if (message.type() === 'error' && !text.includes('net::ERR_')) this.errors.push(text)
+      if (message.type() === 'error' && !text.includes('net::ERR_'))
+        this.errors.push(`${text} at ${message.location().url}`)
     })
     page.on('request', request => this.origins.add(new URL(request.url()).origin))
     await page.goto(url)
