@@ -55,7 +55,7 @@ describeLab('carillon run with a configuration file', ['curl', 'nft'], () => {
     await expect.poll(async () => (await calls('node-b')).at(-1), poll).toBe(`backup ${second}`)
   })
 
-  it('starts and reloads without the VIPs past a limit, and keeps those that it serves', async () => {
+  it('starts and reloads without the VIPs past a limit, and keeps the served VIPs', async () => {
     await using site = await FileHosts.build('limit', ['node-a'])
     const ipv6 = Array.from({ length: 3001 }, (_, i) => `2001:db8::${i + 1}`)
     const file = (addresses: readonly string[]) => `addresses: ${JSON.stringify(addresses)}`

@@ -141,7 +141,7 @@ export class Feed implements Disposable {
     this.#next.sleep = this.#options.clock.now() + suspendAfterMs
   }
 
-  /** The holders and the failover order of these addresses. Those that are not assigned are omitted. */
+  /** The holders and the failover order of these addresses. Unassigned addresses are omitted. */
   successions(addresses: readonly string[]): FailoverOrderResponse {
     const { speaker } = this.#options
     const { plan } = speaker

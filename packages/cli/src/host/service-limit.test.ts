@@ -32,7 +32,7 @@ it('refuses only the Services past 3,000 IPv6 VIPs', () => {
   expect(limited.services).toHaveLength(3001)
 })
 
-it('refuses a new first Service instead of one that is being served, until there is room', () => {
+it('refuses a new first Service instead of a served Service, until there is room', () => {
   const limit = new ServiceLimit(undefined)
   limit.translate(snapshotOf(pool, ...services(3000)))
   expect(refusedIn(limit.translate(snapshotOf(pool, extra, ...services(3000))))).toEqual(['a'])

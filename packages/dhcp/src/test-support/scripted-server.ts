@@ -5,7 +5,7 @@ import type { Lab } from './lab.ts'
 /** The reply to a DISCOVER or REQUEST; undefined for none. */
 export type Script = (message: DhcpMessage) => Pick<DhcpMessage, 'type' | 'address'> | undefined
 
-/** Replaces the server of a lab with one that has the same address, follows a script and grants one-hour leases. */
+/** Replaces a lab's server with a scripted server at the same address, which grants one-hour leases. */
 export async function replaceServer(lab: Lab, script: Script): Promise<void> {
   lab.server.isOff = true
   const host = lab.host('scripted')

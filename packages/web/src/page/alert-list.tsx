@@ -21,7 +21,7 @@ export function AlertList({
   show,
 }: {
   readonly items: readonly Alert[]
-  /** The number of all alerts, including those that the search hides. */
+  /** The number of all alerts, including the alerts that the search hides. */
   readonly total: number
   /** Shows the subject of an alert. */
   readonly show: (alert: Alert) => void

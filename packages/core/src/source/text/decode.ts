@@ -26,7 +26,7 @@ export function decodeText(bytes: Uint8Array): Decoded {
   return control.test(text) ? { invalid } : { invalid, lossyText: text }
 }
 
-/** Distinguishes a U+FFFD that the file contains from one that replaces an invalid byte. */
+/** Distinguishes a literal U+FFFD in the file from the replacement for an invalid byte. */
 function isWellFormed(bytes: Uint8Array): boolean {
   try {
     decodeUnicode(bytes, { fatal: true })

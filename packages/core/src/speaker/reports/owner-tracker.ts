@@ -97,7 +97,7 @@ export class OwnerTracker {
         const key = keyOf(service, place)
         const before = this.#owners.get(key)?.owner
         const { owner, addresses = [] } = placements[place] ?? {}
-        // The event of a Service that has lost its VIPs names those that it had.
+        // The event of a Service that has lost its VIPs names the lost VIPs.
         const subjects = addresses.length > 0 ? addresses : (old?.placements[place]?.addresses ?? [])
         const event =
           owner === before || !named
