@@ -61,9 +61,8 @@ describeLab('a host accepts a routed VIP while a router has its route', anycastP
       ...layer2Only.map(address => ({ address, bgp: false })),
     ]
     await using lab = await AnycastLab.build('many', { router: 'bird' })
-    await lab.startSpeakers(carillonRun({ peer: { gracefulRestart: true }, top: { addresses, peers: [] } }), [
-      'a',
-    ])
+    const singleHost = { addresses, peers: ['127.0.0.1'] }
+    await lab.startSpeakers(carillonRun({ peer: { gracefulRestart: true }, top: singleHost }), ['a'])
     await expect
       .poll(() => lab.localAddresses('a'), { timeout: 60_000 })
       .toEqual(expect.arrayContaining([...routed, ...layer2Only]))
