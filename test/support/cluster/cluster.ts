@@ -8,6 +8,7 @@ import { execute, type Outcome } from '@carillon/cli/unstable'
 import { clusterProgram } from '../../support/cluster-programs.ts'
 import { eventually } from '../../support/eventually.ts'
 import { kubernetesPrograms } from '../../support/kubernetes-programs.ts'
+import { writeKeyFile } from '../lab/gossip-key.ts'
 import { Lab, setUp } from '../lab/lab.ts'
 import { addControlGroup, removeControlGroups, systemGroup } from './control-groups.ts'
 import { ControlPlane } from './control-plane.ts'
@@ -39,6 +40,8 @@ export class KubernetesCluster extends ScenarioCluster implements AsyncDisposabl
   readonly #lab = new Lab('e2e')
   readonly net = this.#lab.net
   readonly nodes: readonly string[]
+  /** The flags that name a gossip key file, which the static Pods of all nodes can mount. */
+  readonly keyFlags: readonly string[]
   readonly #modes: readonly ProxyMode[]
   readonly #folder: string
   readonly #machines = new Map<string, Machine>()
@@ -52,6 +55,8 @@ export class KubernetesCluster extends ScenarioCluster implements AsyncDisposabl
     this.#folder = env.CARILLON_E2E_FOLDER ?? this.#lab.folder
     // A tmpfs makes start-up and teardown faster.
     if (env.CARILLON_E2E_FOLDER === undefined) execFileSync('mount', ['-t', 'tmpfs', 'tmpfs', this.#folder])
+    // The tmpfs hides the key file of the lab.
+    this.keyFlags = ['--gossip-key-file', writeKeyFile(this.#folder)]
     const folder = join(this.#folder, 'control-plane')
     this.#plane = new ControlPlane(folder, this.addressOf('n1'), this.nodes, monitorGracePeriod)
   }
@@ -225,11 +230,6 @@ export class KubernetesCluster extends ScenarioCluster implements AsyncDisposabl
       if (manifest === undefined) rmSync(path)
       else writeFileSync(path, manifest)
     }
-  }
-
-  /** The flags that name a gossip key file, which the static Pods of all nodes can mount. */
-  get keyFlags(): readonly string[] {
-    return this.#lab.keyFlags
   }
 
   async cut(host: string, cut: boolean): Promise<void> {
