@@ -41,6 +41,8 @@ await main(async () => {
   if (engine !== undefined && publication !== undefined) throw new Stop('--repository needs --with none.', 2)
   const [tag, ...others] = await tags()
   const names = [tag, ...others].map(reference)
+  // The published chart and `control-plane` use this name, also on nodes that import the archive.
+  if (publication !== undefined) names.push(`${publication.image}:${publication.version}`)
   const folder = mkdtempSync(join(tmpdir(), 'carillon-image-'))
   try {
     if (engine !== undefined) await buildWith(engine, { names, platform, extra })

@@ -20,7 +20,7 @@ To check all files: \`sha256sum --check SHA256SUMS\`
 |---|---|---|
 | \`image/carillon-${version}.tar\` | Kubernetes, x64 and ARM | on each node: \`sudo ctr --namespace k8s.io images import image/carillon-${version}.tar\` |
 | \`image/sources\` | redistributors of the image | ${hasSources ? 'keep it with the image: it has' : '**missing,** because the Debian mirror did not serve'} the Debian source packages of the GPL and LGPL software that the image's \`/carillon/THIRD-PARTY-NOTICES.txt\` names |
-| \`chart/carillon-${version}.tgz\` | Kubernetes, with Helm | with that image: \`helm install carillon chart/carillon-${version}.tgz --namespace metallb-system --set image.repository=carillon\` |
+| \`chart/carillon-${version}.tgz\` | Kubernetes, with Helm | with that image: \`helm install carillon chart/carillon-${version}.tgz --namespace metallb-system\` |
 | \`apt\` | Debian and Ubuntu | \`sudo apt install ./apt/carillon_VERSION_ARCH.deb\`, or put the folder on a web server: it is a repository |
 | \`carillon-${version}.tgz\` | TypeScript | \`npm install ./carillon-${version}.tgz\`: all packages in one tarball |
 | \`npm\` | TypeScript | the single packages |

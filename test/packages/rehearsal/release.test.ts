@@ -252,6 +252,15 @@ describeLab('a release', programs, () => {
     expect(pod).toContain(`image: ${image()}\n`)
   })
 
+  it('has an image archive that containerd imports under the published name', async () => {
+    const index = JSON.parse(await shell(`tar -xOf release/image/carillon-${version}.tar index.json`, folder))
+    expect(index.manifests).toContainEqual(
+      expect.objectContaining({
+        annotations: { 'io.containerd.image.name': image(), 'org.opencontainers.image.ref.name': version },
+      }),
+    )
+  })
+
   it('has a site that links to the source, installs by name, and has its licences', () => {
     const page = read('clone/release/manual/docs/kubernetes/install.html')
     expect(page).toContain(`href="${url}"`)
