@@ -301,6 +301,30 @@ it('creates one peer per rack AS number, limited to the nodes of that rack', () 
   expect(asOf('one', { [rack]: 'leaf2' })).toEqual([])
 })
 
+it('reports an object in place of a timer or a rack, also if its keys are the names of methods', () => {
+  const odd = { toString: 0, valueOf: 0 }
+  const conf = { peerAs: 65100, neighborAddress: '192.0.2.9' }
+  const inRacks = { key: 'openelb.kubesphere.io/rack', operator: 'In', values: [odd, 'leaf1'] }
+  const result = migrate([
+    own('BgpConf', 'default', { as: 65000 }),
+    own('BgpPeer', 'timer', { conf, timers: { config: { holdTime: odd } } }),
+    own('BgpPeer', 'rack', {
+      conf: { ...conf, neighborAddress: '192.0.2.8' },
+      nodeSelector: { matchExpressions: [inRacks, { key: 'edge', operator: 'Exists' }] },
+    }),
+  ])
+  expect(specs(result, 'BGPPeer').timer).toEqual({ myASN: 65000, peerASN: 65100, peerAddress: '192.0.2.9' })
+  expect(result.notes[0]).toMatchObject({
+    field: 'spec.timers.config.holdTime',
+    message: expect.stringContaining('{"toString":0,"valueOf":0}'),
+  })
+  expect(fields(result)).toEqual([
+    'timer spec.timers.config.holdTime',
+    'rack spec.nodeSelector',
+    'rack spec.nodeSelectors[0].matchExpressions[0].values[0]',
+  ])
+})
+
 it('assigns new Services from the pools that OpenELB prefers', () => {
   const shop = { apiVersion: 'v1', kind: 'Namespace', metadata: { name: 'shop', labels: { team: 'web' } } }
   const result = migrate([

@@ -48,7 +48,8 @@ const longestTimer = 65535
 function timersOf(spec: UnknownRecord, note: Note): UnknownRecord {
   const from = ['timers', 'config'].reduce(recordIn, spec)
   const read = (field: string, least: number): number | undefined => {
-    const text = String(from[field] ?? '0')
+    const value = from[field] ?? '0'
+    const text = typeof value === 'object' ? JSON.stringify(value) : String(value)
     if (Number(text) === 0) return undefined
     if (/^\d+$/.test(text) && Number(text) >= least && Number(text) <= longestTimer) return Number(text)
     const message = `"${text}" is not a number of seconds from ${least} to ${longestTimer}: using the default`

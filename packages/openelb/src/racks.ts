@@ -42,10 +42,12 @@ const admitsRack = ({ operator, values }: Requirement, rack: string): boolean =>
       ? !values.includes(rack)
       : operator !== 'DoesNotExist'
 
-const textOf = (expression: unknown): string =>
-  isRecord(expression)
-    ? JSON.stringify([expression.key, expression.operator, [...listIn(expression, 'values')].sort()])
-    : ''
+/** A text that two expressions share if only the order of their values differs. */
+function textOf(expression: unknown): string {
+  if (!isRecord(expression)) return ''
+  const values = listIn(expression, 'values').map(value => JSON.stringify(value))
+  return JSON.stringify([expression.key, expression.operator, values.sort()])
+}
 
 /** Removes duplicate expressions, which MetalLB rejects. */
 function dedupeExpressions(selector: UnknownRecord): UnknownRecord {
@@ -70,7 +72,8 @@ export function groupByRack(
     selector: { ...selector, matchLabels: { ...textsIn(selector, 'matchLabels'), [rackLabel]: rack } },
   }))
   const isElsewhere = requirements.every(
-    ({ operator, values }) => operator !== 'In' || values.some(value => !racks.has(String(value))),
+    ({ operator, values }) =>
+      operator !== 'In' || values.some(value => typeof value !== 'string' || !racks.has(value)),
   )
   if (asn === undefined || (!isElsewhere && own.length > 0)) return groups
   const isWhole = Object.keys(selector).length === 0
