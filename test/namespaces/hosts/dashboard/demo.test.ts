@@ -321,6 +321,12 @@ describeLab('the demo during failures, reloads and restarts', ['chromium'], () =
   })
 
   it('logged no browser error, except for requests to a speaker that is not running', () => {
-    expect(lab.browser.errors.filter(error => !error.includes('status of 503'))).toEqual([])
+    const stoppedSpeaker = /status of 503/
+    // After the restart as a pair, the frame of node-c may reconnect before the page has learnt that this node is gone.
+    const removedSpeaker = /status of 404 .* at http:\/\/127\.0\.0\.1:7470\/nodes\/node-c\/api\/v1\/stream$/
+    const others = lab.browser.errors.filter(
+      error => !stoppedSpeaker.test(error) && !removedSpeaker.test(error),
+    )
+    expect(others).toEqual([])
   })
 })
