@@ -1,11 +1,15 @@
-import { readFile } from 'node:fs/promises'
+import { readFileSync } from 'node:fs'
 import { fileURLToPath } from 'node:url'
-import { transform } from 'esbuild'
+import { transformSync } from 'esbuild'
 
-/** @type {import('node:module').LoadHook} */
-export async function load(url, context, next) {
+/**
+ * Synchronous, as `registerHooks` requires.
+ *
+ * @type {import('node:module').LoadHook}
+ */
+export function load(url, context, next) {
   if (!url.startsWith('file:') || !url.endsWith('.ts')) return next(url, context)
-  const source = await readFile(fileURLToPath(url), 'utf8')
-  const { code } = await transform(source, { loader: 'ts', target: 'es2023' })
+  const source = readFileSync(fileURLToPath(url), 'utf8')
+  const { code } = transformSync(source, { loader: 'ts', target: 'es2023' })
   return { format: 'module', shortCircuit: true, source: code }
 }
