@@ -9,7 +9,7 @@ import { build } from './lib/build.mjs'
 import { unpackKernel } from './lib/distribution-kernel.mjs'
 import { guestRunner } from './lib/guest.mjs'
 import { installedKubernetes, installKubernetes } from './lib/kubernetes.mjs'
-import { nodeBinary, otherReleases } from './lib/node-binaries.mjs'
+import { nodeBinary, otherReleases, releases } from './lib/node-binaries.mjs'
 import { isLinux, linuxOnlyTests, portableChecks } from './lib/platform.mjs'
 import { main, run, Stop } from './lib/run.mjs'
 import { setUp } from './lib/setup.mjs'
@@ -70,7 +70,7 @@ async function runSuite({ scripts = {}, runs, isRandom }, patterns, env, results
   const seed = process.env.CARILLON_SEED ?? (isRandom ? String(randomInt(1_000_000)) : undefined)
   if (seed !== undefined) console.log(`CARILLON_SEED=${seed}`)
   for (const projects of runs) {
-    const node = isRandom && projects.includes('unit') ? await newestNode() : process.execPath
+    const node = isRandom && projects.includes('unit') ? await otherNode() : process.execPath
     const excluded = isLinux ? [] : Object.keys(linuxOnlyTests).map(glob => `--exclude=${glob}`)
     const args = [...projects.flatMap(project => ['--project', project]), ...excluded, ...patterns]
     results.add(
@@ -106,8 +106,10 @@ async function runInBackground(command, args, { env }) {
   return { code }
 }
 
-async function newestNode() {
-  const { path, reason } = await nodeBinary(otherReleases.at(-1) ?? '')
+/** The newest supported Node, or the oldest one if the newest runs this script. */
+async function otherNode() {
+  const newest = otherReleases.find(release => release === releases.at(-1))
+  const { path, reason } = await nodeBinary(newest ?? releases[0])
   if (path === undefined) throw new Stop(reason)
   return path
 }
