@@ -1,6 +1,6 @@
 module carillon.example/test/support/metallb-speaker
 
-go 1.26.0
+go 1.27.0
 
 tool go.universe.tf/metallb/speaker
 
