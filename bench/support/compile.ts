@@ -7,6 +7,6 @@ export function compile(source: string, folder: string): string {
   const program = join(folder, source.replace(/\.cc$/, ''))
   // This file runs compiled, in node_modules/.cache/bench/support.
   const path = fileURLToPath(new URL(`../../../../bench/support/${source}`, import.meta.url))
-  execFileSync('g++', ['-O2', '-std=c++17', '-o', program, path])
+  execFileSync('g++', ['-O2', '-std=c++23', '-o', program, path])
   return program
 }
