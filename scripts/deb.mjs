@@ -8,7 +8,7 @@ import { main } from './lib/run.mjs'
 import { setUp } from './lib/setup.mjs'
 
 await main(async () => {
-  await setUp()
+  await setUp(['deb'])
   await build()
   const file = await debianPackage({ arch: process.argv[2] })
   console.log(`\nOn each host: sudo apt install ./${file}`)

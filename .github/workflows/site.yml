@@ -16,7 +16,7 @@ jobs:
     steps:
       - uses: actions/checkout@v7
       - uses: actions/setup-node@v7
-        with: { node-version: 24 }
+        with: { node-version: 26 }
       - uses: actions/configure-pages@v6
         id: pages
       - run: npm run docs -- --base "$BASE/" --repository "$GITHUB_REPOSITORY"

@@ -1,10 +1,10 @@
-FROM node:24-bookworm-slim AS build
+FROM node:26-bookworm-slim AS build
 WORKDIR /app
 COPY package.json carillon.tgz ./
 RUN npm install
 COPY tsconfig.json controller.ts entries.ts ./
 RUN npm run build && npm prune --omit=dev
 
-FROM node:24-bookworm-slim
+FROM node:26-bookworm-slim
 COPY --from=build /app /app
 ENTRYPOINT ["node", "/app/dist/controller.js"]

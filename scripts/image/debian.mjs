@@ -3,8 +3,17 @@ import { join } from 'node:path'
 import { openDebianArchive } from '../lib/debian-archive.mjs'
 import { must } from './must.mjs'
 
-/** Installed along with their dependencies. Node needs libstdc++. */
-const packages = ['base-files', 'base-passwd', 'coreutils', 'dash', 'findutils', 'libstdc++6', 'nftables']
+/** Installed along with their dependencies. Node needs libatomic and libstdc++. */
+const packages = [
+  'base-files',
+  'base-passwd',
+  'coreutils',
+  'dash',
+  'findutils',
+  'libatomic1',
+  'libstdc++6',
+  'nftables',
+]
 
 /**
  * Unpacks a minimal Debian root file system for any architecture into `root`.

@@ -32,6 +32,7 @@ const loaders = {
 }
 /** Shared libraries of Node and the addon (libresolv for DNS), then those of nft, which installs the egress rules. */
 const libraries = [
+  'libatomic.so.1',
   'libc.so.6',
   'libdl.so.2',
   'libgcc_s.so.1',
@@ -52,6 +53,7 @@ const libraries = [
 ]
 /** The Debian packages that provide these files. */
 const packages = [
+  'libatomic1',
   'libbsd0',
   'libc6',
   'libedit2',

@@ -204,6 +204,7 @@ export async function debianPackage({
   writeFileSync(join(documents, 'CHANGELOG.md'), debianChangelog(publication))
   await must('chmod', ['--recursive', 'u=rwX,go=rX', root], 'File permissions could not be set.')
   const homepage = publication === undefined ? '' : `Homepage: ${publication.site}\n`
+  // Few hosts have libatomic1, without which Node does not start. With Pre-Depends, dpkg keeps the installed version on such a host.
   writeFileSync(
     join(root, 'DEBIAN/control'),
     `Package: carillon
@@ -211,6 +212,7 @@ Version: ${version}
 Architecture: ${architecture}
 Maintainer: The Carillon authors <carillon@localhost>
 Installed-Size: ${sizeOf(root)}
+Pre-Depends: libatomic1
 Depends: libc6 (>= ${newestSymbol('GLIBC', binaries)}), libstdc++6, passwd, init-system-helpers
 Recommends: nftables
 Section: net

@@ -5,8 +5,8 @@ import { run } from './run.mjs'
 /** One release of each Node major version that `engines` supports. */
 export const releases = ['20.20.2', '22.23.3', '24.21.0', '26.15.1']
 
-/** The release that is shipped in the Debian package. */
-export const shippedRelease = '24.21.0'
+/** The release that is shipped in the Debian package. deploy/Dockerfile names the same major version. */
+export const shippedRelease = '26.15.1'
 
 /** @param {string} version */
 const major = version => version.split('.')[0]

@@ -139,6 +139,20 @@ describeLab('the check before an upgrade of the Debian package', ['dpkg-deb', 'n
     await expectNoTraces()
   })
 
+  it('keeps the installed version on a host that lacks libatomic1', async () => {
+    const rename = (from: string, to: string): Promise<string> =>
+      host.must(`sed -i 's/^Package: ${from}$/Package: ${to}/' /var/lib/dpkg/status`)
+    const inode = 'stat --format %i /usr/lib/carillon/node'
+    const before = [await mainPid(), await host.must(inode)]
+    await rename('libatomic1', 'libhidden1')
+
+    const { code, stderr } = await host.run(upgrade)
+    await rename('libhidden1', 'libatomic1')
+
+    expect([code, stderr]).toEqual([1, expect.stringContaining('libatomic1 is not installed')])
+    expect([await mainPid(), await host.must(inode)]).toEqual(before)
+  })
+
   it('fails for a stopped unit that the next boot would start', async () => {
     await host.must(`${removeKey} && systemctl stop carillon`)
     expect((await host.run(upgrade)).stderr).toContain(insecure)
