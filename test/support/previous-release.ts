@@ -9,7 +9,6 @@ import { promisify } from 'node:util'
 const commit = 'fdfc7307'
 /** The commits that introduced a format of stored data. Their builds never run alongside the current one. */
 const storedDataCommits = ['961a7d8', '420cbd9d', '2bc3f564', '65b9505a', 'dbd49fee', '3c8d4dc1', '8763a1d0']
-const repository = fileURLToPath(new URL('../../', import.meta.url))
 /** Outside the repository, where the checkout could resolve the current packages. Later runs reuse the build. */
 export const folderOf = (release: string): string => join(tmpdir(), `carillon-release-${release}`)
 const folder = folderOf(commit)
@@ -18,8 +17,15 @@ const archiveOf = (release: string): string => join(folderOf(release), '.git', '
 /** The program of a release, once `buildRelease` has built it. */
 const programOf = (release: string): string => join(folderOf(release), 'packages/cli/bin/carillon.js')
 
-const run = (command: string, args: readonly string[], cwd: string): Promise<unknown> =>
+const run = (command: string, args: readonly string[], cwd: string): Promise<{ readonly stdout: string }> =>
   promisify(execFile)(command, args, { cwd, timeout: 15 * 60_000, maxBuffer: 1 << 26 })
+
+/** The benchmarks and the simulator run compiled copies of this file, each at another depth below the root. */
+async function repositoryRoot(): Promise<string> {
+  const here = fileURLToPath(new URL('.', import.meta.url))
+  const { stdout } = await run('git', ['rev-parse', '--show-toplevel'], here)
+  return stdout.trim()
+}
 
 /** A released version with its image, for upgrade tests. `setup` builds it from the git history. */
 export const previousRelease = {
@@ -36,6 +42,7 @@ export async function buildRelease(release: string): Promise<string> {
   const builtMarker = join(cwd, '.git', 'built')
   if (!existsSync(builtMarker)) {
     rmSync(cwd, { recursive: true, force: true })
+    const repository = await repositoryRoot()
     await run('git', ['clone', '--no-checkout', repository, cwd], repository)
     await run('git', ['checkout', release], cwd)
     await run(execPath, ['scripts/build.mjs'], cwd)
