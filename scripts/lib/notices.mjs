@@ -25,6 +25,9 @@ LIABILITY, WHETHER IN AN ACTION OF CONTRACT, TORT OR OTHERWISE, ARISING FROM,
 OUT OF OR IN CONNECTION WITH THE SOFTWARE OR THE USE OR OTHER DEALINGS IN THE
 SOFTWARE.`
 
+/** The files with a package's own terms, and with those of the code that it has copied. */
+const licenceFile = /^(third[-_]?party[-_]?)?(licen[cs]es?|copying|notices?)\b(?!.*\.[cm]?js$)/i
+
 /** Precedes each section of a notices file. */
 export const noticeSeparator = `\n${'='.repeat(80)}\n`
 
@@ -74,7 +77,7 @@ function packageFolderOf(file) {
 function noticeOfPackage(folder) {
   const { name, version, license, author } = readJson(join(folder, 'package.json'))
   const texts = readdirSync(folder, { withFileTypes: true })
-    .filter(entry => entry.isFile() && /^(licen[cs]e|copying|notice)\b(?!.*\.[cm]?js$)/i.test(entry.name))
+    .filter(entry => entry.isFile() && licenceFile.test(entry.name))
     .map(entry => textOf(join(folder, entry.name)))
     .sort()
   if (texts.length === 0) {
