@@ -11,8 +11,8 @@ importers:
   .:
     dependencies:
       chokidar:
-        specifier: 6.0.1
-        version: 6.0.1
+        specifier: 5.0.0
+        version: 5.0.0
       eventemitter3:
         specifier: 5.0.4
         version: 5.0.4
@@ -157,8 +157,8 @@ importers:
         specifier: 1.0.0-rc.2
         version: link:../runtime
       chokidar:
-        specifier: 6.0.1
-        version: 6.0.1
+        specifier: 5.0.0
+        version: 5.0.0
       eventemitter3:
         specifier: 5.0.4
         version: 5.0.4
@@ -1355,8 +1355,8 @@ packages:
     resolution: {integrity: sha512-XWAtwJ6OHO+tj0EKCs0Y2UamnyOxseZWltU4x2U2wh8g4AigdjwvtUjvLP2tqkA/avxHEtzxNaqGq/YGNwckKg==}
     engines: {node: '>=18'}
 
-  chokidar@6.0.1:
-    resolution: {integrity: sha512-DdCUGv60+pqzfkIoaZhg1n+tbyRB7BpSoBgcTX0d+rIVjrOqOC0VjBjkqMN207DzuCyzSpKOS4rqNCTS7VMCpA==}
+  chokidar@5.0.0:
+    resolution: {integrity: sha512-TQMmc3w+5AxjpL8iIiwebF73dRDF4fBIieAqGn9RGCWaEVwQ6Fb2cGe31Yns0RRIzii5goJ1Y7xbMwo1TxMplw==}
     engines: {node: '>= 20.19.0'}
 
   cidr-regex@3.1.1:
@@ -2941,7 +2941,7 @@ snapshots:
 
   chai@6.3.0: {}
 
-  chokidar@6.0.1:
+  chokidar@5.0.0:
     dependencies:
       readdirp: 5.1.1
 

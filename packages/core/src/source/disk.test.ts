@@ -1,7 +1,7 @@
-import { mkdirSync, mkdtempSync, rmSync, symlinkSync, writeFileSync } from 'node:fs'
+import { linkSync, mkdirSync, mkdtempSync, rmSync, symlinkSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join, relative } from 'node:path'
-import { afterEach, beforeEach, expect, it } from 'vitest'
+import { afterEach, beforeEach, expect, it, onTestFinished, vi } from 'vitest'
 import { manifestsOnDisk } from './disk.ts'
 
 let folder: string
@@ -37,4 +37,15 @@ it('reports a binary file as a problem with its location', async () => {
   writeFileSync(join(folder, 'b.json'), Buffer.from('# \xfc', 'latin1'))
   const [, file] = await manifestsOnDisk([folder]).read()
   expect(file?.problem).toMatchObject({ code: 'unreadableFile', place: { line: 1, column: 3 } })
+})
+
+it('notices a write that raises no event in the folder, as through a hard link or a bind mount', async () => {
+  const outside = join(folder, 'b.json')
+  linkSync(outside, join(folder, 'more/linked.json'))
+  const changed = vi.fn()
+  onTestFinished(await manifestsOnDisk([join(folder, 'more')]).watch(changed))
+
+  writeFileSync(outside, '{}')
+
+  await expect.poll(() => changed.mock.calls.length).toBeGreaterThan(0)
 })
