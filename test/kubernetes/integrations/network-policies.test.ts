@@ -1,4 +1,4 @@
-// This test compiles kube-router and reboots nodes, which takes minutes, so it runs only on request:
+// This test compiles kube-router and reboots nodes, which takes minutes.
 import { fileURLToPath } from 'node:url'
 import { afterAll, beforeAll, expect, it } from 'vitest'
 import { KubernetesCluster } from '../../support/cluster/cluster.ts'
