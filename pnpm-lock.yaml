@@ -20,8 +20,8 @@ importers:
         specifier: 10.7.9
         version: 10.7.9
       js-yaml:
-        specifier: 5.7.1
-        version: 5.7.1
+        specifier: 5.6.2
+        version: 5.6.2
       prom-client:
         specifier: 15.1.3
         version: 15.1.3
@@ -129,8 +129,8 @@ importers:
         specifier: 5.12.10
         version: 5.12.10
       js-yaml:
-        specifier: 5.7.1
-        version: 5.7.1
+        specifier: 5.6.2
+        version: 5.6.2
       light-my-request:
         specifier: 6.6.0
         version: 6.6.0
@@ -163,8 +163,8 @@ importers:
         specifier: 5.0.4
         version: 5.0.4
       js-yaml:
-        specifier: 5.7.1
-        version: 5.7.1
+        specifier: 5.6.2
+        version: 5.6.2
 
   packages/dhcp:
     dependencies:
@@ -244,8 +244,8 @@ importers:
         specifier: 5.0.4
         version: 5.0.4
       js-yaml:
-        specifier: 5.7.1
-        version: 5.7.1
+        specifier: 5.6.2
+        version: 5.6.2
       socks:
         specifier: 2.8.11
         version: 2.8.11
@@ -354,8 +354,8 @@ importers:
         specifier: 1.0.0-rc.2
         version: link:../runtime
       js-yaml:
-        specifier: 5.7.1
-        version: 5.7.1
+        specifier: 5.6.2
+        version: 5.6.2
 
   packages/vrrp:
     dependencies:
@@ -1624,8 +1624,8 @@ packages:
     resolution: {integrity: sha512-SFNOvSJ+Dgf/9An904Yx+CgSlIPCkIpao4qo51lpee25TIRejdH3rhR4EZMGoNx3/TP3O+wzWuiTFl4sqbltzA==}
     hasBin: true
 
-  js-yaml@5.7.1:
-    resolution: {integrity: sha512-PNOJ0BahUSTrTOBgSMHm/mkKDAhosUkmomjUu7QiAawvmLHserwKO4BLntNOmHIhGD5qWXvI7a8vGTmdJQifqA==}
+  js-yaml@5.6.2:
+    resolution: {integrity: sha512-sdRI1lX9CcF2TGbGBgpzy7A4+IBwOKVtasPmXuU/L/vrW2IJABgSUpsZu0+N1OoSSsIgarWLaFCR7VvqQv2/5w==}
     hasBin: true
 
   jsep@1.6.0:
@@ -3208,7 +3208,7 @@ snapshots:
     dependencies:
       argparse: 2.0.1
 
-  js-yaml@5.7.1:
+  js-yaml@5.6.2:
     dependencies:
       argparse: 3.0.5
 
