@@ -52,5 +52,5 @@ export async function serfDetection(
 }
 
 async function wait(ms: number, reached: () => boolean): Promise<void> {
-  for (const end = monotonic() + ms; !reached() && monotonic() < end; ) await pause(10)
+  for (const end = monotonic() + ms; !reached() && monotonic() < end;) await pause(10)
 }

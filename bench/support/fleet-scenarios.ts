@@ -79,7 +79,7 @@ async function idle(fleet: Fleet): Promise<readonly BenchResult[]> {
 /** Waits until the work of earlier events has ended, and returns the usage of five idle seconds. */
 async function idleUsage(fleet: Fleet): Promise<Usage & { readonly seconds: number }> {
   let before = Number.POSITIVE_INFINITY
-  for (const end = monotonic() + limitMs; monotonic() < end; ) {
+  for (const end = monotonic() + limitMs; monotonic() < end;) {
     const used = meter(fleet)
     await pause(5000)
     const usage = used()

@@ -114,7 +114,7 @@ export class Simulation implements AsyncDisposable {
   }
 
   async run(ms: number): Promise<void> {
-    for (const until = this.#clock.now() + ms; this.#clock.now() < until; ) {
+    for (const until = this.#clock.now() + ms; this.#clock.now() < until;) {
       this.#clock.advance(sliceMs)
       await settle()
     }

@@ -102,7 +102,7 @@ export class NdpResponder implements Responder {
    */
   #findOption(frame: Uint8Array, end: number, wanted: number): number {
     let found = ABSENT
-    for (let at = OPTIONS; at < end; ) {
+    for (let at = OPTIONS; at < end;) {
       const length = at + 1 < end ? (frame[at + 1] as number) * 8 : 0
       if (length === 0 || at + length > end) return MALFORMED
       if (frame[at] === wanted && length === 8 && found === ABSENT) found = at + 2

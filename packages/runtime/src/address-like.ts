@@ -1,7 +1,6 @@
 /** An IP address or prefix: text, or an `Address4` or `Address6` of the package `ip-address`. */
 export type AddressLike =
-  | string
-  | { correctForm(): string; readonly subnetMask: number; readonly zone?: string }
+  string | { correctForm(): string; readonly subnetMask: number; readonly zone?: string }
 
 /**
  * The text that `value` stands for, which the caller still validates. An object keeps its zone, and its prefix length unless that

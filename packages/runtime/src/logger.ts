@@ -41,8 +41,7 @@ type ConsoleLike = Exclude<LoggerLike, Logger>
  * level `info` and above.
  */
 export type LoggerLike =
-  | Logger
-  | Record<'debug' | 'info' | 'warn' | 'error', (message: string, fields: object) => void>
+  Logger | Record<'debug' | 'info' | 'warn' | 'error', (message: string, fields: object) => void>
 
 /** winston has `child` too, but takes the message first. It has `trace` only with custom levels. */
 const takesFieldsFirst = (log: LoggerLike): log is Logger =>

@@ -198,15 +198,7 @@ export interface Neighbour {
 
 /** The states of RFC 4861 section 7.3.2, plus Linux-specific states. */
 export type NeighbourState =
-  | 'none'
-  | 'incomplete'
-  | 'reachable'
-  | 'stale'
-  | 'delay'
-  | 'probe'
-  | 'failed'
-  | 'noarp'
-  | 'permanent'
+  'none' | 'incomplete' | 'reachable' | 'stale' | 'delay' | 'probe' | 'failed' | 'noarp' | 'permanent'
 
 /** An established TCP connection of this host. */
 export interface Connection {

@@ -2,8 +2,7 @@ import type { Labels, Metrics } from './metrics.ts'
 
 /** A `Metrics`, or a `Registry` of prom-client 15. */
 export type MetricsLike =
-  | Metrics
-  | { registerMetric(metric: never): void; getSingleMetric(name: string): unknown }
+  Metrics | { registerMetric(metric: never): void; getSingleMetric(name: string): unknown }
 
 type Registry = Exclude<MetricsLike, Metrics>
 type MetricType = 'counter' | 'gauge' | 'histogram'

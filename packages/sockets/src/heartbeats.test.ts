@@ -55,7 +55,7 @@ test('heartbeats continue while JavaScript blocks the event loop, until the watc
     const running = one.heartbeats?.(between(other), resolve)
     const heard = (): number => running?.seen().heard[0]?.count ?? 0
     const until = (isMet: () => boolean): void => {
-      for (const from = performance.now(); !isMet(); ) expect(performance.now() - from).toBeLessThan(20_000)
+      for (const from = performance.now(); !isMet();) expect(performance.now() - from).toBeLessThan(20_000)
     }
     until(() => heard() > 10)
     other.send(one.local, new TextEncoder().encode('news'))
@@ -72,7 +72,7 @@ test('heartbeats continue after a peer falls silent, until the blocked event loo
   for (const socket of [one, silent]) socket.receive(() => {})
   await new Promise<void>(resolve => {
     const running = one.heartbeats?.({ ...between(silent), silenceMs: 1 }, resolve)
-    for (const from = performance.now(); (running?.seen().sent ?? 0) < 5; )
+    for (const from = performance.now(); (running?.seen().sent ?? 0) < 5;)
       expect(performance.now() - from).toBeLessThan(20_000)
   })
 })

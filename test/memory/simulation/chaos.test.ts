@@ -53,7 +53,7 @@ for (const profile of ['fast', 'lan'] as const)
       await cluster.form(8)
       const frozen = new Set<Node>()
       const addresses = new Map<string, string>()
-      for (const end = cluster.clock.now() + 30_000; cluster.clock.now() < end; ) {
+      for (const end = cluster.clock.now() + 30_000; cluster.clock.now() < end;) {
         await pick(cluster, disruptions)(cluster, frozen, addresses)
         await cluster.run(cluster.random() * 2000)
       }

@@ -81,7 +81,7 @@ class Pair {
   async down(name: Name, how: 'stop' | 'kill', ms: number): Promise<void> {
     const node = this.hosts.node(name)
     if (how === 'kill') this.hosts.crash(name)
-    else for (void node.stop(); node.process; ) await this.run(20)
+    else for (void node.stop(); node.process;) await this.run(20)
     await this.run(ms)
   }
 

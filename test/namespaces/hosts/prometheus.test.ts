@@ -27,8 +27,7 @@ const file = (path: string): Promise<string> =>
 
 /** The result of a query: its samples or its error. */
 type Found =
-  | { readonly samples: readonly { readonly metric: Record<string, string> }[] }
-  | { readonly error: string }
+  { readonly samples: readonly { readonly metric: Record<string, string> }[] } | { readonly error: string }
 
 /** Where Prometheus listens, on the client. */
 const api = 'http://127.0.0.1:9090/api/v1'

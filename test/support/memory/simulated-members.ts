@@ -34,7 +34,7 @@ export function membersOf(simulation: SimulatedWorkers, names: readonly string[]
       }
     },
     pass: async ms => {
-      for (const end = clock.now() + ms; clock.now() < end; ) {
+      for (const end = clock.now() + ms; clock.now() < end;) {
         const [from, to] = [pick(), pick()]
         if (!from.freezer.isFrozen) simulation.send(from, to)
         await clock.advanceAsync(20)

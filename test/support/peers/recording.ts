@@ -113,7 +113,7 @@ function parse(file: Uint8Array): Recorded {
     throw new CarillonError('SHORT_READ', 'this is not a little-endian pcap file')
   const datagrams: Datagram[] = []
   const halves = new Map<string, HalfConnection & { readonly from: string; readonly to: string }>()
-  for (let at = FILE_HEADER; at + RECORD_HEADER <= file.length; ) {
+  for (let at = FILE_HEADER; at + RECORD_HEADER <= file.length;) {
     const length = view.getUint32(at + 8, true)
     const frame = file.subarray(at + RECORD_HEADER, at + RECORD_HEADER + length)
     at += RECORD_HEADER + length

@@ -41,7 +41,7 @@ const platform: PlatformUnderTest = {
     execFileSync('taskset', ['-cp', cpu, String(process.pid)])
     execFileSync('renice', ['10', String(process.pid)])
     for (let i = 0; i < 3; i++) spawn('timeout', ['2', 'sh', '-c', 'while :; do :; done'])
-    for (const end = performance.now() + 1000; performance.now() < end; );
+    for (const end = performance.now() + 1000; performance.now() < end;);
   },
 }
 

@@ -91,7 +91,7 @@ export class LinkMonitor {
       (await resolve({ address, to, interfaces: [name], waitMs: timeouts.linkCheckMs }))?.length
         ? [address, to]
         : Promise.reject()
-    for (let replier: Target | undefined; !this.#isClosed; ) {
+    for (let replier: Target | undefined; !this.#isClosed;) {
       this.#round = sleep(clock, timeouts.linkCheckMs)
       replier = await Promise.any((replier ? [replier] : await this.#search()).map(request)).catch(
         () => undefined,

@@ -42,8 +42,7 @@ export interface RouteChanges {
 
 /** State of one route. */
 export type RouteStatus =
-  | { readonly state: 'announced' | 'pending' }
-  | { readonly state: 'failed'; readonly error: CarillonError }
+  { readonly state: 'announced' | 'pending' } | { readonly state: 'failed'; readonly error: CarillonError }
 
 const pending: RouteStatus = { state: 'pending' }
 const announced: RouteStatus = { state: 'announced' }

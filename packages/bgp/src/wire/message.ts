@@ -137,11 +137,7 @@ export interface RouteRefreshMessage {
 
 /** A BGP message (RFC 4271 section 4), of any type. */
 export type Message =
-  | OpenMessage
-  | UpdateMessage
-  | NotificationMessage
-  | KeepaliveMessage
-  | RouteRefreshMessage
+  OpenMessage | UpdateMessage | NotificationMessage | KeepaliveMessage | RouteRefreshMessage
 
 /** Negotiated parameters that the encoding of messages depends on. */
 export interface Dialect {

@@ -72,7 +72,7 @@ export function listedCapabilities(
   data: Uint8Array,
 ): readonly { readonly code: number; readonly value: Uint8Array }[] {
   const found: { code: number; value: Uint8Array }[] = []
-  for (let at = 0; at < data.length; ) {
+  for (let at = 0; at < data.length;) {
     const end = at + 2 + (data[at + 1] ?? data.length)
     if (end > data.length) return []
     found.push({ code: data[at] as number, value: data.subarray(at + 2, end) })

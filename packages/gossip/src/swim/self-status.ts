@@ -173,7 +173,7 @@ export class SelfStatus {
     if (this.#checkingSince === epoch) return
     this.#checkingSince = epoch
     try {
-      for (let unanswered = 0; this.#needsCheck && epoch === this.#epoch; ) {
+      for (let unanswered = 0; this.#needsCheck && epoch === this.#epoch;) {
         this.#peerHeard = false
         this.#wasMute = this.#options.isMute?.() ?? false
         const result = await this.#check()

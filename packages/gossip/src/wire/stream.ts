@@ -90,15 +90,7 @@ const expected: Readonly<Record<StreamSide, readonly number[]>> = {
 const FRAME_HEADER = 5
 
 type Stage =
-  | 'label'
-  | 'wrapping'
-  | 'frame'
-  | 'compressed'
-  | 'type'
-  | 'body'
-  | 'nodes'
-  | 'userState'
-  | 'userMessage'
+  'label' | 'wrapping' | 'frame' | 'compressed' | 'type' | 'body' | 'nodes' | 'userState' | 'userMessage'
 
 /**
  * Incremental parser for one direction of a stream. It finishes at the last byte of the message and never

@@ -9,12 +9,7 @@ import type {
 
 /** An object of the configuration. */
 export type ConfigResource =
-  | IPAddressPool
-  | L2Advertisement
-  | BGPAdvertisement
-  | BGPPeer
-  | BFDProfile
-  | Community
+  IPAddressPool | L2Advertisement | BGPAdvertisement | BGPPeer | BFDProfile | Community
 
 /** Kinds of the configuration. */
 export type ConfigKind = ConfigResource['kind']

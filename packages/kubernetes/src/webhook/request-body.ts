@@ -5,8 +5,7 @@ import { sleep } from '@carillon/runtime/unstable'
 
 /** The body of a request, or why it was not received. */
 export type ReceivedBody =
-  | { readonly text: string }
-  | { readonly failed: 'too-large' | 'too-slow' | 'broken-off' }
+  { readonly text: string } | { readonly failed: 'too-large' | 'too-slow' | 'broken-off' }
 
 /** Limits on the body of a request. */
 export interface BodyLimits {

@@ -67,14 +67,7 @@ export interface WebhookServerOptions {
 
 /** Results that the metrics count. */
 type Result =
-  | 'allowed'
-  | 'denied'
-  | 'converted'
-  | 'not-converted'
-  | 'malformed'
-  | 'too-large'
-  | 'too-slow'
-  | 'failed'
+  'allowed' | 'denied' | 'converted' | 'not-converted' | 'malformed' | 'too-large' | 'too-slow' | 'failed'
 
 interface WebhookResponse {
   readonly status: number

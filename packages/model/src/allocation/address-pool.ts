@@ -85,7 +85,7 @@ export class AddressPool {
         waiting.set(address, [...(waiting.get(address) ?? []), name])
       else {
         // A move frees the old address for an earlier waiting request, whose move may free another.
-        for (let [moving, target] = [name, address] as [string | undefined, string]; moving !== undefined; ) {
+        for (let [moving, target] = [name, address] as [string | undefined, string]; moving !== undefined;) {
           const had = grants.get(moving)
           if (had === target) break
           if (had !== undefined) owners.delete(had)

@@ -192,7 +192,7 @@ export class AddressSpace {
     const group = sharing.group === '' ? undefined : this.#groups.get(sharing.group)
     if (group) {
       const taken = sharing.ports.map(port => group.ports.get(port)).filter(set => set !== undefined)
-      for (let at = group.members.nextUsed(0); at < free; ) {
+      for (let at = group.members.nextUsed(0); at < free;) {
         let next = at
         for (const set of taken) next = set.nextFree(next)
         if (next === at) return at

@@ -17,7 +17,7 @@ const rumours = (i: number): readonly Uint8Array[] =>
 
 const packets = Array.from({ length: 256 }, (_, i) => encodePacket((kind === 'pings' ? pings : rumours)(i)))
 await using socket = await systemNetwork().datagrams({ address: '0.0.0.0', port: 0 })
-for (let sent = 0; sent < Number(count); ) {
+for (let sent = 0; sent < Number(count);) {
   for (const packet of packets) socket.send({ address, port: 7946 }, packet)
   sent += packets.length
   await pause(10)

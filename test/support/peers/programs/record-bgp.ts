@@ -242,7 +242,7 @@ const scenarios: readonly Scenario[] = [
 function messages(bytes: Uint8Array): readonly Uint8Array[] {
   const view = new DataView(bytes.buffer, bytes.byteOffset, bytes.byteLength)
   const found: Uint8Array[] = []
-  for (let at = 0; at + HEADER <= bytes.length; ) {
+  for (let at = 0; at + HEADER <= bytes.length;) {
     const length = view.getUint16(at + 16)
     if (length < HEADER || at + length > bytes.length) break
     found.push(bytes.subarray(at, at + length))

@@ -53,7 +53,7 @@ export class ApiTransport implements Transport {
   async [Symbol.asyncDispose](): Promise<void> {}
 
   async *#watch(plural: string, from: number, signal: AbortSignal): AsyncIterable<Uint8Array> {
-    for (let version = from; ; ) {
+    for (let version = from; ;) {
       if (version === this.#store.version && this.#path() === 'open') await this.#notified(signal)
       await this.#transmit(signal)
 
