@@ -1,4 +1,5 @@
 import { stdout } from 'node:process'
+import { setTimeout as pause } from 'node:timers/promises'
 import { expect, it } from 'vitest'
 import { chartFolder } from '../../support/api-server/chart.ts'
 import { KubernetesCluster } from '../../support/cluster/cluster.ts'
@@ -12,6 +13,8 @@ const programs = ['kubernetes', 'containerd', '/usr/lib/cni/bridge', 'conntrack'
 const nodeAs = 64_512
 const routerAs = 64_513
 const vip = '192.0.2.80'
+/** A node announces its first route before it gossips that it has routes. No status shows when its peers have learnt that. */
+const routesGossipedMs = 3000
 
 const objects = [
   configuration('IPAddressPool', 'routed', { addresses: [`${vip}/32`] }),
@@ -62,6 +65,7 @@ describeLab('the chart with speaker.rankRoutes', programs, () => {
       paths => paths.filter(({ med }) => med).length === 3,
     )
     await untilNextHops(cluster.nodes, 60_000)
+    await pause(routesGossipedMs)
 
     await cluster.cut('n3', true)
     const cutAt = performance.now()
