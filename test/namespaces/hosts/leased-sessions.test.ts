@@ -167,8 +167,9 @@ describeLab("the Patroni guide's file", ['nft'], () => {
     ['is silent', { 'db-1': 60_000, 'db-2': 0 }],
   ])('moves the VIP when the primary %s and another host passes', async (_, roles) => {
     await setRoles(roles)
-    await expect.poll(() => site.holders(vip), { timeout: 4500 }).toEqual(['db-2'])
-    expect(lines()).toContain('broken')
+    // The next holder begins once the fence has closed, so the client may get its reset just after the move.
+    const outcome = async () => ({ holders: await site.holders(vip), isBroken: lines().includes('broken') })
+    await expect.poll(outcome, { timeout: 4500 }).toEqual({ holders: ['db-2'], isBroken: true })
   })
 
   it('counts the voters in the verdict, the metrics and drain', async () => {
